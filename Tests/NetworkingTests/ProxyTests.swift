@@ -153,6 +153,28 @@ struct ProxyTests {
         #expect(line.allSatisfy { $0.isASCII && !"\"'#${}%".contains($0) })
     }
 
+    @Test func membersAreCheckedOnceHoweverManyListenersUseThem() throws {
+        try visit("a")
+        let balancer = try cloud.create("lbaas/loadbalancers", ["vip_subnet_id": .string(subnet)]).stored
+        let pool = try cloud.create(
+            "lbaas/pools", ["loadbalancer_id": balancer, "protocol": "HTTP", "lb_algorithm": "ROUND_ROBIN"])
+        _ = try cloud.create("lbaas/pools/\(pool)/members", ["address": "10.0.0.99", "protocol_port": 80])
+        _ = try cloud.create(
+            "lbaas/healthmonitors",
+            ["pool_id": pool.stored, "type": "PING", "delay": 5, "timeout": 1, "max_retries": 1])
+        for port in 1...3 {
+            _ = try cloud.create(
+                "lbaas/listeners",
+                [
+                    "loadbalancer_id": balancer, "protocol": "HTTP", "protocol_port": port.stored,
+                    "default_pool_id": pool.stored, "timeout_member_data": (port * 1000).stored,
+                ])
+        }
+        let plan = try #require(visit("a").first)
+        let text = try #require(HAProxyConfiguration(plan, directory: "/d").files[HAProxyConfiguration.mainFile])
+        #expect([" check inter ", " track "].map { text.ranges(of: $0).count } == [1, 2])
+    }
+
     @Test func statisticsAreReadByTheNamesOfTheirColumns() {
         let statistics = HAProxyStatistics(
             csv: """

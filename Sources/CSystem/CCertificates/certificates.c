@@ -8,7 +8,7 @@
 #include <string.h>
 
 // A file says itself how much work it is to decrypt.
-enum { MAX_ITERATIONS = 200000, MAX_ENCRYPTED_PARTS = 4 };
+enum { MAX_ITERATIONS = 1000000, MAX_ENCRYPTED_PARTS = 4 };
 
 static char *finish(BIO *output, const char *reason, const char **problem) {
     char *bytes = NULL, *text = NULL;
@@ -20,7 +20,10 @@ static char *finish(BIO *output, const char *reason, const char **problem) {
     return text;
 }
 
-static bool is_cheap(const X509_ALGOR *algorithm) {
+static const char *const TOO_COSTLY = "it is encrypted with scrypt, or with more than 1,000,000 iterations";
+
+// Otherwise it sets `problem`.
+static bool is_cheap(const X509_ALGOR *algorithm, const char **problem) {
     long iterations = -1;
     if (OBJ_obj2nid(algorithm->algorithm) == NID_pbes2) {
         PBE2PARAM *scheme = ASN1_TYPE_unpack_sequence(ASN1_ITEM_rptr(PBE2PARAM), algorithm->parameter);
@@ -35,14 +38,16 @@ static bool is_cheap(const X509_ALGOR *algorithm) {
         if (derivation != NULL) iterations = ASN1_INTEGER_get(derivation->iter);
         PBEPARAM_free(derivation);
     }
-    return iterations > 0 && iterations <= MAX_ITERATIONS;
+    if (iterations > 0 && iterations <= MAX_ITERATIONS) return true;
+    *problem = TOO_COSTLY;
+    return false;
 }
 
 // Some programs write the empty password as none at all.
-static EVP_PKEY *decrypt_key(const X509_SIG *sealed, const char *passphrase) {
+static EVP_PKEY *decrypt_key(const X509_SIG *sealed, const char *passphrase, const char **problem) {
     const X509_ALGOR *algorithm;
     X509_SIG_get0(sealed, &algorithm, NULL);
-    if (!is_cheap(algorithm)) return NULL;
+    if (!is_cheap(algorithm, problem)) return NULL;
     PKCS8_PRIV_KEY_INFO *plain = PKCS8_decrypt(sealed, passphrase, (int)strlen(passphrase));
     if (plain == NULL && *passphrase == 0) plain = PKCS8_decrypt(sealed, NULL, 0);
     EVP_PKEY *key = plain == NULL ? NULL : EVP_PKCS82PKEY(plain);
@@ -74,10 +79,10 @@ static char *identity(EVP_PKEY *key, STACK_OF(X509) *certificates, const char *u
     return finish(output, reason, problem);
 }
 
-static STACK_OF(PKCS12_SAFEBAG) *unpack(PKCS7 *safe, int *budget) {
+static STACK_OF(PKCS12_SAFEBAG) *unpack(PKCS7 *safe, int *budget, const char **problem) {
     if (PKCS7_type_is_data(safe)) return safe->d.data == NULL ? NULL : PKCS12_unpack_p7data(safe);
     if (!PKCS7_type_is_encrypted(safe) || safe->d.encrypted == NULL || safe->d.encrypted->enc_data->enc_data == NULL ||
-        (*budget)-- <= 0 || !is_cheap(safe->d.encrypted->enc_data->algorithm))
+        (*budget)-- <= 0 || !is_cheap(safe->d.encrypted->enc_data->algorithm, problem))
         return NULL;
     // Many programs still encrypt the certificates with RC2, which only this context gets to know.
     OSSL_LIB_CTX *library = OSSL_LIB_CTX_new();
@@ -101,8 +106,12 @@ char *certificate_identity_from_pkcs12(const unsigned char *bytes, int count, co
     STACK_OF(X509) *certificates = sk_X509_new_null();
     EVP_PKEY *key = NULL;
     int budget = MAX_ENCRYPTED_PARTS;
+    const char *reason = safes == NULL ? "it is neither PEM nor a PKCS #12 file"
+                                       : "the PKCS #12 file has a password, or lacks the key or the certificate";
+    bool is_whole = true;
     for (int index = 0; index < sk_PKCS7_num(safes); index++) {
-        STACK_OF(PKCS12_SAFEBAG) *bags = unpack(sk_PKCS7_value(safes, index), &budget);
+        STACK_OF(PKCS12_SAFEBAG) *bags = unpack(sk_PKCS7_value(safes, index), &budget, &reason);
+        if (bags == NULL) is_whole = false;
         for (int position = 0; position < sk_PKCS12_SAFEBAG_num(bags); position++) {
             const PKCS12_SAFEBAG *bag = sk_PKCS12_SAFEBAG_value(bags, position);
             int kind = PKCS12_SAFEBAG_get_nid(bag);
@@ -110,57 +119,113 @@ char *certificate_identity_from_pkcs12(const unsigned char *bytes, int count, co
             if (certificate != NULL && !sk_X509_push(certificates, certificate)) X509_free(certificate);
             if (key == NULL && kind == NID_keyBag) key = EVP_PKCS82PKEY(PKCS12_SAFEBAG_get0_p8inf(bag));
             if (key == NULL && kind == NID_pkcs8ShroudedKeyBag && budget-- > 0)
-                key = decrypt_key(PKCS12_SAFEBAG_get0_pkcs8(bag), "");
+                key = decrypt_key(PKCS12_SAFEBAG_get0_pkcs8(bag), "", &reason);
         }
         sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free);
     }
     sk_PKCS7_pop_free(safes, PKCS7_free);
     PKCS12_free(file);
-    return identity(key, certificates, "it is neither PEM in UTF-8 nor a PKCS #12 file with a key, a certificate and no password", problem);
+    // The part that cannot be read may hold the chain.
+    if (!is_whole) {
+        EVP_PKEY_free(key);
+        key = NULL;
+    }
+    return identity(key, certificates, reason, problem);
+}
+
+static const char *const DAMAGED = "a part of its PEM is damaged or cut off";
+
+// Calls `take` with each block. Returns false if it refuses one, or if one cannot be read: OpenSSL's readers treat that
+// like the end of the text, or skip it.
+static bool read_blocks(const char *pem, bool (*take)(const char *, const unsigned char *, long, void *), void *context) {
+    BIO *input = BIO_new_mem_buf(pem, -1);
+    bool is_valid = input != NULL;
+    int begins = 0, ends = 0, blocks = 0;
+    for (const char *rest = pem; (rest = strstr(rest, "-BEGIN ")) != NULL; rest++) begins++;
+    for (const char *rest = pem; (rest = strstr(rest, "-END ")) != NULL; rest++) ends++;
+    char *name, *header;
+    unsigned char *bytes;
+    for (long count; is_valid && PEM_read_bio(input, &name, &header, &bytes, &count) == 1; blocks++) {
+        is_valid = take(name, bytes, count, context);
+        OPENSSL_free(name);
+        OPENSSL_free(header);
+        OPENSSL_clear_free(bytes, count);
+    }
+    BIO_free(input);
+    return is_valid && blocks == begins && blocks == ends;
+}
+
+// Some authorities label a PKCS #7 bundle as a certificate. Keys and parameters are passed over.
+static bool take_certificates(const char *name, const unsigned char *bytes, long count, void *certificates) {
+    if (strstr(name, "CERTIFICATE") == NULL && strstr(name, "PKCS") == NULL && strcmp(name, "CMS") != 0) return true;
+    if (strstr(name, "REQUEST") != NULL) return true;
+    const unsigned char *cursor = bytes;
+    X509 *single = d2i_X509(NULL, &cursor, count);
+    if (single != NULL) {
+        bool is_whole = cursor == bytes + count || strstr(name, "TRUSTED") != NULL;
+        bool is_added = is_whole && X509_add_cert(certificates, single, X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP);
+        X509_free(single);
+        return is_added;
+    }
+    cursor = bytes;
+    PKCS7 *bundle = d2i_PKCS7(NULL, &cursor, count);
+    bool is_added = bundle != NULL && PKCS7_type_is_signed(bundle) && bundle->d.sign != NULL &&
+                    X509_add_certs(certificates, bundle->d.sign->cert, X509_ADD_FLAG_UP_REF | X509_ADD_FLAG_NO_DUP);
+    PKCS7_free(bundle);
+    return is_added;
+}
+
+// NULL if a block is damaged.
+static STACK_OF(X509) *read_certificates(const char *pem) {
+    STACK_OF(X509) *certificates = sk_X509_new_null();
+    if (certificates != NULL && read_blocks(pem, take_certificates, certificates)) return certificates;
+    sk_X509_pop_free(certificates, X509_free);
+    return NULL;
 }
 
 // The empty passphrase keeps OpenSSL from asking the terminal for one.
-static STACK_OF(X509) *read_certificates(const char *pem) {
-    STACK_OF(X509) *certificates = sk_X509_new_null();
-    BIO *input = BIO_new_mem_buf(pem, -1);
-    for (X509 *next; input != NULL && (next = PEM_read_bio_X509(input, NULL, NULL, "")) != NULL;)
-        if (!sk_X509_push(certificates, next)) X509_free(next);
-    BIO_free(input);
-    return certificates;
-}
-
 char *certificate_identity_from_pem(const char *certificates, const char *key, const char *passphrase, const char **problem) {
     BIO *input = BIO_new_mem_buf(key, -1);
     EVP_PKEY *parsed = NULL;
+    const char *costly = NULL;
+    STACK_OF(X509) *chain = read_certificates(certificates);
     if (input != NULL && strstr(key, "ENCRYPTED PRIVATE KEY") != NULL) {
         X509_SIG *sealed = PEM_read_bio_PKCS8(input, NULL, NULL, "");
-        if (sealed != NULL) parsed = decrypt_key(sealed, passphrase);
+        if (sealed != NULL) parsed = decrypt_key(sealed, passphrase, &costly);
         X509_SIG_free(sealed);
     } else if (input != NULL) {
         parsed = PEM_read_bio_PrivateKey(input, NULL, NULL, (void *)passphrase);
     }
     BIO_free(input);
-    const char *reason = parsed != NULL                       ? "it has no certificate in PEM"
+    const char *reason = chain == NULL                        ? DAMAGED
+                         : costly != NULL                     ? costly
+                         : parsed != NULL                     ? "it has no certificate in PEM"
                          : strstr(key, "PRIVATE KEY") == NULL ? "it has no private key in PEM"
                          : strstr(key, "ENCRYPTED") != NULL   ? "its private key is encrypted, and the passphrase is missing or wrong"
                                                               : "its PEM is cut off, or a BEGIN or END is not on a line of its own";
-    return identity(parsed, read_certificates(certificates), reason, problem);
+    return identity(parsed, chain, reason, problem);
 }
 
 char *certificate_authorities(const char *pem, const char **problem) {
     BIO *output = BIO_new(BIO_s_mem());
     STACK_OF(X509) *certificates = read_certificates(pem);
     for (int index = 0; index < sk_X509_num(certificates); index++) PEM_write_bio_X509(output, sk_X509_value(certificates, index));
+    const char *reason = certificates == NULL ? DAMAGED : NULL;
     sk_X509_pop_free(certificates, X509_free);
-    return finish(output, NULL, problem);
+    return finish(output, reason, problem);
+}
+
+static bool take_revocations(const char *name, const unsigned char *bytes, long count, void *output) {
+    if (strstr(name, "CRL") == NULL) return true;
+    X509_CRL *list = d2i_X509_CRL(NULL, &bytes, count);
+    bool is_written = list != NULL && PEM_write_bio_X509_CRL(output, list);
+    X509_CRL_free(list);
+    return is_written;
 }
 
 char *certificate_revocations(const char *pem, const char **problem) {
-    BIO *input = BIO_new_mem_buf(pem, -1), *output = BIO_new(BIO_s_mem());
-    for (X509_CRL *list; input != NULL && (list = PEM_read_bio_X509_CRL(input, NULL, NULL, "")) != NULL; X509_CRL_free(list))
-        PEM_write_bio_X509_CRL(output, list);
-    BIO_free(input);
-    return finish(output, NULL, problem);
+    BIO *output = BIO_new(BIO_s_mem());
+    return finish(output, read_blocks(pem, take_revocations, output) ? NULL : DAMAGED, problem);
 }
 
 bool certificate_has_ciphers(const char *list) {

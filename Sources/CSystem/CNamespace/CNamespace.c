@@ -55,6 +55,27 @@ int namespace_create(struct namespace_sockets *sockets) {
     return job.space;
 }
 
+struct opening {
+    int space, family, type, result, error;
+};
+
+// Runs on a thread of its own, so that no other is left in the namespace.
+static void *open_socket(void *argument) {
+    struct opening *job = argument;
+    if (setns(job->space, CLONE_NEWNET) == 0) job->result = socket(job->family, job->type, 0);
+    job->error = errno;
+    return NULL;
+}
+
+int namespace_socket(int space, int family, int type) {
+    struct opening job = {.space = space, .family = family, .type = type, .result = -1};
+    pthread_t thread;
+    int error = pthread_create(&thread, NULL, open_socket, &job);
+    if (error == 0) pthread_join(thread, NULL);
+    errno = error == 0 ? job.error : error;
+    return job.result;
+}
+
 int namespace_accept(int listener, uint32_t *address) {
     struct sockaddr_in peer = {0};
     socklen_t length = sizeof peer;

@@ -178,6 +178,10 @@ package struct BalancerPlan: Equatable, Sendable {
             case ping = "PING"
             case tcp = "TCP"
             case tlsHello = "TLS-HELLO"
+            case udpConnect = "UDP-CONNECT"
+
+            /// Whether each check starts a process.
+            package var runsProcess: Bool { self == .ping || self == .udpConnect }
         }
 
         package let probe: Probe
@@ -197,6 +201,8 @@ package struct BalancerPlan: Equatable, Sendable {
     /// Changes with the load balancer.
     package let serial: Int
     package let virtualAddress: IPAddress
+    /// UDP listeners, of which only the port and the pool count; see `DatagramRules`.
+    package var datagramListeners: [Listener] = []
     /// Clients come through this one.
     package let front: Interface
     /// On the members' other subnets.

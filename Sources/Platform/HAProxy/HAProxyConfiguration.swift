@@ -10,7 +10,13 @@ package struct HAProxyConfiguration: Sendable {
     package static let mainFile = "haproxy.cfg", controlSocket = "control", stateFile = "state", rootDirectory = "root"
     /// HAProxy passes this as the first argument of a backend's external check, so `sh` runs the file of this name.
     /// `/run` does not allow executables.
-    package static let pingScript = "NOT_USED"
+    package static let checkScript = "NOT_USED"
+    /// A UDP member fails if it reports its port as closed, which makes `read` return 1.
+    private static let checkScriptText = """
+        case $PATH in *:PING:*) exec ping -n -q -c 1 -w "${PATH##*:}" "$2" >/dev/null 2>&1 ;; esac
+        exec bash -c 'exec 3<>"/dev/udp/$1/$2" && echo >&3 || exit; read -r -n 1 -t 0.5 <&3; [ $? != 1 ]' - "$2" "$3" 2>/dev/null
+
+        """
     package static let user = "haproxy"
     /// Of one process.
     package static let maxConnections = 20_000
@@ -20,6 +26,8 @@ package struct HAProxyConfiguration: Sendable {
     private let plan: BalancerPlan
     /// The sections, by name. Listeners share one where their settings allow it.
     private var backends: [String: [String]] = [:]
+    /// By pool: the one section that checks its members. The pool's other sections follow it.
+    private var checkers: [String: String] = [:]
 
     package init(_ plan: BalancerPlan, directory: String) {
         self.plan = plan
@@ -44,7 +52,7 @@ package struct HAProxyConfiguration: Sendable {
 
     private func preamble(_ directory: String) -> [[String]] {
         let confinement =
-            files[Self.pingScript] == nil
+            files[Self.checkScript] == nil
             ? ["chroot \(directory)/\(Self.rootDirectory)"] : ["external-check", "insecure-fork-wanted"]
         let global = [
             "global", "user \(Self.user)", "group \(Self.user)", "nbthread 2", "maxconn \(Self.maxConnections)",
@@ -151,7 +159,10 @@ package struct HAProxyConfiguration: Sendable {
         let (match, key) = ("-m \(method) -- \(word(rule.value))", word(rule.key))
         return switch rule.subject {
         case .cookie: ["req.cook(\(key)) \(match)"]
-        case .fileType: ["path,field(-1,/),field(2,.,0),field(-1,.) \(match)"]
+        // As in Octavia, the end of the path counts, so that `.php` and `tar.gz` match.
+        case .fileType where rule.comparison == .equalTo:
+            ["path -m end -- \(word(rule.value.hasPrefix(".") ? rule.value : "." + rule.value))"]
+        case .fileType: ["path,field(-1,/),field(2,.,0),field(-1,.) \(match)", "path \(match)"]
         case .header: ["req.hdr(\(key)) \(match)", "req.fhdr(\(key)) \(match)"]
         case .hostName: ["req.hdr(host) -i \(match)", "req.hdr(host),field(1,:) -i \(match)"]
         case .path: ["path \(match)"]
@@ -176,7 +187,12 @@ package struct HAProxyConfiguration: Sendable {
             files[file] = text
             options += " \(option) \(file)"
         }
-        if let ciphers = tls.ciphers { options += " ciphers \(Self.word(ciphers))" }
+        var ciphers = tls.ciphers
+        // OpenSSL 3 speaks the versions before 1.2 only at its lowest security level.
+        if Self.tlsVersions.prefix(2).contains(where: tls.versions.contains), ciphers?.contains("@SECLEVEL") != true {
+            ciphers = (ciphers ?? "DEFAULT") + ":@SECLEVEL=0"
+        }
+        if let ciphers { options += " ciphers \(Self.word(ciphers))" }
         let versions = Self.tlsVersions.filter(tls.versions.contains).map { $0 == "TLSv1" ? "TLSv1.0" : $0 }
         if let oldest = versions.first, let newest = versions.last {
             options += " ssl-min-ver \(oldest) ssl-max-ver \(newest)"
@@ -201,22 +217,36 @@ package struct HAProxyConfiguration: Sendable {
         var lines = ["backend \(name)", "mode \(mode)"]
         lines += ["timeout connect \(timeouts.connect)", "timeout server \(timeouts.member)"]
         lines += Self.algorithm(pool.algorithm) + persistence(pool.persistence, isHTTP: isHTTP)
-        let check = pool.monitor.map { self.check($0, of: pool) } ?? (lines: [], options: "")
+        let checker = checkers[pool.id] ?? name
+        checkers[pool.id] = checker
+        let check =
+            pool.monitor.flatMap { checker == name ? self.check($0, of: pool) : nil } ?? (lines: [], options: "")
         var shared = [.proxy: " send-proxy", .proxy2: " send-proxy-v2"][pool.transport] ?? ""
         if let tls = pool.tls {
             shared += " ssl" + options(of: tls, named: pool.id)
             shared += " verify \(tls.authorities == nil ? "none" : "required")"
-            if isHTTP { shared += " sni req.hdr(host),field(1,:)" }
+            if isHTTP {
+                // An address is no server name, and no member's certificate has the load balancer's.
+                let isAddress = "{ req.hdr(host) -m reg \(Self.word("^([0-9.]+(:[0-9]*)?$|\\[)")) }"
+                lines.append("http-request set-var(txn.sni) req.hdr(host),field(1,:) unless \(isAddress)")
+                shared += " sni var(txn.sni)"
+            }
         }
         lines += check.lines
         for member in pool.members {
             var probe = check.options
-            if pool.monitor != nil, member.monitorAddress != nil || member.monitorPort != nil {
+            let hasOwnTarget = member.monitorAddress != nil || member.monitorPort != nil
+            if pool.monitor != nil, hasOwnTarget {
                 probe += " addr \(member.monitorAddress ?? member.address) port \(member.monitorPort ?? member.port)"
+            }
+            // A check with a target of its own does not inherit the server's TLS.
+            if let alpn = Self.checkProtocol(of: pool), pool.monitor?.probe == .https || !hasOwnTarget {
+                probe += " check-alpn \(alpn)"
             }
             // A new process takes a server's state by its name, with the address that was checked.
             let target = "\(member.monitorAddress?.description ?? "") \(member.monitorPort ?? 0)"
             let mark = String(Self.fingerprint(pool.monitor.map { "\($0.probe.rawValue) \(target)" } ?? ""), radix: 16)
+            if pool.monitor != nil, checker != name { probe = " track \(checker)/\(member.id).\(mark)" }
             var line = "server \(member.id).\(mark) ipv\(member.address.version)@\(member.address):\(member.port)"
             line += " weight \(member.weight)\(member.isBackup ? " backup" : "")"
             if isHTTP, pool.persistence == .ownCookie { line += " cookie \(member.id)" }
@@ -224,6 +254,14 @@ package struct HAProxyConfiguration: Sendable {
         }
         backends[name] = lines + ["option allbackups"]
         return name
+    }
+
+    /// What an HTTP check offers to members that negotiate. Otherwise it would negotiate h2, and speak HTTP/1.
+    private static func checkProtocol(of pool: BalancerPlan.Pool) -> String? {
+        guard [.http, .https].contains(pool.monitor?.probe), let offered = pool.tls?.applicationProtocols,
+            offered.contains("h2")
+        else { return nil }
+        return offered.first { $0 != "h2" } ?? "h2"
     }
 
     private static func algorithm(_ algorithm: BalancerPlan.Pool.Algorithm) -> [String] {
@@ -258,7 +296,12 @@ package struct HAProxyConfiguration: Sendable {
         var lines = ["timeout check \(monitor.timeout)s"]
         var options = " check inter \(monitor.interval)s rise \(monitor.successes) fall \(monitor.failures)"
         if [.http, .https].contains(monitor.probe) {
-            let host = monitor.host.map { " hdr Host \(Self.literalFormat($0))" } ?? ""
+            // HTTP/2 has no request without a host.
+            let address = plan.virtualAddress.version == 6 ? "[\(plan.virtualAddress)]" : "\(plan.virtualAddress)"
+            let host =
+                (monitor.host ?? (Self.checkProtocol(of: pool) == "h2" ? address : nil)).map {
+                    " hdr Host \(Self.literalFormat($0))"
+                } ?? ""
             let request = "meth \(Self.word(monitor.method)) uri \(Self.word(monitor.path))"
             lines += [
                 "option httpchk", "http-check send \(request) ver HTTP/\(Self.word(monitor.version))\(host)",
@@ -268,12 +311,12 @@ package struct HAProxyConfiguration: Sendable {
         if [.https, .tlsHello].contains(monitor.probe) {
             options += " check-ssl\(pool.tls == nil ? " verify none" : "")"
         }
-        if monitor.probe == .ping {
-            files[Self.pingScript] = "exec ping -n -q -c 1 -w \"${PATH##*:}\" \"$2\" >/dev/null 2>&1\n"
-            // The script gets no other setting than its search path, so the timeout is the last entry of that.
+        if monitor.probe.runsProcess {
+            files[Self.checkScript] = Self.checkScriptText
+            // The script gets no other setting than its search path, so the type and the timeout are the end of that.
             lines += [
                 "option external-check", "external-check command /bin/sh",
-                "external-check path /usr/bin:/bin:\(monitor.timeout)",
+                "external-check path /usr/bin:/bin:\(monitor.probe.rawValue):\(monitor.timeout)",
             ]
         }
         return (lines, options)

@@ -6,6 +6,8 @@ package enum NameLookup: Sendable {
     case noSuchName
     /// Passes the query to the host's resolvers.
     case forward
-    /// The guest has other name servers, or its network is isolated.
+    /// Passes it to the name servers of the guest's subnet: to those on its network, or else to those outside.
+    case forwardToOwn(onNetwork: [String], outside: [String])
+    /// The network is isolated, or is not known.
     case refuse
 }

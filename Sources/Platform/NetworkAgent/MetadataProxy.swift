@@ -76,9 +76,10 @@ final class MetadataProxy: Sendable {
             var sockets = namespace_sockets()
             let namespace = try FileError.check("create", "a network namespace") { namespace_create(&sockets) }
             let names = NameServer.Sockets(
-                datagrams: Descriptor(sockets.dns_udp), listener: Descriptor(sockets.dns_tcp))
+                datagrams: Descriptor(sockets.dns_udp), listener: Descriptor(sockets.dns_tcp),
+                namespace: Descriptor(namespace))
             let endpoint = Endpoint(
-                namespace: Descriptor(namespace), listener: Descriptor(sockets.http), names: names, mtu: mtu)
+                namespace: names.namespace, listener: Descriptor(sockets.http), names: names, mtu: mtu)
             let path = "/proc/\(getpid())/fd/\(namespace)"
             try hostSwitch.connect(
                 Self.deviceName(of: network), to: HostPlan.metadataPort(of: network), mac: HostPlan.metadataMAC,

@@ -11,6 +11,9 @@ struct namespace_sockets {
 /// are closed. With NULL it has no sockets.
 int namespace_create(struct namespace_sockets *sockets);
 
+/// Creates a socket in a namespace, with the arguments of socket(2).
+int namespace_socket(int space, int family, int type);
+
 /// Accepts a connection as a non-blocking socket, and writes the peer's IPv4 address in host order.
 int namespace_accept(int listener, uint32_t *address);
 

@@ -31,7 +31,7 @@ package final class BalancerAgent: Sendable {
             }
             counters = statistics.traffic
             report.health = statistics.health
-            report.listeners = Set(statistics.traffic.keys)
+            report.listeners = Set(statistics.traffic.keys).union(running?.datagramListeners.map(\.id) ?? [])
             report.isDraining = process.all.count > 1
         }
     }
@@ -90,12 +90,16 @@ package final class BalancerAgent: Sendable {
     private func synchronize(_ state: inout State) throws {
         let now = WallClock.system.seconds
         let isRepair = !(0..<Self.repairInterval).contains(now - state.repairedAt)
-        for balancer in state.balancers.values { balancer.readStatistics() }
+        for balancer in state.balancers.values {
+            balancer.readStatistics()
+            // If this fails, the rules stay as they are until the next second.
+            if let plan = balancer.running { try? balancer.network?.forward(plan, health: balancer.report.health) }
+        }
         // Without the service, the processes are still kept running.
         let answer = Result { try report(&state, asksForAll: isRepair, now: now) }
         let due = state.balancers.filter { _, balancer in
             let hasEnded = balancer.process.current == nil
-            return now >= balancer.retryAt
+            return !(1...Self.retryInterval).contains(balancer.retryAt - now)
                 ? isRepair || balancer.wanted != nil || hasEnded : hasEnded && balancer.running != nil
         }
         let hasRemoved = (try? answer.get()) == true
@@ -176,10 +180,11 @@ package final class BalancerAgent: Sendable {
         let network = try balancer.network ?? BalancerNetwork(of: process.all.last, hostSwitch)
         balancer.network = network
         try network.ensure(plan.interfaces, attached: attached, scratch: "\(process.directory)/commands")
+        try network.forward(plan, health: balancer.report.health)
         if try process.run(plan, in: network, beforeReplacing: balancer.readStatistics) { balancer.counters = [:] }
         if plan.interfaces != balancer.running?.interfaces { balancer.isConnected = false }
         balancer.running = plan
-        balancer.report.listeners = Set(plan.listeners.map(\.id))
+        balancer.report.listeners = Set((plan.listeners + plan.datagramListeners).map(\.id))
         balancer.report.isDraining = process.all.count > 1
     }
 

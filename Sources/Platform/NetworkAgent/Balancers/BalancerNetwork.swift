@@ -15,6 +15,8 @@ final class BalancerNetwork {
     private let hostSwitch: HostSwitch
     /// `nil` until they have been configured by this process.
     private var interfaces: [BalancerPlan.Interface]?
+    /// The script of `DatagramRules` that this process has last run.
+    private var rules: String?
 
     /// Joins the namespace of a process, or creates one.
     init(of process: pid_t?, _ hostSwitch: HostSwitch) throws {
@@ -62,6 +64,25 @@ final class BalancerNetwork {
         interfaces = wanted
     }
 
+    /// Has the kernel balance the plan's UDP listeners among their healthy members. Does nothing if it already does.
+    func forward(_ plan: BalancerPlan, health: [String: Bool]) throws {
+        let script = DatagramRules.script(for: plan, health: health)
+        guard script != rules else { return }
+        let file = "\(hostSwitch.daemons.runDirectory)/balancer-rules"
+        try AtomicFile.write(Array(script.utf8), to: file)
+        defer { unlink(file) }
+        let forwarding = plan.front.address.version == 6 ? "net.ipv6.conf.all.forwarding" : "net.ipv4.ip_forward"
+        if plan.datagramListeners.isEmpty {
+            // A host whose kernel cannot do this still serves TCP.
+            _ = try? run(["sysctl", "-q", "-w", "\(forwarding)=0"])
+            _ = try? run(["nft", "-f", file])
+        } else {
+            try run(["nft", "-f", file])
+            try run(["sysctl", "-q", "-w", "\(forwarding)=1"])
+        }
+        rules = script
+    }
+
     private static func device(of interface: BalancerPlan.Interface) -> String { "e" + interface.port.prefix(11) }
 
     private static func commands(for interfaces: [BalancerPlan.Interface]) -> [String] {
@@ -89,6 +110,9 @@ final class BalancerNetwork {
                 "route replace \($0) proto static table \(replyTable)"
             }
             lines.append("rule add priority \(replyTable) from \(interface.address) table \(replyTable)")
+            let all = interface.address.version == 6 ? "::/0" : "0.0.0.0/0"
+            lines.append(
+                "rule add priority \(replyTable) from \(all) fwmark \(DatagramRules.responseMark) table \(replyTable)")
         }
         return lines
     }

@@ -29,12 +29,12 @@ struct HAProxyProcess {
         if previous != nil, try AtomicFile.read(path("digest"), limit: 64) == digest { return false }
         // HAProxy reads them only while it starts.
         let temporary = files.keys.filter {
-            ![HAProxyConfiguration.mainFile, HAProxyConfiguration.pingScript].contains($0)
+            ![HAProxyConfiguration.mainFile, HAProxyConfiguration.checkScript].contains($0)
         }
         defer { for name in temporary { unlink(path(name)) } }
         for (name, text) in files {
             try AtomicFile.write(text.utf8, to: path(name), mode: 0o600)
-            if name == HAProxyConfiguration.pingScript { chmod(path(name), 0o644) }
+            if name == HAProxyConfiguration.checkScript { chmod(path(name), 0o644) }
         }
         let state = previous == nil ? nil : try? ask("show servers state")
         try AtomicFile.write((state ?? "1\n").utf8, to: path(HAProxyConfiguration.stateFile), mode: 0o600)

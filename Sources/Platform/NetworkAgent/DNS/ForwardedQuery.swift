@@ -1,14 +1,16 @@
+import CNamespace
 import Daemon
 import Glibc
 
-/// A guest's query on its way through the host's resolvers, which are tried in turn. Nothing here blocks.
+/// A guest's query on its way through some resolvers, which are tried in turn. Nothing here blocks.
 ///
-/// The sockets belong to the host's own network namespace, so a resolver on a loopback address works too.
+/// Without a namespace the sockets belong to the host's own, so a resolver on a loopback address works too.
 struct ForwardedQuery {
     /// The resolvers that did not respond.
     private(set) var silentServers: [String] = []
     private let query: DNSQuery
     private let usesTCP: Bool
+    private let namespace: Descriptor?
     /// The first is the one that `socket` is connected to.
     private var servers: ArraySlice<String>
     private var socket: Descriptor?
@@ -34,11 +36,15 @@ struct ForwardedQuery {
     }
 
     /// Call `advance` next.
-    init(_ query: DNSQuery, to servers: [String], usesTCP: Bool) {
+    init(_ query: DNSQuery, to servers: [String], usesTCP: Bool, in namespace: Descriptor? = nil) {
+        self.namespace = namespace
         self.query = query
         self.servers = servers[...]
         self.usesTCP = usesTCP
     }
+
+    /// The resolver that is being asked, or that has responded.
+    var server: String? { servers.first }
 
     /// What to wait for before the next call of `advance`.
     var event: pollfd { socket?.event(isSent ? POLLIN : POLLOUT) ?? pollfd(fd: -1, events: 0, revents: 0) }
@@ -55,10 +61,11 @@ struct ForwardedQuery {
             servers = servers.dropFirst()
         }
         while let server = servers.first {
-            socket = Self.connect(to: server, usesTCP: usesTCP)
+            socket = connect(to: server)
             isSent = false
             stream = DNSStream(maxMessageBytes: Self.maxResponseBytes)
-            deadline = now + (servers.count == 1 ? Self.lastTimeoutNanoseconds : Self.timeoutNanoseconds)
+            deadline =
+                now + (servers.count == 1 && namespace == nil ? Self.lastTimeoutNanoseconds : Self.timeoutNanoseconds)
             if socket != nil { return nil }
             servers = servers.dropFirst()
         }
@@ -83,14 +90,16 @@ struct ForwardedQuery {
         return .message(Array(bytes[..<count]))
     }
 
-    private static func connect(to server: String, usesTCP: Bool) -> Descriptor? {
+    private func connect(to server: String) -> Descriptor? {
         var hints = addrinfo()
         hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV
         var found: UnsafeMutablePointer<addrinfo>?
         guard getaddrinfo(server, "53", &hints, &found) == 0, let found else { return nil }
         defer { freeaddrinfo(found) }
         let type = (usesTCP ? SOCK_STREAM : SOCK_DGRAM).rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue
-        let number = Glibc.socket(found.pointee.ai_family, Int32(type), 0)
+        let family = found.pointee.ai_family
+        let number =
+            namespace.map { namespace_socket($0.number, family, Int32(type)) } ?? Glibc.socket(family, Int32(type), 0)
         guard number >= 0 else { return nil }
         let socket = Descriptor(number)
         let result = Glibc.connect(number, found.pointee.ai_addr, found.pointee.ai_addrlen)

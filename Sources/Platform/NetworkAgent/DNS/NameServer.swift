@@ -1,3 +1,4 @@
+import Access
 import Addressing
 import CNamespace
 import Daemon
@@ -5,7 +6,8 @@ import Glibc
 import HostNetwork
 import Synchronization
 
-/// The guests' name server, over UDP and TCP: it knows the names of ports, and forwards others to the host's resolvers.
+/// The guests' name server, over UDP and TCP: it knows the names of ports, and forwards others to the subnet's name
+/// servers or the host's.
 ///
 /// One thread serves all networks in turn and never waits for a guest or a resolver. Nothing is cached, so no guest can
 /// influence another's answers.
@@ -14,7 +16,7 @@ final class NameServer: Sendable {
 
     /// Port 53 in a network's namespace.
     struct Sockets: Sendable {
-        let datagrams, listener: Descriptor
+        let datagrams, listener, namespace: Descriptor
     }
 
     private let networks = Mutex<[String: Sockets]>([:])
@@ -51,6 +53,8 @@ private struct NameServerLoop {
         let deadline: UInt64
         var stream = DNSStream(maxMessageBytes: maxQueryBytes)
         var forwarded: ForwardedQuery?
+        /// Whether `forwarded` goes to the subnet's name servers.
+        var asksOwnServers = false
     }
 
     private let resolver: NameServer.Resolver
@@ -59,12 +63,23 @@ private struct NameServerLoop {
     private var silentUntil: [String: UInt64] = [:]
     /// Networks whose last unknown name was forwarded. They keep the outside's names while the database is down.
     private var forwardingNetworks: Set<String> = []
+    /// What is known of each network's own name servers.
+    private var ownServers: [String: OwnServers] = [:]
+    private var namespaces: [String: Descriptor] = [:]
     private var now: UInt64 = 0
+
+    /// This host may have no way to one, such as a guest on another host. Guests are then sent on without a delay.
+    private struct OwnServers {
+        var responsive: Set<String> = []
+        var skippedUntil: [String: UInt64] = [:]
+    }
 
     private static let maxQueryBytes = 1500
     private static let (maxClients, maxPerNetwork, maxPerGuest) = (1024, 256, 64)
     private static let connectionNanoseconds: UInt64 = 10_000_000_000
     private static let silenceNanoseconds: UInt64 = 30_000_000_000
+    private static let unreachableNanoseconds: UInt64 = 600_000_000_000
+    private static let maxOwnServers = 64
 
     init(resolver: @escaping NameServer.Resolver) { self.resolver = resolver }
 
@@ -74,6 +89,8 @@ private struct NameServerLoop {
         events += networks.flatMap { [$0.value.datagrams.event(), $0.value.listener.event()] }
         poll(&events, nfds_t(events.count), 200)
         now = MonotonicClock.system.nanoseconds
+        namespaces = Dictionary(uniqueKeysWithValues: networks.map { ($0.key, $0.value.namespace) })
+        ownServers = ownServers.filter { namespaces[$0.key] != nil }
         clients = []
         for (client, event) in zip(waiting, events) where now < client.deadline {
             advance(client, isReady: event.revents != 0)
@@ -130,7 +147,7 @@ private struct NameServerLoop {
             guard let response = client.forwarded?.advance(isReady: isReady, now: now) else {
                 return clients.append(client)
             }
-            for server in client.forwarded?.silentServers ?? [] { silentUntil[server] = now + Self.silenceNanoseconds }
+            if let forwarded = client.forwarded { note(forwarded, of: client) }
             client.forwarded = nil
             return send(response, to: client)
         }
@@ -139,6 +156,21 @@ private struct NameServerLoop {
         case .message(let packet): if let query = DNSQuery(packet) { answer(query, for: client) }
         case .failed: break
         }
+    }
+
+    private mutating func note(_ forwarded: ForwardedQuery, of client: Client) {
+        guard client.asksOwnServers else {
+            for server in forwarded.silentServers { silentUntil[server] = now + Self.silenceNanoseconds }
+            return
+        }
+        var own = ownServers[client.network] ?? OwnServers()
+        if own.responsive.count + own.skippedUntil.count > Self.maxOwnServers { own = OwnServers() }
+        // One slow lookup says nothing about a server that has responded before.
+        for server in forwarded.silentServers where own.responsive.remove(server) == nil {
+            own.skippedUntil[server] = now + Self.unreachableNanoseconds
+        }
+        if let server = forwarded.server { own.responsive.insert(server) }
+        ownServers[client.network] = own
     }
 
     private mutating func answer(_ query: DNSQuery, for client: Client) {
@@ -152,6 +184,9 @@ private struct NameServerLoop {
         case .forward:
             forwardingNetworks.insert(client.network)
             forward(query, for: client)
+        case .forwardToOwn(let near, let far):
+            forwardingNetworks.remove(client.network)
+            forward(query, for: client, onNetwork: near, outside: far)
         case nil where forwardingNetworks.contains(client.network): forward(query, for: client)
         case nil: send(query.response(.serverFailure), to: client)
         }
@@ -164,7 +199,26 @@ private struct NameServerLoop {
         let servers = ForwardedQuery.hostResolvers()
         let ordered = servers.filter { silentUntil[$0] == nil } + servers.filter { silentUntil[$0] != nil }
         var client = waiting
+        client.asksOwnServers = false
         client.forwarded = ForwardedQuery(query, to: ordered, usesTCP: client.peer == nil)
+        advance(client, isReady: false)
+    }
+
+    private mutating func forward(_ query: DNSQuery, for waiting: Client, onNetwork: [String], outside: [String]) {
+        let usable = { [now, own = ownServers[waiting.network]] (server: String) in
+            own?.skippedUntil[server] ?? 0 <= now
+        }
+        // Users choose these addresses, so the host asks only public ones, and those that every guest may ask through it.
+        let far = outside.filter { AddressRange.isPublic($0, orIn: []) || ForwardedQuery.hostResolvers().contains($0) }
+        // Servers can differ in what they know, so the guest is sent on unless the first kind can be asked.
+        let servers = (onNetwork.isEmpty && far.count == outside.count ? far : onNetwork).filter(usable)
+        guard !servers.isEmpty, !query.isZoneTransfer, let namespace = namespaces[waiting.network] else {
+            return send(query.response(.refused), to: waiting)
+        }
+        var client = waiting
+        client.asksOwnServers = true
+        client.forwarded = ForwardedQuery(
+            query, to: servers, usesTCP: client.peer == nil, in: onNetwork.isEmpty ? nil : namespace)
         advance(client, isReady: false)
     }
 

@@ -65,11 +65,17 @@ enum PortNames {
         guard let network = try tx.find(Networks.self, networkID) else { return .refuse }
         let records = try resolve(name, on: network, tx)
         guard records.isEmpty else { return .records(records) }
-        guard
-            let subnet = try tx.all(Subnets.self, "network_id = ?", networkID).first(where: { $0.cidr.contains(guest) }
-            ),
-            subnet.texts("dns_nameservers").allSatisfy({ IPAddress($0)?.version != 4 })
-        else { return .refuse }
+        let subnets = try tx.all(Subnets.self, "network_id = ?", networkID)
+        guard let subnet = subnets.first(where: { $0.cidr.contains(guest) }) else { return .refuse }
+        let servers = subnet.texts("dns_nameservers").compactMap { IPAddress($0) }.filter { $0.version == 4 }
+        guard servers.isEmpty else {
+            // Refusing would make systemd-resolved stay with the next server, which does not know the ports' names.
+            let near = servers.filter { server in subnets.contains { $0.cidr.contains(server) } }
+            // A guest that is a name server must not get its own query back.
+            guard !near.contains(guest) else { return .refuse }
+            let far = try reachesOutside(network, tx) ? servers.filter { !near.contains($0) } : []
+            return .forwardToOwn(onNetwork: near.map(\.description), outside: far.map(\.description))
+        }
         if name.hasSuffix("." + defaultDomain.dropLast()) { return .noSuchName }
         return try reachesOutside(network, tx) ? .forward : .refuse
     }

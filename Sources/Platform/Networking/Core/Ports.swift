@@ -32,7 +32,7 @@ enum Ports: Resource {
         [
             .name, .adminStateUp, .status("DOWN"), .qosPolicy, Attribute("network_id", .id, [.required, .fixed]),
             Attribute("mac_address", .nullable(.mac)),
-            Attribute("fixed_ips", .list(fixedIP, maxCount: 64), .notNull),
+            Attribute("fixed_ips", .list(fixedIP, maxCount: 64), .ignoresNull),
             Attribute("device_id", .name, default: ""), Attribute("device_owner", .name, default: ""),
             Attribute("security_groups", .list(.id, maxCount: 64), .linked),
             Attribute("port_security_enabled", .bool),

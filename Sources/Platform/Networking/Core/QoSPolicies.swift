@@ -121,11 +121,6 @@ enum DSCPMarkingRules: QoSRule {
     static let kind = Kind(
         "dscp_marking_rule", "dscp_marking_rules", title: "QosRule",
         [Attribute("qos_policy_id", .id, .readOnly), Attribute("dscp_mark", .integer(0...63), .required)])
-    /// The code points that Neutron accepts.
+    /// The code points that Neutron lists. The others work too.
     static let marks = [0] + Array(stride(from: 8, through: 40, by: 2)) + [44, 46, 48, 56]
-
-    static func checkValues(_ rule: Entity) throws {
-        guard rule.given.contains("dscp_mark"), !marks.contains(rule.number("dscp_mark")) else { return }
-        throw Fault.invalidInput("dscp_mark is one of \(marks.map(String.init).joined(separator: ", "))")
-    }
 }

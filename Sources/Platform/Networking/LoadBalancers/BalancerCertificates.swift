@@ -42,6 +42,8 @@ struct BalancerCertificates: Sendable {
         "client_crl_container_ref": .revocations, "crl_container_ref": .revocations,
     ]
     private static let maxPerRequest = 100
+    /// Encrypted keys take up to a second each.
+    private static let maxTime = Duration.seconds(30)
 
     private let keyManager: (service: LocalService, box: SealedBox)?
 
@@ -59,7 +61,12 @@ struct BalancerCertificates: Sendable {
             throw Fault.invalid("A request names at most \(Self.maxPerRequest) certificates.")
         }
         var parameters = call.parameters
+        let began = ContinuousClock.now
         for (key, reference) in wanted {
+            guard ContinuousClock.now - began < Self.maxTime else {
+                throw Fault.invalid(
+                    "Decrypting the certificates takes too long. Store them unencrypted, or name fewer.")
+            }
             do {
                 let sealed = try box.seal(fetch(reference.use, reference.url, call), context: Array(key.utf8))
                 parameters[key] = String(decoding: ByteText.base64(sealed), as: UTF8.self)
@@ -116,21 +123,27 @@ struct BalancerCertificates: Sendable {
         var problem: UnsafePointer<CChar>?
         let converted: UnsafeMutablePointer<CChar>?
         if use == .identity, let container = try container(url, call) {
-            func text(_ name: String) throws -> String {
-                let entry = container.secretRefs.first { $0.name == name }
-                return String(decoding: try entry.map { try payload($0.secretRef, call) } ?? [], as: UTF8.self)
+            func bytes(_ name: String) throws -> [UInt8] {
+                try container.secretRefs.first { $0.name == name }.map { try payload($0.secretRef, call) } ?? []
             }
-            let chain = try text("certificate") + "\n" + text("intermediates")
-            converted = certificate_identity_from_pem(
-                chain, try text("private_key"), try text("private_key_passphrase"), &problem)
+            let intermediates = CertificateText.pem(try bytes("intermediates"), orDER: "CERTIFICATE")
+            guard intermediates.isEmpty || intermediates.contains("-----BEGIN ") else {
+                throw Fault.invalid("its intermediates are neither PEM, DER nor PKCS #7.")
+            }
+            let passphrase = String(decoding: try bytes("private_key_passphrase"), as: UTF8.self)
+            let key = CertificateText.pem(
+                try bytes("private_key"), orDER: passphrase.isEmpty ? "PRIVATE KEY" : "ENCRYPTED PRIVATE KEY")
+            let own = CertificateText.pem(try bytes("certificate"), orDER: "CERTIFICATE")
+            converted = certificate_identity_from_pem(own + intermediates, key, passphrase, &problem)
         } else {
             let bytes = try payload(url, call)
-            let text = String(decoding: bytes, as: UTF8.self)
+            let text = CertificateText.pem(bytes, orDER: use == .revocations ? "X509 CRL" : "CERTIFICATE")
             converted =
                 switch use {
-                case .identity where text.contains("-----BEGIN "):
-                    certificate_identity_from_pem(text, text, "", &problem)
-                case .identity: certificate_identity_from_pkcs12(bytes, Int32(bytes.count), &problem)
+                case .identity
+                where bytes.first == 0x30 && !bytes.contains("-----BEGIN ".utf8) || !text.contains("-----BEGIN "):
+                    certificate_identity_from_pkcs12(bytes, Int32(bytes.count), &problem)
+                case .identity: certificate_identity_from_pem(text, text, "", &problem)
                 case .authorities: certificate_authorities(text, &problem)
                 case .revocations: certificate_revocations(text, &problem)
                 }

@@ -38,9 +38,13 @@ struct BalancerTree {
     /// Unless it is disabled.
     func monitor(of pool: Entity) -> Entity? { monitors[pool.id].flatMap { $0.flag("admin_state_up") ? $0 : nil } }
 
-    /// Whether OVN alone cannot do what a listener asks for. UDP always stays with OVN.
+    /// Whether OVN alone cannot do what a listener asks for.
     func needsProxy(_ listener: Entity) -> Bool {
-        guard listener.text("protocol") != "UDP" else { return false }
+        // Only a new UDP listener goes there: the members of one that OVN serves may admit only their clients.
+        guard listener.text("protocol") != "UDP" else {
+            return LoadBalancers.proxyProviders.contains(balancer.text("provider"))
+                && listener["provisioning_status"] == "PENDING_CREATE"
+        }
         let isPlain =
             listener.text("protocol") == "TCP" && listener.number("connection_limit") <= 0
             && Listeners.allowedClients(of: listener).isEmpty

@@ -59,7 +59,7 @@ enum LoadBalancers: Resource {
             .unsupported("additional_vips", []), .unsupported("vip_sg_ids", []),
         ])
     static let quota: String? = "loadbalancer"
-    /// With these names, all TCP listeners go through HAProxy, as their users expect.
+    /// With these names, members see the load balancer's address for all listeners, as their users expect.
     static let proxyProviders = ["amphora", "amphorav2", "octavia"]
     /// Of one load balancer; also the limit for its pools.
     static let maxListeners = 100
@@ -173,6 +173,16 @@ enum LoadBalancers: Resource {
         let subnet = try balancer["vip_subnet_id"].string.map { try tx.visible(Subnets.self, $0) }
         guard let network = subnet?.text("network_id") ?? balancer["vip_network_id"].string else {
             throw Fault.invalid("VIP must contain one of: vip_port_id, vip_network_id, vip_subnet_id.")
+        }
+        let home = try tx.visible(Networks.self, network)
+        guard
+            try tx.isAdmin || home.project == balancer.project
+                || RBACPolicies.isShared(network, with: balancer.project, tx)
+        else {
+            throw Fault(
+                403,
+                "Network \(network) is neither the project's nor shared with it. Put the load balancer on a subnet of "
+                    + "the project, and give its vip_port_id a floating IP.")
         }
         var body: JSONValue = [
             "name": .string("ovn-lb-vip-\(balancer.id)"), "network_id": .string(network),

@@ -130,7 +130,7 @@ enum SwitchTranslation {
         guard subnet.flag("enable_dhcp"), Subnets.mode(of: subnet) != "slaac" else { return nil }
         let version = subnet.cidr.version
         var servers = subnet.texts("dns_nameservers").filter { IPAddress($0)?.version == version }
-        // The host's agent resolves the names of ports. If the subnet has servers, it refuses other names, and guests go on.
+        // The host's agent resolves the names of ports. It forwards others to the subnet's servers if it can reach them.
         if version == 4, servers.isEmpty || !network.text("dns_domain").isEmpty {
             servers.insert(HostPlan.metadataAddress, at: 0)
         }

@@ -9,6 +9,8 @@ struct ProxyTranslation {
     private let certificates: BalancerCertificates
     private let tx: Transaction
 
+    private static let maxProcessesPerSecond = 25
+
     init(_ tree: BalancerTree, _ certificates: BalancerCertificates, _ tx: Transaction) {
         (self.tree, self.certificates, self.tx) = (tree, certificates, tx)
     }
@@ -23,7 +25,9 @@ struct ProxyTranslation {
         var plan = BalancerPlan(serial: balancer.number("serial"), virtualAddress: address, front: front)
         plan.others = try ports.filter { $0.id != home.id }.compactMap(interface)
         guard balancer.flag("admin_state_up") else { return plan }
-        plan.listeners = try tree.listeners.filter { $0.flag("is_proxied") && $0.flag("admin_state_up") }.map(listener)
+        let listeners = tree.listeners.filter { $0.flag("is_proxied") && $0.flag("admin_state_up") }
+        plan.listeners = try listeners.filter { $0["protocol"] != "UDP" }.map(listener)
+        plan.datagramListeners = try listeners.filter { $0["protocol"] == "UDP" }.map(listener)
         plan.pools = try tree.proxiedPools.filter { $0.flag("admin_state_up") }.compactMap(pool)
         return plan
     }
@@ -114,7 +118,7 @@ struct ProxyTranslation {
             case "APP_COOKIE": .applicationCookie(persistence.text("cookie_name"))
             default: nil
             }
-        pool.monitor = tree.monitor(of: row).flatMap(monitor)
+        pool.monitor = try tree.monitor(of: row).flatMap(monitor)
         pool.members = tree.members(of: row).filter { $0.flag("admin_state_up") }.compactMap { row in
             guard let address = row.address("address") else { return nil }
             var member = BalancerPlan.Member(id: row.id, address: address, port: row.number("protocol_port"))
@@ -131,10 +135,20 @@ struct ProxyTranslation {
         return pool
     }
 
-    private func monitor(_ row: Entity) -> BalancerPlan.Monitor? {
+    /// In seconds. A project's checks that start a process are slowed down to `maxProcessesPerSecond`.
+    private func interval(of monitor: Entity, _ probe: BalancerPlan.Monitor.Probe) throws -> Int {
+        guard probe.runsProcess else { return monitor.number("delay") }
+        let members = try tx.count(
+            "member JOIN healthmonitor ON healthmonitor.pool_id = member.pool_id",
+            "healthmonitor.project_id = ? AND healthmonitor.type IN ('PING', 'UDP-CONNECT')", monitor.project)
+        return max(monitor.number("delay"), (members + Self.maxProcessesPerSecond - 1) / Self.maxProcessesPerSecond)
+    }
+
+    private func monitor(_ row: Entity) throws -> BalancerPlan.Monitor? {
         guard let probe = BalancerPlan.Monitor.Probe(rawValue: row.text("type")) else { return nil }
         var monitor = BalancerPlan.Monitor(
-            probe, interval: row.number("delay"), timeout: row.number("timeout"), successes: row.number("max_retries"),
+            probe, interval: try interval(of: row, probe), timeout: row.number("timeout"),
+            successes: row.number("max_retries"),
             failures: row.number("max_retries_down"))
         guard [.http, .https].contains(probe) else { return monitor }
         (monitor.method, monitor.path) = (row.text("http_method"), row.text("url_path"))

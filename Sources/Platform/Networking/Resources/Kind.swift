@@ -20,8 +20,8 @@ struct Attribute: Sendable {
         static let transient = Options(rawValue: 64)
         /// A list whose elements are also rows of the `link` table, to search by.
         static let linked = Options(rawValue: 128)
-        /// A list for which null is an error, and not the empty list.
-        static let notNull = Options(rawValue: 256)
+        /// A list for which null means that it is not given, and not the empty list.
+        static let ignoresNull = Options(rawValue: 256)
     }
 
     let name: String

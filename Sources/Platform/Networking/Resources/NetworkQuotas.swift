@@ -12,8 +12,8 @@ struct NetworkQuotas: Sendable {
         "security_group_rule": 100, "subnetpool": 1000, "rbac_policy": 10, "trunk": -1, "address_group": 100,
     ]
     static let balancing = [
-        "loadbalancer": 50, "listener": 100, "pool": 100, "member": 500, "healthmonitor": 100, "l7policy": -1,
-        "l7rule": -1,
+        "loadbalancer": 50, "listener": 100, "pool": 100, "member": 500, "healthmonitor": 100, "l7policy": 500,
+        "l7rule": 2000,
     ]
     /// Octavia's older names, which its clients still use.
     private static let aliases = ["load_balancer": "loadbalancer", "health_monitor": "healthmonitor"]

@@ -82,10 +82,7 @@ extension Transaction {
                         ? "Attribute '\(member.name)' not allowed in POST"
                         : "Cannot update read-only attribute \(member.name)")
             }
-            guard member.value != .null || !attribute.options.contains(.notNull) else {
-                throw Fault.named(
-                    400, "HTTPBadRequest", "Invalid input for \(member.name). Reason: null is not a list.")
-            }
+            if member.value == .null, attribute.options.contains(.ignoresNull) { continue }
             let value = try attribute.type.convert(member.value, of: member.name)
             // To accept the current value of a hidden attribute would confirm a guess, such as a hypervisor's name.
             let isKnown = !attribute.options.contains(.adminView) || value == attribute.initial

@@ -19,8 +19,6 @@ indirect enum ValueType: Sendable {
     case addressOrPrefix
     /// An address in the form given.
     case spelledAddress
-    /// A prefix that must not have host bits.
-    case exactPrefix
     case list(ValueType, maxCount: Int)
     /// Members that end in `?` may be missing. Null counts as missing, unless the member's type is `nullable`.
     case object([(name: String, type: ValueType)])
@@ -39,9 +37,8 @@ indirect enum ValueType: Sendable {
     static let hostName = word(maxLength: 255, also: ".-_")
     /// The name of a header or cookie.
     static let token = word(maxLength: 255, also: "-_.!*+~")
-    static let routes = list(.object([("destination", .exactPrefix), ("nexthop", .address)]), maxCount: 30)
-    /// Host bits are cleared, so that a route can be removed as it was spelled when they were accepted.
-    static let routesToRemove = list(.object([("destination", .prefix), ("nexthop", .address)]), maxCount: 30)
+    /// Host bits are cleared.
+    static let routes = list(.object([("destination", .prefix), ("nexthop", .address)]), maxCount: 30)
     private static let maxDocumentBytes = 4096
 
     /// The same without `nullable`.
@@ -105,12 +102,6 @@ indirect enum ValueType: Sendable {
                 return try require(nil, "a valid IP subnet")
             }
             return .string("\(address)/\(prefix.length)")
-        case .exactPrefix:
-            let prefix = try Self.prefix.convert(value, of: attribute)
-            guard try prefix == Self.addressOrPrefix.convert(value, of: attribute) else {
-                throw refusal("\(value.text.prefix(80)) has host bits; its network is \(prefix.text)")
-            }
-            return prefix
         case .mac:
             return try require(
                 text.flatMap(MACAddress.init).flatMap { $0.isUnicast ? JSONValue($0) : nil }, "a unicast MAC address")

@@ -56,7 +56,7 @@ enum FloatingIPs: Resource {
     }
 
     static func delete(_ floating: Entity, _ tx: Transaction) throws {
-        try requireNoForwardings(floating, tx)
+        try tx.deleteAll(PortForwardings.self, "floatingip_id = ?", floating.id)
         try Ports.deleteManaged(floating.text("floating_port_id"), tx)
     }
 

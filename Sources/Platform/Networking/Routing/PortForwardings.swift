@@ -123,11 +123,7 @@ enum PortForwardings: Resource {
         }
         let name = rule.text("protocol")
         let sameSource = "floatingip_id = ? AND \(overlapping("external"))"
-        let sameTarget = "internal_port_id = ? AND internal_ip_address = ? AND \(overlapping("internal"))"
-        let hasNewTarget = rule.changes(
-            "internal_port_id", "internal_ip_address", "internal_port", "internal_last", "protocol", from: old)
-        guard try tx.count(kind.table, sameSource, floating.id, name, rule.id) == 0,
-            try !hasNewTarget || tx.count(kind.table, sameTarget, port, address, name, rule.id) == 0
+        guard try tx.count(kind.table, sameSource, floating.id, name, rule.id) == 0
         else { throw Fault.badRequest("A duplicate port forwarding entry with same attributes already exists.") }
         try tx.set(FloatingIPs.self, floating, ["router_id": .string(router)])
     }

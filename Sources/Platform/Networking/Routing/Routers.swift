@@ -150,7 +150,7 @@ enum Routers: Resource {
 
     /// `add_extraroutes` and `remove_extraroutes`.
     static func changeRoutes(_ router: Entity, _ body: JSONValue, isAdding: Bool, _ tx: Transaction) throws {
-        let type = isAdding ? ValueType.routes : .routesToRemove
+        let type = ValueType.routes
         let named = try type.convert(body["router"]?["routes"] ?? "missing", of: "routes").array ?? []
         var seen = Set(isAdding ? [] : named)
         let routes = (router.list("routes") + named).filter { seen.insert($0).inserted }
@@ -216,9 +216,8 @@ enum Routers: Resource {
         let info = router["external_gateway_info"]
         let current = try tx.find(Ports.self, router.text("gateway_port_id"))
         let networkID = info["network_id"]?.string
-        // Only null or an empty object removes a gateway. A null network_id is harmless where there is none.
-        guard networkID != nil || info.members?.isEmpty ?? true || current == nil && info == ["network_id": .null]
-        else {
+        // Null, an empty object, or a null network_id alone removes a gateway.
+        guard networkID != nil || info.members?.isEmpty ?? true || info == ["network_id": .null] else {
             throw Fault.invalidInput("external_gateway_info needs a network_id")
         }
         let isSameNetwork = current != nil && current?.text("network_id") == networkID
