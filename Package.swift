@@ -183,7 +183,7 @@ let package = Package(
             "Compute", "Platform/Compute",
             [
                 "JSON", "Encoding", "Daemon", "SQL", "Patterns", "PlatformKit", "ServiceAPI",
-                "Hypervisor", "HostNetwork", "Cryptography", "CCrypto", nioCore, logging,
+                "Hypervisor", "HostNetwork", "DiskImages", "Cryptography", "CCrypto", nioCore, logging,
             ]),
 
         target(
@@ -195,7 +195,7 @@ let package = Package(
         target(
             "NetworkAgent", "Platform/NetworkAgent",
             [
-                "Addressing", "JSON", "Cryptography", "Daemon", "DiskImages", "HTTPServer", "PlatformKit",
+                "Addressing", "Access", "JSON", "Cryptography", "Daemon", "DiskImages", "HTTPServer", "PlatformKit",
                 "HostNetwork", "HAProxy", "CNamespace", nioCore, logging,
             ]),
         target(
@@ -276,7 +276,7 @@ let package = Package(
             [
                 "CommandKit", "LocalNode", "OperatorTools", "JSON", "Ring", "Access", "Daemon", "StorageWire",
                 "ClusterMap", "ErasureCoding", "S3Protocol", "Proxy", "Storage", "PlatformKit", "VirtualDisk",
-                "VolumeExport", nioCore, logging, arguments,
+                "VolumeExport", "CloudCommands", "Launch", nioCore, logging, arguments,
             ]),
 
         // Floor 6
@@ -356,7 +356,7 @@ let package = Package(
             "OrchestrationTests",
             ["Orchestration", "PlatformKit", "Cryptography", "JSON", "TestWorld", nioCore, logging]),
         tests("ControlNodeTests", ["ControlNode"]),
-        tests("CloudBackupsTests", ["CloudBackups", "PlatformKit", "SQL", "VirtualDisk", "TestDatabases", nioCore]),
+        tests("CloudBackupsTests", ["CloudBackups", "PlatformKit", "SQL", "VirtualDisk", "Daemon", "TestDatabases", nioCore]),
         tests("PatternsTests", ["Patterns"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),

@@ -59,7 +59,7 @@ package final class ContainerServer: StorageHandler {
             .readRange,
             .reserveObject,
             .status, .replication, .workers, .setWorker, .verifyObject, .prepareMap, .acceptMap, .learnMap, .readMap,
-            .changeMap, .program, .users, .identity, .savings:
+            .changeMap, .program, .users, .identity, .savings, .clock:
             call.reply(.failed(StorageFailure(.malformed, "not for a container server")))
         }
     }

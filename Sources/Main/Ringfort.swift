@@ -57,12 +57,27 @@ struct Ringfort: ParsableCommand {
     private static func parseWithEnvironment() throws -> any ParsableCommand {
         let environment = try CommandEnvironment(
             arguments: Array(CommandLine.arguments.dropFirst()), commands: nodeCommands)
-        do { return try parseAsRoot(environment.arguments) } catch {
+        do {
+            let command = try parseAsRoot(environment.arguments)
+            try checkRepeats(in: environment.arguments, of: command)
+            return command
+        } catch {
             if !environment.usedVariables.isEmpty, !exitCode(for: error).isSuccess {
                 let note = "Options from the environment: \(environment.usedVariables.joined(separator: ", "))\n"
                 _ = write(STDERR_FILENO, note, note.utf8.count)
             }
             throw error
+        }
+    }
+
+    /// Scripts that start a node, or name its directory, override an option by appending it. They only get a warning.
+    private static func checkRepeats(in arguments: [String], of command: any ParsableCommand) throws {
+        for name in CommandEnvironment.repeatedOptions(in: arguments, of: type(of: command)) {
+            guard command is any ServingCommand || name == "data" else {
+                throw ValidationError("--\(name) takes one value, but is given more than once.")
+            }
+            let note = "Warning: --\(name) is given more than once, and only the last one counts.\n"
+            _ = write(STDERR_FILENO, note, note.utf8.count)
         }
     }
 }

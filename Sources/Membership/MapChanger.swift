@@ -133,10 +133,12 @@ package struct MapChanger {
     private func ask(_ enough: Int) throws -> Set<String> {
         let replies = Replies(service)
         let peers = service.peers
+        let askedAt = service.surroundings.uptime.nanoseconds
         for (id, peer) in peers { replies.ask(peer.remote, id, .readMap(newerThan: service.acceptor.version)) }
         var answering: Set<String> = [service.nodeID]
         for _ in peers {
             guard answering.count < enough, let (id, reply) = try replies.next() else { break }
+            if let standing = reply.mapStanding { service.sampleClock(standing, of: id, askedAt: askedAt) }
             switch reply {
             case .mapStanding: answering.insert(id)
             case .map(let standing, let value):

@@ -42,6 +42,8 @@ package final class MapService: Sendable {
     private struct State {
         /// By node id.
         var probes: [String: Probe] = [:]
+        /// See `peerClocks`.
+        var clocks: [String: Int64] = [:]
         var map: ClusterMap?
         var peers: [String: Peer] = [:]
         var listeners: [@Sendable () -> Void] = []
@@ -126,6 +128,18 @@ package final class MapService: Sendable {
             let pairs = (state.map?.nodes ?? []).compactMap { node in state.probes[node.id].map { (node.name, $0) } }
             return Dictionary(pairs) { first, _ in first }
         }
+    }
+
+    /// The clock of each other node that responds, less this node's uptime, in ticks.
+    package var peerClocks: [Int64] { state.withLock { state in state.peers.keys.compactMap { state.clocks[$0] } } }
+
+    /// Ignores a response that took so long that its time is out of date.
+    ///
+    /// - Parameter askedAt: the uptime of the request, in nanoseconds.
+    func sampleClock(_ standing: MapStanding, of id: String, askedAt: UInt64) {
+        let uptime = surroundings.uptime.nanoseconds
+        guard uptime - askedAt <= Self.answerTimeout.nanoseconds, standing.clock < 1 << 56 else { return }
+        state.withLock { $0.clocks[id] = Int64(standing.clock) - Int64(uptime / 10_000) }
     }
 
     /// Called after every newer map from now on, on a thread that may block.
@@ -235,7 +249,7 @@ package final class MapService: Sendable {
             .reserveObject, .restoreTable,
             .putRow, .updateTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status, .replication,
             .workers,
-            .setWorker, .verifyObject, .program, .users, .identity, .savings:
+            .setWorker, .verifyObject, .program, .users, .identity, .savings, .clock:
             call.reply(.failed(StorageFailure(.malformed, "not about the cluster map")))
         }
     }
@@ -378,7 +392,9 @@ package final class MapService: Sendable {
         var random = surroundings.random
         for (id, peer) in peers.shuffled(using: &random).prefix(Self.asked) {
             let began = surroundings.clock.ticks
+            let askedAt = surroundings.uptime.nanoseconds
             ask(peer.remote, .readMap(newerThan: version), on: eventLoop) { [weak self] reply in
+                if let standing = reply.mapStanding { self?.sampleClock(standing, of: id, askedAt: askedAt) }
                 self?.heard(reply, from: id, peer, began: began)
             }
         }
@@ -394,7 +410,11 @@ package final class MapService: Sendable {
             let known = file.current
             if standing.version < known.version { tell(peer, known) }
             noteClock(standing, id, began: began)
-        default: state.withLock { $0.probes[id] = Probe() }
+        default:
+            state.withLock { state in
+                state.probes[id] = Probe()
+                state.clocks[id] = nil
+            }
         }
     }
 
@@ -444,6 +464,15 @@ package final class MapService: Sendable {
         timeout: TimeAmount = MapService.answerTimeout, _ then: @escaping @Sendable (StorageReply) -> Void
     ) {
         eventLoop.execute { node.ask(request, within: timeout, on: eventLoop).whenSuccess(then) }
+    }
+}
+
+extension StorageReply {
+    var mapStanding: MapStanding? {
+        switch self {
+        case .map(let standing, _), .mapStanding(let standing): standing
+        default: nil
+        }
     }
 }
 

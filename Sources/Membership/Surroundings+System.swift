@@ -2,7 +2,6 @@ import Access
 import ClusterMap
 import Daemon
 package import Logging
-import NIOConcurrencyHelpers
 package import NIOCore
 package import StorageWire
 
@@ -30,20 +29,16 @@ private struct SystemThreads: Threads {
 }
 
 private final class SystemSignal: Signal, @unchecked Sendable {
-    // Unchecked: the lock guards `posts`. Its value is whether there are any.
-    private let lock = ConditionLock(value: false)
-    private var posts = 0
+    // Unchecked: only the one waiting thread touches `taken`.
+    private let posts = Wakeup()
+    private var taken: UInt64 = 0
 
-    func post() {
-        lock.lock()
-        posts += 1
-        lock.unlock(withValue: true)
-    }
+    func post() { posts.change() }
 
     func wait(seconds: Double) -> Bool {
-        guard lock.lock(whenValue: true, timeoutSeconds: seconds) else { return false }
-        posts -= 1
-        lock.unlock(withValue: posts > 0)
+        posts.wait(after: taken, nanoseconds: UInt64(max(0, seconds) * 1e9))
+        guard posts.changes > taken else { return false }
+        taken += 1
         return true
     }
 }

@@ -81,7 +81,7 @@ package final class ObjectServer: StorageHandler {
             .replication(.tables), .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap,
             .replication(.rows), .replication(.fetchTables), .replication(.head), .replication(.list),
             .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows), .program, .users,
-            .savings,
+            .savings, .clock,
             .identity:
             call.reply(.failed(StorageFailure(.malformed, "not for an object server")))
         }

@@ -78,7 +78,7 @@ package final class NodeHandler: StorageHandler {
             let ids = devices.withLock { $0.logs.keys.sorted() }
             call.reply(.savings(ids.map { DeviceSavings(device: $0, bytes: bytesSavedByCompression(on: $0)) }))
         case .program, .identity, .workers, .setWorker, .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap,
-            .users:
+            .users, .clock:
             process(request, call)
         }
     }

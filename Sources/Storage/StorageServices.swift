@@ -113,7 +113,7 @@ package final class StorageServices: Sendable {
             replicas: { rings.now.replicas(of: $0, policy: $1, container: $2) })
         replicator = ObjectReplicator(
             server: objects, eventLoop: group.next(), logger: logger, interval: times.interval,
-            reclaimAfter: times.reclaimAfter, now: { Timestamp(ticks: clock.ticks) },
+            reclaimAfter: times.reclaimAfter, now: { Timestamp(ticks: clock.earliestTicks) },
             ringsVersion: { rings.now.version },
             rowTarget: { rings.now.rowTarget(of: $0, policy: $1, onDevice: $2) },
             isEventual: { rings.now.isEventual($0) },
@@ -129,7 +129,7 @@ package final class StorageServices: Sendable {
                     Set(rings.now.objects[0].devices.compactMap { $0.map { UInt16(truncatingIfNeeded: $0.id) } })
                 },
                 settledSince: { [updater] in updater.settledSince }),
-            clientRequests: { [objects] in objects.clientRequestCount }, now: { Timestamp(ticks: clock.ticks) },
+            clientRequests: { [objects] in objects.clientRequestCount }, now: { Timestamp(ticks: clock.earliestTicks) },
             ringsVersion: { rings.now.version }
         ) {
             let rings = rings.now
@@ -137,7 +137,7 @@ package final class StorageServices: Sendable {
         }
         expirer = Expirer(
             server: objects, eventLoop: group.next(), logger: logger, interval: times.interval,
-            now: { clock.seconds }, rings: { rings.now.objectRings },
+            now: { clock.earliestSeconds }, rings: { rings.now.objectRings },
             rowTarget: { rings.now.rowTarget(of: $0, policy: $1, onDevice: $2) },
             replicas: { rings.now.replicas(of: $0, policy: $1, container: $2) })
         reaper = Self.reaper(of: containers, rings, times, surroundings)
@@ -164,7 +164,7 @@ package final class StorageServices: Sendable {
         return AccountReaper(
             eventLoop: eventLoop, workers: surroundings.workers, logger: surroundings.logger,
             interval: times.interval, delay: times.delayReaping,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak) { clock.ticks },
+            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
             source: TableSource(
                 devices: { Array(containers.devices.keys) },
                 page: { containers.deletedAccounts(on: $0, from: $1, limit: limit, eventLoop: eventLoop) },
@@ -179,7 +179,7 @@ package final class StorageServices: Sendable {
         let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
         return ContainerSync(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak) { clock.ticks },
+            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
             source: TableSource(
                 devices: { Array(containers.devices.keys) },
                 page: {
@@ -197,7 +197,7 @@ package final class StorageServices: Sendable {
         let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
         return UploadSweeper(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak) { clock.ticks },
+            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
             source: TableSource(
                 devices: { Array(containers.devices.keys) },
                 page: {
@@ -215,7 +215,7 @@ package final class StorageServices: Sendable {
         let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
         return LifecycleWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak) { clock.ticks },
+            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
             source: TableSource(
                 devices: { Array(containers.devices.keys) },
                 page: {
@@ -233,7 +233,7 @@ package final class StorageServices: Sendable {
         let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
         return NotificationWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak) { clock.ticks },
+            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
             source: TableSource(
                 devices: { Array(containers.devices.keys) },
                 page: {
@@ -251,7 +251,7 @@ package final class StorageServices: Sendable {
         let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
         return InventoryWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak) { clock.ticks },
+            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
             keys: surroundings.objectKeys,
             source: TableSource(
                 devices: { Array(containers.devices.keys) },
@@ -270,7 +270,7 @@ package final class StorageServices: Sendable {
         let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
         return ReplicationWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak) { clock.ticks },
+            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
             keys: surroundings.objectKeys,
             source: TableSource(
                 devices: { Array(containers.devices.keys) },

@@ -1,3 +1,4 @@
+package import Daemon
 import Synchronization
 
 /// When something was written: 10-microsecond ticks since 1970 (OpenStack Swift's unit) and 14 bits that tell writes of one tick apart.
@@ -45,10 +46,13 @@ package struct Timestamp: RawRepresentable, Hashable, Comparable, Sendable {
     package static func < (left: Timestamp, right: Timestamp) -> Bool { left.rawValue < right.rawValue }
 }
 
-/// Gives timestamps that never go back and never repeat in one process, whatever the wall clock does.
+/// Gives timestamps that never repeat in one process, and go back only to leave a time that is more than a day ahead.
 package final class TimestampSource: Sendable {
-    private let now: @Sendable () -> UInt64
+    package let clock: WallClock
     private let last: Atomic<UInt64>
+    /// The newest of those that are more than a day ahead. They are counted apart, so that replacing one object from a
+    /// wrong clock does not date every later write into the future.
+    private let lastAhead = Atomic<UInt64>(0)
     private let tieBreak: UInt64
     /// Writes that meet the same newer one are made again in different ticks by most proxies: what overrules one of them must not be above the others.
     private static let steps: UInt64 = 64
@@ -56,9 +60,13 @@ package final class TimestampSource: Sendable {
     /// - Parameters:
     ///   - tieBreak: a number that no other source of the cluster has; only its low 13 bits count.
     ///   - now: the wall clock in 10-microsecond ticks.
-    package init(tieBreak: UInt64, now: @escaping @Sendable () -> UInt64) {
+    package convenience init(tieBreak: UInt64, now: @escaping @Sendable () -> UInt64) {
+        self.init(tieBreak: tieBreak, clock: WallClock(now))
+    }
+
+    package init(tieBreak: UInt64, clock: WallClock) {
         self.tieBreak = tieBreak & (Timestamp.overruling - 1)
-        self.now = now
+        self.clock = clock
         last = Atomic(0)
     }
 
@@ -72,18 +80,33 @@ package final class TimestampSource: Sendable {
         UInt64(node) << 3 | (start & 3) << 1 | (isOfWorkers ? 1 : 0)
     }
 
-    /// A timestamp newer than every one that this source gave before, and newer than `floor`.
+    /// A timestamp newer than `floor`, and than every one that this source gave before unless that is over a day ahead.
     package func next(after floor: Timestamp = .never) -> Timestamp {
-        let wall = now()
+        let wall = clock.latestTicks
+        let horizon = wall &+ UInt64(ClockTrust.day)
+        let least = max(wall, floor.ticks &+ 1 &+ (tieBreak >> 3) % Self.steps)
+        guard least <= horizon else {
+            lastAhead.max(least &- 1, ordering: .relaxed)
+            return Timestamp(ticks: lastAhead.wrappingAdd(1, ordering: .relaxed).newValue, tieBreak: tieBreak)
+        }
         while true {
             let previous = last.load(ordering: .relaxed)
-            let ticks = max(wall, previous &+ 1, floor.ticks &+ 1 &+ (tieBreak >> 3) % Self.steps)
+            // With a margin, so that timestamps just above the horizon are not given again.
+            let isCorrected = previous > horizon &+ WallClock.ticksPerSecond
+            if isCorrected { lastAhead.max(previous, ordering: .relaxed) }
+            let ticks = isCorrected ? least : max(least, previous &+ 1)
             if last.compareExchange(expected: previous, desired: ticks, ordering: .relaxed).exchanged {
                 return Timestamp(ticks: ticks, tieBreak: tieBreak)
             }
         }
     }
 
-    /// The wall clock in ticks, for expiry and reports; it may go back.
-    package func wallTicks() -> UInt64 { now() }
+    /// The wall clock in ticks, for signatures and reports; it may go back.
+    package func wallTicks() -> UInt64 { clock.ticks }
+
+    /// The time by which things expire or are unlocked, in seconds since 1970; see `WallClock.earliestTicks`.
+    package var trustedSeconds: Int64 { clock.earliestSeconds }
+
+    /// The time from which expiry and retention are counted; see `WallClock.latestTicks`.
+    package var datingTicks: UInt64 { clock.latestTicks }
 }

@@ -25,7 +25,7 @@ import Testing
         for time in stride(from: Self.start, through: end, by: 1200) {
             kept.append(BackupName(time: time, kind: .automatic))
             if time / 1200 == manual.time / 1200 { kept.append(manual) }
-            let expired = BackupName.expired(among: kept, days: 30, now: time)
+            let expired = BackupName.expired(among: kept.map { ($0, $0.time) }, days: 30, now: time, latest: time)
             kept.removeAll(where: expired.contains)
         }
         let times = [(3, 1200), (49, 3600), (31, 86_400)].flatMap { count, step in
@@ -36,7 +36,8 @@ import Testing
 
     @Test func theNewestOutliveAClockThatJumps() {
         let names = (0..<10).map { BackupName(time: Self.start + $0 * 3600, kind: .automatic) }
-        #expect(BackupName.expired(among: names, days: 30, now: Self.start * 2) == Array(names.prefix(7)))
+        let (entries, now) = (names.map { ($0, $0.time) }, Self.start * 2)
+        #expect(BackupName.expired(among: entries, days: 30, now: now, latest: now) == Array(names.prefix(7)))
     }
 
     @Test func aBackupIsDueEveryHourAndAfterChangesButNotAllTheTime() {

@@ -1,3 +1,4 @@
+import Daemon
 import Glibc
 import NIOCore
 import PlatformKit
@@ -33,13 +34,14 @@ import VirtualDisk
 
     deinit { rmdir(scratch) }
 
-    private func backups(_ migrations: [String] = migrations, merge: @escaping ServiceTables.Step = { _, _ in })
-        -> CloudBackups
-    {
+    private func backups(
+        _ migrations: [String] = migrations, clock: WallClock = .system,
+        merge: @escaping ServiceTables.Step = { _, _ in }
+    ) -> CloudBackups {
         let service = CloudBackups.Service(
             place.name, path: place.path, ServiceTables(migrations: migrations, merge: merge))
         return CloudBackups(
-            services: [service], archive: BackupArchive(store: store), scratch: scratch, world: .system())
+            services: [service], archive: BackupArchive(store: store), scratch: scratch, world: .system(clock: clock))
     }
 
     private func ids(_ table: String) throws -> [String] {
@@ -101,11 +103,23 @@ import VirtualDisk
         #expect(try ids("node") == ["child", "root"])
     }
 
+    @Test func aClockThatIsAYearAheadDeletesNothingAndLeavesTheOrder() throws {
+        let system = WallClock.system
+        let ahead: @Sendable () -> UInt64 = { system.ticks + 365 * UInt64(ClockTrust.day) }
+        let wrong = WallClock(ahead, earliest: { system.ticks }, latest: ahead)
+        var names = try (0..<5).map { _ in try backups().create(.manual) }
+        try backups().archive.prune(days: 1, clock: wrong)
+        names.append(try backups(clock: wrong).create(.manual))
+        names.append(try backups().create(.manual))
+        #expect(try backups().archive.names() == names)
+    }
+
     @Test func pruningLeavesOnlyTheChunksOfBackups() throws {
         let backups = backups()
         let names = try (0..<5).map { _ in try backups.create(.manual) }
         _ = try store.put("chunks/\(BackupName(time: 0, kind: .automatic))/interrupted/a-0", ByteBuffer(), if: .absent)
-        try backups.archive.prune(days: 1, now: names[0].time + 2 * 86_400)
+        try backups.archive.prune(
+            days: 1, clock: WallClock { UInt64(names[0].time + 2 * 86_400) * WallClock.ticksPerSecond })
         #expect(try backups.archive.names() == Array(names.suffix(3)))
         #expect(try store.list(prefix: "chunks/", after: "", limit: 100).count == 3)
     }

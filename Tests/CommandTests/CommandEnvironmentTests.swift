@@ -36,6 +36,13 @@ import Testing
         #expect(throws: CommandError.self) { try with(variables) { try arguments("serve") } }
     }
 
+    @Test func anOptionWithOneValueIsNotGivenTwo() {
+        func repeated(_ typed: String...) -> [String] { CommandEnvironment.repeatedOptions(in: typed, of: Serve.self) }
+        #expect(repeated("--sample-port", "1", "--sample-port=2") == ["sample-port"])
+        #expect(repeated("--sample-port", "1", "--sample-port=1", "--", "--sample-port=2") == [])
+        #expect(repeated("--sample-cache", "--sample-disk=/a", "--sample-cache", "--sample-disk=/b") == [])
+    }
+
     @Test func aMisspeltVariableIsNamed() {
         let unknown = with(["PROT": "80", "PORT": "80"]) { CommandEnvironment.unknownVariables(for: [Serve.self]) }
         #expect(unknown.filter { $0.contains("SAMPLE") } == ["RINGFORT_SAMPLE_PROT"])

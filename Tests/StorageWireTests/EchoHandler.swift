@@ -1,3 +1,4 @@
+import Daemon
 import Logging
 import NIOCore
 import Ring
@@ -64,6 +65,7 @@ final class EchoHandler: StorageHandler {
             call.reply(.map(MapStanding(node: [1], version: version + 1, clock: 2), ByteBuffer(bytes: [3])))
         case .changeMap(let change): call.reply(.mapChanged(change))
         case .users(let query): call.reply(.users(UserPage(lines: ByteBuffer(bytes: query.after), isWhole: true)))
+        case .clock: call.reply(.clock(NodeClock.Status(believed: 1)))
         case .savings: call.reply(.savings([DeviceSavings(device: 1, bytes: 2)]))
         case .program:
             call.reply(.program(ProgramReport(version: "1", build: "2", wire: WireVersion.spoken)))

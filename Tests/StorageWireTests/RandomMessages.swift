@@ -1,3 +1,4 @@
+import Daemon
 import NIOCore
 import Ring
 import StorageWire
@@ -23,8 +24,8 @@ struct RandomMessages {
 
     init(seed: UInt64) { generator = SeededGenerator(seed: seed) }
 
-    static let requestKinds = 45
-    static let replyKinds = 36
+    static let requestKinds = 46
+    static let replyKinds = 37
 
     private mutating func putRow() -> PutRow {
         var put = PutRow(table: table(), row: row())
@@ -99,6 +100,7 @@ struct RandomMessages {
                         put: timestamp())))
         case 42: .identity(buffer(500))
         case 43: .savings
+        case 45: .clock(confirms: below(2) == 0)
         case 44: .readRange(ReadRange(address: address(), offset: length(), length: below(ReadRange.maximumLength + 1)))
         case 35: .deleteAccount(DeleteAccount(table: table(), timestamp: timestamp(), account: bytes(256)))
         default: .replication(replication(kind))
@@ -236,6 +238,7 @@ struct RandomMessages {
         case 28: flag() ? .map(standing(), buffer(70_000)) : .mapChanged(buffer(500))
         case 30: .program(program())
         case 34: .identity(buffer(500))
+        case 36: .clock(NodeClock.Status(believed: Int64(below(1 << 32)), jump: -Int64(below(1 << 32)), held: 7))
         case 35: .savings((0..<below(5)).map { DeviceSavings(device: integer(), bytes: Int64($0) << 40) })
         case 33: .users(UserPage(lines: buffer(70_000), isWhole: flag()))
         default:

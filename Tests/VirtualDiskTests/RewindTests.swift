@@ -6,7 +6,11 @@ import Testing
 @testable import VirtualDisk
 
 struct RewindTests {
-    private final class Clock: Sendable { let seconds = Atomic<UInt64>(1) }
+    private final class Clock: Sendable {
+        let seconds = Atomic<UInt64>(1)
+        /// A jump that is not believed.
+        let error = Atomic<UInt64>(0)
+    }
 
     private static let second: Int64 = 1_000_000
     private let time = Clock()
@@ -14,7 +18,13 @@ struct RewindTests {
     private let library: DiskLibrary
 
     init() throws {
-        let clock = WallClock { [time] in time.seconds.load(ordering: .relaxed) * WallClock.ticksPerSecond }
+        let trusted: @Sendable () -> UInt64 = { [time] in
+            time.seconds.load(ordering: .relaxed) * WallClock.ticksPerSecond
+        }
+        let shown: @Sendable () -> UInt64 = { [time] in
+            trusted() + time.error.load(ordering: .relaxed) * WallClock.ticksPerSecond
+        }
+        let clock = WallClock(shown, earliest: trusted, latest: shown)
         let keys = KeyCounter()
         store = MemoryDiskStore(clock: clock)
         library = DiskLibrary(store: store, limits: .tiny, clock: clock) { keys.next() }
@@ -44,6 +54,24 @@ struct RewindTests {
         #expect(try library.historyBytes(of: "d") == 0 && store.storedBytes < 2 * 8192)
         for second: Int64 in [30, 1101] {
             #expect(throws: DiskError.self) { try library.snapshot("d", at: second * Self.second, as: "s") }
+        }
+    }
+
+    @Test func aClockThatWasAheadLosesNoHistory() throws {
+        let session = try library.attach("d")
+        let wrong = 20...25
+        for second in 2...60 {
+            time.seconds.store(UInt64(second), ordering: .relaxed)
+            time.error.store(wrong.contains(second) ? 365 * 86_400 : 0, ordering: .relaxed)
+            try session.write(.pattern(second, count: 8192), at: 0)
+            _ = try session.maintain()
+            try library.collectGarbage { true }
+        }
+        try session.close()
+        for second in 2...60 where !wrong.contains(second) {
+            try library.snapshot("d", at: Int64(second) * Self.second, as: "s")
+            #expect(try library.openSnapshot("s").read(0..<8192) == .pattern(second, count: 8192), "\(second)")
+            try library.deleteSnapshot("s")
         }
     }
 

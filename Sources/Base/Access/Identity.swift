@@ -16,6 +16,8 @@ package struct Identity: Sendable, Hashable {
 
     /// The caller's unique name, `account:user` for v1 users; for logs and for ownership of S3 objects.
     package var user: [UInt8]
+    /// Of a user of the identity service, whose `user` is an id: the name that policies' conditions compare.
+    package var userName: [UInt8]?
     /// Storage accounts (`AUTH_...`) that the caller owns.
     package var ownedAccounts: [[UInt8]]
     /// What an ACL may name: account, `account:user`, further groups, Keystone roles.

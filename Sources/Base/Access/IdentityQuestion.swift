@@ -36,6 +36,10 @@ package struct IdentityEnvelope: Sendable {
 
     private static let (question, answer) = (Array("question".utf8), Array("answer".utf8))
 
+    /// The user's name travels as a group with this first byte. Older nodes refuse a further field, and no ACL can name
+    /// such a group.
+    private static let nameMark: UInt8 = 0
+
     package init(clusterKey: ClusterKey) { box = SealedBox(key: clusterKey.derive("identity questions")) }
 
     package func seal(_ question: IdentityQuestion) throws(CryptographyError) -> [UInt8] {
@@ -64,9 +68,10 @@ package struct IdentityEnvelope: Sendable {
     package func seal(_ answer: IdentityAnswer) throws(CryptographyError) -> [UInt8] {
         var texts: [[UInt8]] = []
         if let identity = answer.identity {
+            let groups = identity.groups + (identity.userName.map { [[Self.nameMark] + $0] } ?? [])
             texts = [
                 answer.secret, identity.user, [identity.isResellerAdmin ? 1 : 0, identity.isService ? 1 : 0],
-                ByteStrings.encode(identity.ownedAccounts), ByteStrings.encode(identity.groups),
+                ByteStrings.encode(identity.ownedAccounts), ByteStrings.encode(groups),
                 ByteStrings.encode(identity.memberships.flatMap { [$0.project, $0.user] }),
                 withUnsafeBytes(of: answer.expiry.bigEndian) { Array($0) }, identity.accountOfGroups ?? [],
             ]
@@ -99,9 +104,11 @@ package struct IdentityEnvelope: Sendable {
             Identity.Membership(project: pairs[$0], user: pairs[$0 + 1])
         }
         var identity = Identity(
-            user: texts[1], ownedAccounts: accounts, groups: groups, memberships: memberships,
+            user: texts[1], ownedAccounts: accounts, groups: groups.filter { $0.first != Self.nameMark },
+            memberships: memberships,
             isResellerAdmin: texts[2][0] == 1, isService: texts[2][1] == 1,
             allowedRequests: texts.count > 8 ? rules : nil)
+        identity.userName = groups.last { $0.first == Self.nameMark }.map { Array($0.dropFirst()) }
         identity.accountOfGroups = texts[7].isEmpty ? nil : texts[7]
         return IdentityAnswer(
             identity: identity, secret: texts[0], expiry: texts[6].reduce(0) { $0 << 8 | UInt64($1) })

@@ -4,9 +4,28 @@ import Synchronization
 /// The time of day as a value that is handed in, so that tests and the simulation can bring their own.
 package struct WallClock: Sendable {
     private let read: @Sendable () -> UInt64
+    private let earliest: @Sendable () -> UInt64
+    private let latest: @Sendable () -> UInt64
 
     /// - Parameter read: the time in 10-microsecond ticks since 1970; it may go back.
-    package init(_ read: @escaping @Sendable () -> UInt64) { self.read = read }
+    package init(_ read: @escaping @Sendable () -> UInt64) { self.init(read, earliest: read, latest: read) }
+
+    /// A clock that may be in doubt; see `NodeClock`.
+    package init(
+        _ read: @escaping @Sendable () -> UInt64, earliest: @escaping @Sendable () -> UInt64,
+        latest: @escaping @Sendable () -> UInt64
+    ) {
+        self.read = read
+        self.earliest = earliest
+        self.latest = latest
+    }
+
+    /// A time that has surely been reached. Whatever deletes or unlocks by date goes by this.
+    package var earliestTicks: UInt64 { earliest() }
+    package var earliestSeconds: Int64 { Int64(earliest() / Self.ticksPerSecond) }
+
+    /// The time for dating what will expire: a clock that has jumped back does not make it older.
+    package var latestTicks: UInt64 { latest() }
 
     /// The time now in 10-microsecond ticks since 1970 (the unit of OpenStack Swift's `X-Timestamp`).
     package var ticks: UInt64 { read() }

@@ -5,7 +5,8 @@ package import ClusterMap
 package var clusterCommands: [any ParsableCommand.Type] {
     [
         NodeCommand.self, DeviceCommand.self, StatusCommand.self, EncryptionCommand.self, PolicyCommand.self,
-        RebalanceCommand.self, WorkersCommand.self, BenchCommand.self, BackupCommand.self, UserCommand.self,
+        RebalanceCommand.self, WorkersCommand.self, ClockCommand.self, BenchCommand.self, BackupCommand.self,
+        UserCommand.self,
         KeyCommand.self, RingCommand.self,
     ]
 }

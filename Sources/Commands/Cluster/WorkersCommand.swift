@@ -172,15 +172,30 @@ struct WorkersCommand: ParsableCommand {
                   ringfort workers pace auditor 0 --data ./data
                 """)
         @Argument(help: "The name of a worker.") var name: String
-        @Argument(help: "Units per second, such as 200 or 32MiB; 0 for no limit.", transform: OptionValues.size)
-        var pace: Int64
+        @Argument(help: "Units per second, such as 200, or 32MiB for a worker that counts bytes; 0 for no limit.")
+        var pace: String
         @OptionGroup var options: Options
 
         func validate() throws {
-            guard pace >= 0 else { throw ValidationError("a pace is a number of units per second, or 0 for no limit") }
+            guard try OptionValues.size(pace) >= 0 else { throw ValidationError("a pace is a number of units per second, or 0 for no limit") }
         }
 
-        func run() throws { try options.ask([.setWorker(SetWorker(name: name, change: .pace(pace)))]) }
+        func run() throws {
+            if Int64(pace) == nil, let unit = try unit(), unit != WorkerUnit.bytes.rawValue {
+                throw CommandError("\(name) counts \(unit), not bytes: give a plain number of \(unit) per second")
+            }
+            try options.ask([.setWorker(SetWorker(name: name, change: .pace(OptionValues.size(pace))))])
+        }
+
+        /// `nil` if this node has no such worker.
+        private func unit() throws -> String? {
+            let directory = ClusterDirectory(options.store.data)
+            let client = try NodeClient(identity: directory.open())
+            defer { client.close() }
+            let node = try NodeFile.read(from: directory)
+            let workers = try WorkersCommand.reports(in: client.ask(.workers, host: node.host, port: node.storagePort))
+            return workers.first { $0.name == name }?.unit
+        }
     }
 }
 

@@ -104,6 +104,20 @@ package struct CommandEnvironment {
         return definitions(of: options).contains { typed.contains($0.name) }
     }
 
+    /// The options that take one value and are given several different ones. The parser would keep only the last.
+    package static func repeatedOptions(in arguments: [String], of command: any ParsableCommand.Type) -> [String] {
+        var values: [String: Set<String>] = [:]
+        let options = Array(arguments.prefix { $0 != "--" })
+        for (index, argument) in options.enumerated() where argument.hasPrefix("--") {
+            let parts = argument.dropFirst(2).split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
+            let value = parts.count > 1 ? String(parts[1]) : options.dropFirst(index + 1).first ?? ""
+            values[String(parts[0]), default: []].insert(value)
+        }
+        guard values.values.contains(where: { $0.count > 1 }) else { return [] }
+        return definitions(of: command).filter { !$0.isFlag && !$0.isRepeating && values[$0.name]?.count ?? 0 > 1 }.map(
+            \.name)
+    }
+
     private static var variables: [String] {
         ProcessEnvironment.all.filter { $0.hasPrefix(prefix) }.map { entry in String(entry.prefix { $0 != "=" }) }
     }

@@ -44,7 +44,10 @@ extension ContainerServer {
             change.decide { () throws(WireError) in try TableTransition.update(info, rows: stats.total.rows, by: update)
             }
         }
-        submit(write, to: update.table, call: call, completion: change)
+        // On a full store, the owner may have to change a policy or a lifecycle rule in order to delete.
+        let removes = update.metadata.allSatisfy(\.value.isEmpty)
+        let access: ReserveAccess = update.creates ? .none : removes ? .essential : .limited
+        submit(write, to: update.table, reserveAccess: access, call: call, completion: change)
     }
 
     func restoreTable(_ restore: RestoreTable, call: ServerCall) {
@@ -54,7 +57,7 @@ extension ContainerServer {
                 try TableTransition.restore(info, rows: stats.total.rows, by: restore)
             }
         }
-        submit(write, to: restore.table, call: call, completion: change)
+        submit(write, to: restore.table, reserveAccess: .essential, call: call, completion: change)
     }
 
     func deleteTable(_ delete: DeleteTable, call: ServerCall) {
@@ -66,7 +69,7 @@ extension ContainerServer {
                     at: delete.timestamp)
             }
         }
-        submit(write, to: delete.table, call: call, completion: change)
+        submit(write, to: delete.table, reserveAccess: .essential, call: call, completion: change)
     }
 }
 
@@ -79,7 +82,7 @@ extension ContainerServer {
         let write = Write.tableInfo(delete.table.key) { info, _ in
             change.decide { () throws(WireError) in try TableTransition.delete(account: info, by: delete) }
         }
-        submit(write, to: delete.table, call: call, completion: change)
+        submit(write, to: delete.table, reserveAccess: .essential, call: call, completion: change)
     }
 }
 

@@ -188,13 +188,14 @@ final class CommitStream: @unchecked Sendable {
                     return
                 }
             }
-            isFull = isAtReserve && !mayUseReserve(queued.reserveAccess)
+            isFull = isAtReserve && !mayUseReserve(queued.reserveAccess, for: queued.operation)
             finish(queued, decide(queued.operation))
         }
     }
 
-    private func mayUseReserve(_ access: ReserveAccess) -> Bool {
-        access != .none && space.room(with: access, segmentSize: configuration.segmentSize) > Int64(buffer.count)
+    private func mayUseReserve(_ access: ReserveAccess, for operation: Operation) -> Bool {
+        if access == .essential, case .write(let write) = operation, write.isBookkeeping { return true }
+        return access != .none && space.room(with: access, segmentSize: configuration.segmentSize) > Int64(buffer.count)
     }
 
     /// What the index has of an operation is on its way to the processor before that is decided.

@@ -66,6 +66,16 @@ package final class ListedWrite: Sendable {
 }
 
 extension Write {
+    /// Whether it is an empty object, a row or a table's head.
+    var isBookkeeping: Bool {
+        switch self {
+        case .put(_, _, _, .inline(let body), _): body.readableBytes == 0
+        case .listed(let listed): listed.write.isBookkeeping
+        case .row, .tableInfo: true
+        default: false
+        }
+    }
+
     /// The staged body that becomes the object's.
     var blob: StagedBlob? {
         switch self {

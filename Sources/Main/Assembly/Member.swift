@@ -91,7 +91,8 @@ final class Member: Sendable {
     /// - Parameter provider: `nil`: there is none here.
     func share(_ provider: (any IdentityProvider)?) {
         let envelope = IdentityEnvelope(clusterKey: identity.accessKey)
-        door.open(provider.map { MemberDoor.IdentityDesk(provider: $0, envelope: envelope) })
+        let clock = proxy?.clock.forServices ?? .system
+        door.open(provider.map { MemberDoor.IdentityDesk(provider: $0, envelope: envelope, clock: clock) })
     }
 
     /// The node of the map that this is.
@@ -111,6 +112,7 @@ final class Member: Sendable {
         _ places: MemberOptions.Places, replication: ReplicationTimes, isFounding: Bool, process: ServerProcess
     ) throws {
         map.hearNewestMap()
+        try process.clock.start(map: map)
         let node = try node()
         guard let map = map.map else { return }
         try checkBuilders(map)
@@ -121,7 +123,7 @@ final class Member: Sendable {
         let start = try RandomBytes.makeUInt64()
         let storage = try StorageAssembly(
             devices: devices, directory: directory, clusterID: identity.clusterID, rings: rings, nodes: nodes,
-            group: process.group, workers: process.workers, replication: replication,
+            group: process.group, workers: process.workers, clock: process.clock, replication: replication,
             tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: true, start: start),
             objectKeys: ObjectKeys(clusterKey: identity.accessKey),
             isFounding: isFounding && devices.allSatisfy(\.isEmpty), before: last,
@@ -156,7 +158,7 @@ final class Member: Sendable {
             proxy = try ProxyAssembly(
                 directory: directory, identity: identity, rings: rings.now, nodes: nodes, settings: map.proxySettings,
                 listen: places.listen, port: places.port, certificates: certificates, frontend: frontend,
-                group: process.group, workers: process.workers, buffers: process.buffers,
+                group: process.group, workers: process.workers, buffers: process.buffers, clock: process.clock,
                 registry: process.registry,
                 tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: false, start: start),
                 joins: JoinService(secrets: directory.joinSecrets(identity), map: self.map, workers: process.workers),
@@ -292,11 +294,12 @@ final class MemberDoor: StorageHandler {
     struct IdentityDesk: Sendable {
         let provider: any IdentityProvider
         let envelope: IdentityEnvelope
+        let clock: WallClock
 
         /// - Parameter then: is called on any thread; `nil` for what no node of the cluster has asked, and while the database can't be reached.
         func answer(_ sealed: [UInt8], then: @escaping @Sendable ([UInt8]?) -> Void) {
             guard let question = envelope.question(sealed) else { return then(nil) }
-            let now = UInt64(clamping: WallClock.system.seconds)
+            let now = UInt64(clamping: clock.seconds)
             guard let asked = provider as? any DistantIdentityProvider, !asked.knows(question, now: now) else {
                 return then(known(question, now))
             }
@@ -354,7 +357,7 @@ final class MemberDoor: StorageHandler {
             .reserveObject, .restoreTable,
             .putRow, .updateTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status, .replication,
             .workers, .setWorker,
-            .verifyObject, .savings:
+            .verifyObject, .savings, .clock:
             guard let devices = inside.withLock({ $0?.devices }) else { return refuse(call) }
             devices.handle(request, call: call)
         case .users(let query):

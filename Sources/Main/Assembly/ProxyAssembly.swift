@@ -22,6 +22,7 @@ final class ProxyAssembly: Sendable {
     let users: UserDirectory
     let buffers: BufferBudget
     let frontend: Frontend
+    let clock: ClockKeeper
     let application: ProxyRouter
     let registry: MetricsRegistry
     private let inUse: RingsInUse
@@ -35,7 +36,7 @@ final class ProxyAssembly: Sendable {
         directory: ClusterDirectory, identity: ClusterIdentity, rings: ClusterRings, nodes: any NodeDirectory,
         settings values: ClusterSettings, listen: String, port: Int, certificates: ClientCertificates?,
         frontend: Frontend, group: MultiThreadedEventLoopGroup,
-        workers: WorkerPool, buffers: BufferBudget,
+        workers: WorkerPool, buffers: BufferBudget, clock keeper: ClockKeeper,
         registry: MetricsRegistry, tieBreak: UInt64, joins: JoinService? = nil,
         storage: StorageAssembly? = nil, nodesLacking: Gateway.VersionCheck? = nil, logger: Logger
     ) throws {
@@ -52,13 +53,14 @@ final class ProxyAssembly: Sendable {
         for problem in Setting.problems(in: values.values) {
             logger.warning("A stored setting is invalid; set it again", metadata: ["problem": "\(problem)"])
         }
-        let clock = WallClock.system
+        self.clock = keeper
+        let clock = keeper.forStore
         let cluster = rings.cluster(nodes)
         inUse = RingsInUse(cluster, version: rings.version)
         policies = Mutex(cluster.policies)
         users = try UserDirectory(
             store: directory.users(identity), clusterKey: identity.accessKey, now: UInt64(clock.seconds))
-        let timestamps = TimestampSource(tieBreak: tieBreak) { clock.ticks }
+        let timestamps = TimestampSource(tieBreak: tieBreak, clock: clock)
         let api = Gateway(
             users: users, constraints: Constraints(),
             metrics: try ProxyMetrics(registry: registry, recorder: frontend.recorder),

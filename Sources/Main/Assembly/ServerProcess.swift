@@ -20,6 +20,7 @@ final class ServerProcess {
     let buffers: BufferBudget
     let log: StructuredLog
     let logger: Logger
+    let clock: ClockKeeper
     private let lock: DirectoryLock
 
     /// Threads for work that may block: cold reads, bytes of large bodies, hashes.
@@ -34,6 +35,8 @@ final class ServerProcess {
         self.log = log
         buffers = try BufferBudget.make(mebibytes: bufferMemory, cores: System.coreCount, registry: registry)
         logger = Logger(label: "ringfort", factory: log.handler)
+        clock = try ClockKeeper(directory: directory, logger: logger)
+        try clock.register(on: registry)
         group = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
         workers = WorkerPool(
             threads: Self.workerThreads, backgroundThreads: max(1, min(System.coreCount / 2, Self.workerThreads / 2)),
@@ -76,6 +79,7 @@ final class ServerProcess {
     }
 
     func end() {
+        clock.stop()
         workers.close()
         try? group.syncShutdownGracefully()
         log.drain()

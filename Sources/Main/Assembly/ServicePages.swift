@@ -42,11 +42,11 @@ final class ServicePages: WebPages, ImageDownloads {
                 throw client.isClosed ? Fault.ending : Fault(502, "Downloading \(url) has failed: \(error).")
             }
         }
-        let stream = try reporting { try client.open(outgoing) }
-        guard stream.head.status == 200 else {
-            throw Fault(502, "Downloading \(url) has failed: the response has status \(stream.head.status).")
+        let stream = try reporting { try ResumingDownload(outgoing, client: client) }
+        guard stream.status == 200 else {
+            throw Fault(502, "Downloading \(url) has failed: the response has status \(stream.status).")
         }
-        return try take(Self.length(of: stream)) { try reporting { try stream.next().map { ByteBuffer(bytes: $0) } } }
+        return try take(stream.length) { try reporting { try stream.next().map { ByteBuffer(bytes: $0) } } }
     }
 
     private func downloadForUser<Result>(
@@ -58,11 +58,11 @@ final class ServicePages: WebPages, ImageDownloads {
         request.allowsAddress = { [allowed = allowedNetworks()] in AddressRange.isPublic($0, orIn: allowed) }
         let url = request.url
         let start = ContinuousClock.now
-        let stream = try reportingImportFailure(of: url, since: start) { try client.open(request) }
-        guard stream.head.status == 200 else {
-            throw Self.importFailure("\(url.authority) responded with status \(stream.head.status)")
+        let stream = try reportingImportFailure(of: url, since: start) { try ResumingDownload(request, client: client) }
+        guard stream.status == 200 else {
+            throw Self.importFailure("\(url.authority) responded with status \(stream.status)")
         }
-        return try take(Self.length(of: stream)) { [self] in
+        return try take(stream.length) { [self] in
             try reportingImportFailure(of: url, since: start) { try stream.next().map { ByteBuffer(bytes: $0) } }
         }
     }
@@ -73,10 +73,6 @@ final class ServicePages: WebPages, ImageDownloads {
         request.maxRedirects = maxRedirects
         request.minProgressBytes = minBytesPerMinute
         return request
-    }
-
-    private static func length(of stream: HTTPResponseStream) -> Int64? {
-        stream.head.header("Content-Length").flatMap { Int64($0) }
     }
 
     /// Posts JSON to a user's webhook, under the address rules of downloads, and returns the status.

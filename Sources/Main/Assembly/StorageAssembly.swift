@@ -67,7 +67,7 @@ final class StorageAssembly: Sendable {
     ///   - isFounding: whether empty devices are those of a new cluster; else they join others that have data.
     init(
         devices: [Device], directory: ClusterDirectory, clusterID: String, rings: CurrentRings,
-        nodes: any NodeDirectory, group: any EventLoopGroup, workers: WorkerPool,
+        nodes: any NodeDirectory, group: any EventLoopGroup, workers: WorkerPool, clock: ClockKeeper,
         replication: ReplicationTimes, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, isFounding: Bool,
         before: ClusterRings? = nil, logger: Logger
     ) throws {
@@ -93,11 +93,12 @@ final class StorageAssembly: Sendable {
         services = StorageServices(
             logs: logs, names: Self.names(devices), rings: rings, times: replication,
             surroundings: StorageServices.Surroundings(
-                nodes: nodes, group: group, workers: workers, clock: .system, tieBreak: tieBreak,
+                nodes: nodes, group: group, workers: workers, clock: clock.forStore, tieBreak: tieBreak,
                 objectKeys: objectKeys, logger: logger)
         ) { request, call in
             switch request {
             case .program: call.reply(.program(.own))
+            case .clock(let confirms): clock.handle(confirms: confirms, call: call)
             case .workers: own.list(call)
             case .setWorker(let message): own.set(message, call)
             default:

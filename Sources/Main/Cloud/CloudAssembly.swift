@@ -66,10 +66,10 @@ final class CloudAssembly: Sendable {
         let secrets = try FernetKeys(directory: Self.secrets(directory))
         let pages = proxy.pages()
         self.pages = pages
+        let clock = proxy.clock.forServices
         let identity = try IdentityService(
             path: Self.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
-            ask: { [pages] in try pages.ask($0) }
-        ) { WallClock.system.seconds }
+            ask: { [pages] in try pages.ask($0) }, trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
         self.identity = identity
         workers = WorkerPool(
             named: "cloud", threads: Self.workerThreads, backgroundThreads: Self.hashingThreads)
@@ -86,7 +86,7 @@ final class CloudAssembly: Sendable {
         let service = identity.service
         let turns = try Turns(named: "import")
         self.turns = turns
-        let world = World.system()
+        let world = World.system(clock: clock)
         let events = try EventPost(host: places.host, world: world, logger: logger, settingsOf: proxy)
         self.events = events
         var imagesService: Service
@@ -109,7 +109,7 @@ final class CloudAssembly: Sendable {
                 protections: protections, limit: { [identity] in try identity.limit($0, of: "image", for: $1) },
                 tell: { events.tell($0, of: "image") },
                 caller: service.caller
-            ) { WallClock.system.seconds }
+            ) { clock.seconds }
             imagesService = images.service
             imagesService.formerCaller = identity.formerCaller
             let context = try ServiceContext(

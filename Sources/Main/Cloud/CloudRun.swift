@@ -133,8 +133,9 @@ final class CloudRun: Sendable {
         of cloud: CloudAssembly, _ tables: CloudTables, _ proxy: ProxyAssembly, _ logger: Logger
     ) throws -> [PeriodicTask] {
         let schedule = BackupSchedule(
-            world: .system(), days: { proxy.cloudBackupDays }, changeMark: { try cloud.changeMark() },
-            backups: { try tables.backups(in: proxy.cloudStores) })
+            world: .system(clock: proxy.clock.forServices), days: { proxy.cloudBackupDays },
+            changeMark: { try cloud.changeMark() },
+            backups: { try tables.backups(in: proxy.cloudStores, clock: proxy.clock.forServices) })
         return try [schedule.chore].start(logger: logger)
     }
 

@@ -1,6 +1,7 @@
 import BlockStorage
 import CloudBackups
 import Compute
+import Daemon
 import Databases
 import Identity
 import Images
@@ -70,13 +71,15 @@ struct CloudTables: Sendable {
         }
     }
 
-    func backups(in stores: Stores) throws -> CloudBackups {
+    /// - Parameter clock: the node's own. A command goes by the node's file.
+    func backups(in stores: Stores, clock: WallClock? = nil) throws -> CloudBackups {
         let all = Self.all {
             Dictionary(stores.consistent.map { (Int($0), stores.open("volumes", $0)) }) { first, _ in first }
         }
         return CloudBackups(
             services: all.map { CloudBackups.Service($0.name, path: path($0.name), $0.tables) },
-            archive: try stores.archive(), scratch: "\(CloudAssembly.directory(directory))/copies", world: .system())
+            archive: try stores.archive(), scratch: "\(CloudAssembly.directory(directory))/copies",
+            world: .system(clock: clock ?? ClockFile(directory).clock))
     }
 }
 

@@ -109,7 +109,7 @@ struct ReplicationOptions: ParsableArguments {
     @Option(help: .hidden)
     var clockOffsetMs: Int64 = 0
 
-    private static let longestClockOffset: Int64 = 86_400_000
+    private static let longestClockOffset: Int64 = 3650 * 86_400_000
 
     func validate() throws {
         guard (0.1...86_400).contains(replicateEvery) else {
@@ -122,7 +122,7 @@ struct ReplicationOptions: ParsableArguments {
             throw ValidationError("--delay-reaping is a number of seconds from 0 to \(Self.longestDelay)")
         }
         guard abs(clockOffsetMs) <= Self.longestClockOffset else {
-            throw ValidationError("--clock-offset-ms is a day at most")
+            throw ValidationError("--clock-offset-ms is ten years at most")
         }
         WallClock.shiftSystem(milliseconds: clockOffsetMs)
     }

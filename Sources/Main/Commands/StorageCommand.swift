@@ -43,6 +43,7 @@ struct StorageCommand: ServingCommand {
         try directory.refuseErasureCoding()
         let process = try ServerProcess(
             directory: ClusterDirectory(data), log: try server.makeLog(), bufferMemory: server.bufferMemory)
+        try process.clock.start()
         let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher)
         let credentials = try identity.wireCredentials()
         let nodes = NodeTable()
@@ -58,7 +59,8 @@ struct StorageCommand: ServingCommand {
         let storage = try StorageAssembly(
             devices: devices, directory: ClusterDirectory(data), clusterID: identity.clusterID,
             rings: CurrentRings(rings),
-            nodes: nodes, group: process.group, workers: process.workers, replication: replication.times,
+            nodes: nodes, group: process.group, workers: process.workers, clock: process.clock,
+            replication: replication.times,
             tieBreak: try RandomBytes.makeUInt64(), isFounding: devices.allSatisfy(\.isEmpty), logger: process.logger)
         let remote = table.connect(
             except: (server.listen, port, LocalNode(handler: storage.handler)), group: process.group,
@@ -136,6 +138,7 @@ struct ProxyCommand: ServingCommand {
         try directory.refuseErasureCoding()
         let process = try ServerProcess(
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
+        try process.clock.start()
         let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher)
         let nodes = NodeTable()
         let remote = DeviceTable(rings).connect(
@@ -153,7 +156,7 @@ struct ProxyCommand: ServingCommand {
         let proxy = try ProxyAssembly(
             directory: directory, identity: identity, rings: rings, nodes: nodes, settings: settings,
             listen: server.listen, port: port, certificates: certificates, frontend: frontend, group: process.group,
-            workers: process.workers, buffers: process.buffers, registry: process.registry,
+            workers: process.workers, buffers: process.buffers, clock: process.clock, registry: process.registry,
             tieBreak: try RandomBytes.makeUInt64(),
             logger: process.logger)
         let address = "\(encryption.scheme)://\(Quoting.authority(server.listen, proxy.listener.address.port ?? port))"

@@ -42,9 +42,10 @@ extension ObjectServer {
         ExpiryIndex.note(update.head, of: key, timestamp: update.timestamp.rawValue, in: log, self, on: call.eventLoop)
         let write = Write.updateMetadata(
             key, timestamp: update.timestamp.rawValue, baseDataTimestamp: update.base.rawValue, metadata: update.head)
+        // On a full store, the owner may have to lift a legal hold in order to delete.
         submit(
             write, to: log, at: update.address, call: call, timestamp: update.timestamp, row: update.row,
-            source: .head(update.head, policy: update.address.policy))
+            source: .head(update.head, policy: update.address.policy), reserveAccess: .limited)
     }
 
     /// The device of a write. Who names a row counts on the device as a primary: it must be one, or a proxy with an older ring would acknowledge what those

@@ -24,6 +24,8 @@ package struct BackupArchive: Sendable {
         /// What the services' rows looked like, and how long copying them took.
         let changeMark: String
         var milliseconds: Int64
+        /// Above that of every earlier backup, and at least the trusted time in seconds. Without it, the name's time.
+        var sequence: Int64?
         package internal(set) var bytes: Int64 = 0
         var files: [File] = []
     }
@@ -40,9 +42,20 @@ package struct BackupArchive: Sendable {
 
     package init(store: any DiskStore) { self.store = store }
 
-    /// Oldest first.
-    package func names() throws -> [BackupName] {
+    /// In the order in which they were taken, whatever the clock said.
+    package func names() throws -> [BackupName] { try entries().map(\.name) }
+
+    /// By the times in their names. This reads no manifest.
+    func namesByTime() throws -> [BackupName] {
         try objects(under: "backups/").compactMap { BackupName($0.dropFirst("backups/".count)) }.sorted()
+    }
+
+    func entries() throws -> [BackupName.Entry] {
+        try namesByTime().map { name in
+            do { return (name, try manifest(of: name)?.sequence ?? name.time) } catch is Failure {
+                return (name, name.time)
+            }
+        }.sorted { ($0.sequence, $0.name) < ($1.sequence, $1.name) }
     }
 
     /// `nil` if there is no such backup.
@@ -96,8 +109,10 @@ package struct BackupArchive: Sendable {
     }
 
     /// Deletes the backups that have expired, and what interrupted ones have left a day ago or more.
-    func prune(days: Int, now: Int64) throws {
-        let expired = BackupName.expired(among: try names(), days: days, now: now)
+    func prune(days: Int, clock: WallClock) throws {
+        let now = clock.earliestSeconds
+        let latest = Int64(clock.latestTicks / WallClock.ticksPerSecond)
+        let expired = BackupName.expired(among: try entries(), days: days, now: now, latest: latest)
         try store.delete(expired.map { "backups/\($0)" })
         let chunks = Dictionary(grouping: try objects(under: "chunks/")) {
             $0.split(separator: "/").dropFirst().first ?? ""

@@ -8,6 +8,9 @@ package struct BackupName: Sendable, Hashable, Comparable, CustomStringConvertib
         case beforeRestore = "-before-restore"
     }
 
+    /// A backup and its place in the order; see `BackupArchive.Manifest.sequence`.
+    typealias Entry = (name: BackupName, sequence: Int64)
+
     /// In seconds since 1970.
     package let time: Int64
     package let kind: Kind
@@ -36,15 +39,21 @@ package struct BackupName: Sendable, Hashable, Comparable, CustomStringConvertib
     }
 
     /// Those that retention drops. For `days` it keeps the first automatic one of each day (UTC), and all others.
-    static func expired(among names: [BackupName], days: Int, now: Int64) -> [BackupName] {
+    ///
+    /// - Parameters:
+    ///   - entries: oldest first.
+    ///   - now: the trusted time.
+    ///   - latest: a name more than an hour after this is from a wrong clock, and is dated by its sequence.
+    static func expired(among entries: [Entry], days: Int, now: Int64, latest: Int64) -> [BackupName] {
         var (hours, dates): (Set<Int64>, Set<Int64>) = ([], [])
-        return names.sorted().dropLast(newestKept).filter { name in
-            let age = now - name.time
+        return entries.dropLast(newestKept).filter { name, sequence in
+            let time = name.time > latest + 3600 ? sequence : name.time
+            let age = now - time
             guard age <= Int64(days) * 86_400 else { return true }
             guard name.kind == .automatic else { return false }
-            let isFirstOfHour = hours.insert(name.time / 3600).inserted
-            let isFirstOfDay = dates.insert(name.time / 86_400).inserted
+            let isFirstOfHour = hours.insert(time / 3600).inserted
+            let isFirstOfDay = dates.insert(time / 86_400).inserted
             return !isFirstOfDay && !(isFirstOfHour && age <= hoursKept * 3600)
-        }
+        }.map(\.name)
     }
 }

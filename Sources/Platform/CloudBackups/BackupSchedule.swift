@@ -48,7 +48,7 @@ package final class BackupSchedule: Sendable {
         guard days > 0, (world.monotonic.nanoseconds - startedAt) / 1000 >= Self.delay else {
             return
         }
-        let (mark, now) = (try changeMark(), world.clock.seconds)
+        let (mark, now) = (try changeMark(), world.latest / 1_000_000)
         guard newest.withLock({ $0?.isOutdated(by: mark, at: now) ?? true }) else { return }
         let backups = try backups()
         func isDue(after name: BackupName?) throws -> Bool {
@@ -59,10 +59,10 @@ package final class BackupSchedule: Sendable {
             return found.isOutdated(by: mark, at: now)
         }
         // After any other kind, the rows may have been restored.
-        let last = try backups.archive.names().last { $0.time < now + 60 }
+        let last = try backups.archive.namesByTime().last { $0.time < now + 60 }
         guard try isDue(after: last?.kind == .automatic ? last : nil) else { return }
         // First, so that a full store gets room.
-        try backups.archive.prune(days: days, now: now)
+        try backups.archive.prune(days: days, clock: world.clock)
         _ = try isDue(after: backups.create(.automatic, changeMark: mark))
     }
 }

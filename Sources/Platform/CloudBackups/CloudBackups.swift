@@ -86,7 +86,7 @@ package struct CloudBackups: Sendable {
 
     /// Passes over those that are damaged.
     private func readNewest(since oldest: BackupName, to directory: () throws -> String) throws -> BackupName {
-        for name in try archive.names().reversed() where name > oldest {
+        for name in try archive.names().reversed().prefix(while: { $0 != oldest }) {
             do { try archive.read(name, to: directory()) } catch is BackupArchive.Failure { continue }
             return name
         }
@@ -116,12 +116,13 @@ package struct CloudBackups: Sendable {
         -> BackupName
     {
         // A later name than every other, also where clocks differ by a little: the newest stands in for a lost database.
-        let now = world.clock.seconds
-        var time = max(now, try archive.names().last { $0.time < now + 60 }.map { $0.time + 1 } ?? now)
+        let (now, entries) = (world.latest / 1_000_000, try archive.entries())
+        var time = max(now, entries.map(\.name.time).filter { $0 < now + 60 }.max().map { $0 + 1 } ?? now)
+        let sequence = max(world.clock.earliestSeconds, entries.last.map { $0.sequence + 1 } ?? 0)
         while true {
             let name = BackupName(time: time, kind: kind)
             let manifest = BackupArchive.Manifest(
-                attempt: world.newID(), changeMark: changeMark, milliseconds: milliseconds)
+                attempt: world.newID(), changeMark: changeMark, milliseconds: milliseconds, sequence: sequence)
             if try archive.write(name, files: services.map(\.member.name), in: copy, manifest) { return name }
             time += 1
         }

@@ -15,11 +15,14 @@ struct Authentication: Sendable {
     let endpoints = LocalEndpoints()
     /// Seconds since 1970.
     let now: @Sendable () -> Int64
+    /// The time by which expired rows are deleted.
+    let trustedNow: @Sendable () -> Int64
 
     init(
         database: Database, keys: FernetKeys, passwords: Passwords, oauth: OAuthTokens, directories: Directories,
-        now: @escaping @Sendable () -> Int64
+        trustedNow: @escaping @Sendable () -> Int64, now: @escaping @Sendable () -> Int64
     ) {
+        self.trustedNow = trustedNow
         self.database = database
         self.keys = keys
         self.passwords = passwords
@@ -452,7 +455,7 @@ struct Authentication: Sendable {
         }
         guard let id = facts.token.auditIDs.first else { return .done }
         return try database.write { rows in
-            try rows.run("DELETE FROM revocation WHERE expires < ?", [.integer(now() - Self.window)])
+            try rows.run("DELETE FROM revocation WHERE expires < ?", [.integer(trustedNow() - Self.window)])
             try rows.run(
                 "INSERT OR IGNORE INTO revocation VALUES (?, ?)", [.blob(id), .integer(facts.token.expires)])
             return .done

@@ -20,16 +20,17 @@ package final class IdentityService: Sendable {
     ///   - now: seconds since 1970.
     package init(
         path: String, keys: FernetKeys, secrets: FernetKeys, ask: @escaping WebQuestion.Ask,
-        now: @escaping @Sendable () -> Int64
+        trustedNow: (@Sendable () -> Int64)? = nil, now: @escaping @Sendable () -> Int64
     ) throws {
+        let trustedNow = trustedNow ?? now
         database = try Database(path: path, migrations: Schema.migrations)
         self.secrets = secrets
         credentials = Credentials(database: database, keys: secrets, now: now)
         authentication = Authentication(
             database: database, keys: keys,
             passwords: Passwords(database: database, credentials: credentials, now: now),
-            oauth: OAuthTokens(database: database, secrets: secrets, now: now),
-            directories: Directories(database: database, secrets: secrets, now: now), now: now)
+            oauth: OAuthTokens(database: database, secrets: secrets, trustedNow: trustedNow, now: now),
+            directories: Directories(database: database, secrets: secrets, now: now), trustedNow: trustedNow, now: now)
         federation = FederatedSignIn(
             authentication: authentication, secrets: secrets, providers: OpenIDProviders(ask: ask, now: now))
     }
@@ -120,7 +121,8 @@ package final class IdentityService: Sendable {
             + managed(regions, isForAll: true) + managed(Resources(kind: .service, database: database))
             + managed(endpoints)
             + managed(Resources(kind: .policy, database: database)) + ProjectTags(database: database).routes
-            + Trusts(database: database, now: authentication.now).routes + credentials.routes
+            + Trusts(database: database, trustedNow: authentication.trustedNow, now: authentication.now).routes
+            + credentials.routes
             + ApplicationCredentials(database: database, now: authentication.now).routes
             + AccessRules(database: database).routes + Limits(database: database).routes
             + DomainConfiguration(database: database, secrets: secrets, now: authentication.now).routes

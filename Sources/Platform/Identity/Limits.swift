@@ -56,6 +56,11 @@ struct Limits: Sendable {
         ]
     }
 
+    /// By service, until an administrator registers a limit. Sizes are in MiB.
+    private static let builtIn: [String: [String: Int64]] = [
+        "image": ["image_count_total": 10_000, "image_size_total": 2 << 20, "image_stage_total": 1 << 20]
+    ]
+
     /// How much of a resource a project may have in this region; `nil`: any.
     ///
     /// - Parameter service: its type, such as `image`.
@@ -70,7 +75,7 @@ struct Limits: Sendable {
                 ORDER BY region_id IS NULL LIMIT 1
                 """, [.text(project), .text(service), .text(resource), .text(Catalog.ownRegion)])
         }
-        return row?.integer("amount").flatMap { $0 < 0 ? nil : $0 }
+        return (row?.integer("amount") ?? Self.builtIn[service]?[resource]).flatMap { $0 < 0 ? nil : $0 }
     }
 
     // MARK: What everybody may have

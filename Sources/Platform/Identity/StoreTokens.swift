@@ -118,6 +118,7 @@ package final class StoreTokens: IdentityProvider {
             user: bytes(caller.user.id), ownedAccounts: [], groups: [], memberships: [],
             isResellerAdmin: caller.hasCloudRole("ResellerAdmin"), isService: caller.isService,
             allowedRequests: caller.allowedRequests)
+        identity.userName = bytes(caller.user.name)
         guard case .project(let project, let domain) = caller.scope else { return identity }
         identity.groups = caller.roles.sorted().map(bytes)
         identity.accountOfGroups = StorageAccount.name(of: project.id.utf8)

@@ -8,6 +8,7 @@ import SQL
 struct Trusts: Sendable {
     let database: Database
     /// Seconds since 1970.
+    let trustedNow: @Sendable () -> Int64
     let now: @Sendable () -> Int64
 
     private static let path = "/v3/OS-TRUST/trusts"
@@ -158,7 +159,8 @@ struct Trusts: Sendable {
             UPDATE trust SET expires = ?2
             WHERE trustor_user_id = ?1 AND remaining_uses = 0 AND (expires IS NULL OR expires > ?2)
             """, [.text(trustor), .integer(now() + Authentication.lifetime)])
-        try rows.run("DELETE FROM trust WHERE trustor_user_id = ? AND expires <= ?", [.text(trustor), .integer(now())])
+        try rows.run(
+            "DELETE FROM trust WHERE trustor_user_id = ? AND expires <= ?", [.text(trustor), .integer(trustedNow())])
         guard try count(Self.isUsable) < Self.most else {
             throw Fault(403, "A user gives \(Self.most) trusts at most: delete some.")
         }

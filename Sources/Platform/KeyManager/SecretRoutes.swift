@@ -66,7 +66,8 @@ struct SecretRoutes: Sendable {
         }
         return try context.create(secret, call) { rows in
             try rows.run(
-                "DELETE FROM secret WHERE project_id = ? AND expires_at <= ?", [.text(owner.project), .integer(now)])
+                "DELETE FROM secret WHERE project_id = ? AND expires_at <= ?",
+                [.text(owner.project), .integer(context.world.trusted)])
         }
     }
 

@@ -17,6 +17,8 @@ package final class Leases: Sendable {
 
     /// Seconds after the last renewal at which another node may take a lease over.
     package static let lifetime: Int64 = 15
+    /// A lease that ends later was written by a wrong clock, and does not count.
+    private static let maxSecondsLeft: Int64 = 900
     private static let renewalInterval = Duration.seconds(3)
 
     private struct State {
@@ -80,7 +82,8 @@ package final class Leases: Sendable {
     package func isTaken(_ name: String, in rows: SQLConnection) throws -> Bool {
         guard let row = try rows.row("SELECT * FROM lease WHERE name = ?", [.text(name)]) else { return false }
         if row.text("process") == process { return state.withLock { $0.held[name] != nil } }
-        return row.text("node") != node && row.integer("expires_at") ?? 0 > clock.seconds
+        let left = (row.integer("expires_at") ?? 0) - clock.seconds
+        return row.text("node") != node && (1...Self.maxSecondsLeft).contains(left)
     }
 
     /// Stops renewing. Leases that were not released expire.

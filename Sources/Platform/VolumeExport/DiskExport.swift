@@ -5,7 +5,6 @@ import Glibc
 import LocalNode
 import Logging
 import NBD
-import NIOConcurrencyHelpers
 import NIOCore
 import VirtualDisk
 
@@ -75,7 +74,7 @@ struct DiskExport {
             end.open()
             follower.join()
         }
-        let library = DiskLibrary(store: store)
+        let library = DiskLibrary(store: store, clock: ClockFile(ClusterDirectory(data)).clock)
         func attach() throws -> DiskSession { try isReadOnly ? library.attachReadOnly(disk) : library.attach(disk) }
         let session: DiskSession
         let firmware: FirmwareState?
@@ -181,18 +180,14 @@ struct DiskExport {
 
 /// Opens once, for any number of waiting threads.
 private final class Latch: Sendable {
-    private let condition = ConditionLock(value: false)
+    private let openings = Wakeup()
 
-    func open() {
-        condition.lock()
-        condition.unlock(withValue: true)
-    }
+    func open() { openings.change() }
 
     /// Returns whether it is open.
     func wait(seconds: Double) -> Bool {
-        guard condition.lock(whenValue: true, timeoutSeconds: seconds) else { return false }
-        condition.unlock()
-        return true
+        openings.wait(after: 0, nanoseconds: UInt64(max(0, seconds) * 1e9))
+        return openings.changes > 0
     }
 }
 

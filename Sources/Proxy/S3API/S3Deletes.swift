@@ -203,8 +203,9 @@ final class S3ObjectDelete: ObjectRequest {
     }
 
     private func remove(_ target: ObjectTarget, _ version: VersionChoice?, bypassing: Bool) {
-        S3Deletion(request: self, target: target, condition: DeleteCondition(head), isBypassing: bypassing) {
-            [self] result in
+        S3Deletion(
+            request: self, target: target.forDeletion, condition: DeleteCondition(head), isBypassing: bypassing
+        ) { [self] result in
             switch result {
             case .failure(let error): fail(error)
             case .success(let done):
@@ -334,7 +335,8 @@ final class S3ObjectsDelete: S3DocumentRequest {
             guard isAllowed else { return then(.failure(S3Error(.accessDenied))) }
             askToBypassGovernance(facts, key: item.key) { [self] isBypassing in
                 S3Deletion(
-                    request: self, target: target, condition: item.condition, isBypassing: isBypassing, completion: then
+                    request: self, target: target.forDeletion, condition: item.condition, isBypassing: isBypassing,
+                    completion: then
                 ).run(version)
             }
         }

@@ -1,6 +1,7 @@
 import Access
 import HTTPServer
 import NIOCore
+import Ring
 import S3Protocol
 import StorageWire
 
@@ -59,6 +60,17 @@ extension GatewayRequest {
     static let lackingLock = S3Error(.invalidRequest, "Bucket is missing Object Lock Configuration")
 }
 
+extension ObjectRequest {
+    /// Has a changed retention or legal hold replicated, and responds.
+    fileprivate func finishLockChange() {
+        guard var target = target() else { return }
+        target.reserveAccess = .limited
+        target.queueForRemotes(loop) { [self] failure in
+            if let failure { fail(failure) } else { respond(.ok, headers()) }
+        }
+    }
+}
+
 /// GetObjectLockConfiguration.
 final class S3LockGet: GatewayRequest {
     override func run() {
@@ -114,11 +126,12 @@ final class S3RetentionPut: S3DocumentRequest {
     private func set(_ retention: Retention?, isBypassing: Bool) {
         // Looked at together with the change: of two at once the longer one counts.
         let change = { [self] (object: ObjectHead) -> ObjectHead? in
-            isRefused = !(object.retention?.allows(retention, bypassesGovernance: isBypassing, now: seconds) ?? true)
+            let now = loop.timestamps.trustedSeconds
+            isRefused = !(object.retention?.allows(retention, bypassesGovernance: isBypassing, now: now) ?? true)
             return isRefused ? nil : object.with(S3Item.retention, retention?.stored).lasting
         }
         changeObject(change) { [self] isFound in
-            if isFound { return respond(.ok, headers()) }
+            if isFound { return finishLockChange() }
             fail(isRefused ? S3Error(.accessDenied, "The object is locked") : S3Error(.noSuchKey))
         }
     }
@@ -150,7 +163,7 @@ final class S3LegalHoldPut: S3DocumentRequest {
         s3.fields = [MetadataItem(name: Array("x-amz-object-lock-legal-hold".utf8), value: status)]
         consultPolicyAsOwner("PutObjectLegalHold") { [self] in
             changeObject({ $0.with(S3Item.legalHold, status).lasting }) { [self] isFound in
-                if isFound { respond(.ok, headers()) } else { fail(OperationError(.notFound)) }
+                if isFound { finishLockChange() } else { fail(OperationError(.notFound)) }
             }
         }
     }

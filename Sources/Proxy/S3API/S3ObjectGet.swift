@@ -148,7 +148,7 @@ class S3ObjectGet: ObjectGet {
         }
         // An object that was sent as a whole is its own first part.
         guard number.decimal == 1 else {
-            fail(S3Error(.invalidPart))
+            fail(S3Error(.invalidPartNumber))
             return finish()
         }
         var view = view
@@ -183,7 +183,7 @@ class S3ObjectGet: ObjectGet {
     }
 
     override func declinePart(_ headers: ResponseHeaders) {
-        fail(S3Error(.invalidPart))
+        fail(S3Error(.invalidPartNumber))
         finish()
     }
 

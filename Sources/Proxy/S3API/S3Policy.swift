@@ -255,9 +255,9 @@ extension GatewayRequest {
         case "aws:currenttime": return [SwiftTimestamp.s3(timestampNow.ticks)]
         case "aws:epochtime": return one("\(gateway.now())".utf8)
         // With its path and without, as among principals.
-        case "aws:principalarn": return caller.map { [s3.signer?.user?.arn ?? $0.arn, $0.arn] }
-        case "aws:principalaccount": return caller.map { [s3.home ?? $0.home] }
-        case "aws:username": return caller.flatMap { $0.isRole ? nil : [$0.name] }
+        case "aws:principalarn": return caller.map { [s3.signer?.user?.arn ?? $0.projectARN ?? $0.arn, $0.arn] }
+        case "aws:principalaccount": return caller.map { [s3.home ?? $0.projectAccount ?? $0.home] }
+        case "aws:username": return caller.flatMap { $0.isRole ? nil : [$0.conditionName] }
         case "aws:principaltype": return one((caller.map { $0.isRole ? "AssumedRole" : "User" } ?? "Anonymous").utf8)
         case "s3:prefix": return s3.lookedFor.map { [$0] } ?? parameters.value(of: "prefix").map { one($0) }
         case "s3:delimiter": return parameters.value(of: "delimiter").map { one($0) }
@@ -322,7 +322,7 @@ extension S3Call {
 
     /// Whoever has signed, as policies know him.
     var caller: PolicyCaller? {
-        identity.map { PolicyCaller(accounts: canonicalIDs ?? [], user: $0.user) }
+        identity.map { PolicyCaller($0) }
     }
 
     /// What policies call an operation: another name where it is about one version.

@@ -1,4 +1,4 @@
-internal import Access
+package import Access
 
 /// Who asks, as policies name him.
 package struct PolicyCaller: Sendable {
@@ -10,10 +10,18 @@ package struct PolicyCaller: Sendable {
     package var service: [UInt8]?
     /// When it is no user, but the holder of a token of this provider.
     package var provider: FederatedPrincipal?
+    /// A user of the identity service, and the account of the token's project. Only conditions look at it.
+    private var projectUser: (account: [UInt8]?, name: [UInt8])?
 
     package init(accounts: [[UInt8]], user: [UInt8]) {
         self.accounts = accounts
         self.user = user
+    }
+
+    /// The holder of a token or a key.
+    package init(_ identity: Identity) {
+        self.init(accounts: identity.ownedAccounts, user: identity.user)
+        projectUser = identity.userName.map { (identity.accountOfGroups, $0) }
     }
 
     package init(service: String) {
@@ -37,6 +45,17 @@ package struct PolicyCaller: Sendable {
 
     /// Whether he is a user of an account, or owns it.
     package func belongs(to account: [UInt8]) -> Bool { account == home || accounts.contains(account) }
+
+    /// The value of `aws:username`.
+    package var conditionName: [UInt8] { projectUser?.name ?? name }
+
+    /// The value of `aws:PrincipalAccount` for a user of the identity service.
+    package var projectAccount: [UInt8]? { projectUser?.account }
+
+    /// The value of `aws:PrincipalArn` for a user of the identity service: `arn:aws:iam::AUTH_PROJECT:user/NAME`.
+    package var projectARN: [UInt8]? {
+        projectUser.map { Array("arn:aws:iam::".utf8) + ($0.account ?? home) + Array(":user/".utf8) + $0.name }
+    }
 
     /// Without the account.
     package var name: [UInt8] { Array(user.drop { $0 != UInt8(ascii: ":") }.dropFirst()) }

@@ -1,3 +1,4 @@
+internal import Daemon
 package import NIOCore
 
 extension StorageReply {
@@ -31,6 +32,7 @@ extension StorageReply {
         case users = 44
         case identity = 47
         case savings = 48
+        case clock = 50
     }
 
     private var kind: Kind {
@@ -62,6 +64,7 @@ extension StorageReply {
         case .mapChanged: .mapChanged
         case .program: .program
         case .savings: .savings
+        case .clock: .clock
         case .users: .users
         case .identity: .identity
         }
@@ -96,6 +99,7 @@ extension StorageReply {
         case .mapChanged(let result): return result
         case .program(let message): message.encode(into: &buffer)
         case .savings(let devices): devices.encode(into: &buffer)
+        case .clock(let status): status.encode(into: &buffer)
         case .users(let page): return page.encode(into: &buffer)
         case .identity(let answer): return answer
         }
@@ -138,6 +142,7 @@ extension StorageReply {
         case .mapChanged: self = .mapChanged(reader.rest())
         case .program: self = .program(try ProgramReport(from: &reader))
         case .savings: self = .savings(try [DeviceSavings](from: &reader))
+        case .clock: self = .clock(try NodeClock.Status(from: &reader))
         case .users: self = .users(try UserPage(from: &reader))
         case .identity: self = .identity(reader.rest())
         }

@@ -43,6 +43,7 @@ extension StorageRequest {
         case identity = 47
         case savings = 48
         case readRange = 49
+        case clock = 50
     }
 
     private var kind: Kind {
@@ -74,6 +75,7 @@ extension StorageRequest {
         case .changeMap: .changeMap
         case .program: .program
         case .savings: .savings
+        case .clock: .clock
         case .users: .users
         case .reserveObject: .reserveObject
         case .restoreTable: .restoreTable
@@ -101,6 +103,7 @@ extension StorageRequest {
         case .readTable(let address): buffer.write(address)
         case .listTable(let message): message.encode(into: &buffer)
         case .status, .workers, .program, .savings: break
+        case .clock(let confirms): buffer.write(confirms)
         case .setWorker(let message): message.encode(into: &buffer)
         case .verifyObject(let address): buffer.write(address)
         case .replication(let message): message.encode(into: &buffer)
@@ -153,6 +156,7 @@ extension StorageRequest {
         case .changeMap: self = .changeMap(reader.rest())
         case .program: self = .program
         case .savings: self = .savings
+        case .clock: self = .clock(confirms: try reader.flag())
         case .users: self = .users(try UserQuery(from: &reader))
         case .reserveObject: self = .reserveObject(try ReserveObject(from: &reader))
         case .restoreTable: self = .restoreTable(try RestoreTable(from: &reader))

@@ -1,3 +1,4 @@
+package import Daemon
 package import NIOCore
 
 /// Everything that one node asks of another's devices.
@@ -43,6 +44,8 @@ package enum StorageRequest: Sendable {
     case program
     /// What compression saves on the node's devices.
     case savings
+    /// The time that the node trusts, after it has accepted a jump of its clock if `confirms` is set.
+    case clock(confirms: Bool)
     /// Users of which the node knows something else than who asks.
     case users(UserQuery)
     /// What the identity service knows of a token or an access key, if it runs there: `Access.IdentityQuestion`, sealed.
@@ -93,6 +96,7 @@ package enum StorageReply: Sendable {
     case mapChanged(ByteBuffer)
     case program(ProgramReport)
     case savings([DeviceSavings])
+    case clock(NodeClock.Status)
     case users(UserPage)
     /// `Access.IdentityAnswer`, sealed. Empty: the service does not run there.
     case identity(ByteBuffer)

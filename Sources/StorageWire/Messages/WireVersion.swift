@@ -16,8 +16,9 @@ package struct WireVersion: RawRepresentable, Hashable, Comparable, Sendable, Cu
     package static let version7 = WireVersion(rawValue: 7)
     package static let version8 = WireVersion(rawValue: 8)
     package static let version9 = WireVersion(rawValue: 9)
+    package static let version10 = WireVersion(rawValue: 10)
     /// Those that this program speaks.
-    package static let spoken = version2...version9
+    package static let spoken = version2...version10
 
     package static func < (left: WireVersion, right: WireVersion) -> Bool { left.rawValue < right.rawValue }
 
@@ -45,6 +46,7 @@ extension StorageRequest {
         case .restoreTable: .version5
         case .identity: .version7
         case .savings, .readRange: .version9
+        case .clock: .version10
         }
     }
 

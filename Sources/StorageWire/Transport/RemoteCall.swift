@@ -72,7 +72,7 @@ extension StorageRequest {
             .readRange,
             .deleteTable, .deleteAccount, .readTable, .listTable, .status, .workers, .setWorker, .verifyObject,
             .replication, .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users,
-            .reserveObject, .restoreTable, .identity, .savings:
+            .reserveObject, .restoreTable, .identity, .savings, .clock:
             false
         }
     }

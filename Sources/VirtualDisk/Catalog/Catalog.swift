@@ -27,6 +27,9 @@ struct Catalog: Sendable {
     /// In microseconds since 1970.
     func now() -> Int64 { Int64(clock.ticks) * 10 }
 
+    /// The time by which histories expire.
+    func trustedTime() -> Int64 { Int64(clock.earliestTicks) * 10 }
+
     // MARK: Pointers
 
     func pointer(_ namespace: Namespace, _ id: String) throws -> Pointer? {
@@ -105,7 +108,7 @@ struct Catalog: Sendable {
                 guard !record.isDeleted, record.claim == head.position.epoch else { throw DiskError.fenced }
                 record.head = head
                 try change(&record)
-                record.advanceHistory(at: now())
+                record.advanceHistory(at: now(), trusted: trustedTime())
             }
         } catch DiskError.notFound { throw DiskError.fenced }
     }

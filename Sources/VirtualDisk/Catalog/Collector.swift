@@ -46,7 +46,9 @@ struct Collector {
         }
         let hasHistory = try catalog.history(of: record) != nil
         if hasHistory {
-            do { _ = try catalog.update(key) { $0.advanceHistory(at: catalog.now()) } } catch DiskError.noSpace {}
+            do {
+                _ = try catalog.update(key) { $0.advanceHistory(at: catalog.now(), trusted: catalog.trustedTime()) }
+            } catch DiskError.noSpace {}
         }
         let dropped = hasHistory ? nil : record.history?.key
         try reclaim(key, goesOn: goesOn) { record in

@@ -46,7 +46,9 @@ struct DiskRecord: Equatable, Sendable {
     /// The heads that the disk itself needs: the present one, and those of its past.
     var ownHeads: [Head] { isDeleted ? [] : [head] + (history?.roots ?? []) }
 
-    mutating func advanceHistory(at now: Int64) { history?.advance(to: head, at: now) }
+    mutating func advanceHistory(at now: Int64, trusted: @autoclosure () -> Int64) {
+        history?.advance(to: head, at: now, trusted: trusted())
+    }
 
     mutating func remove(history key: Key?) { if history?.key == key { history = nil } }
 

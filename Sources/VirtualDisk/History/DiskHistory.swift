@@ -19,6 +19,9 @@ struct DiskHistory: Equatable, Sendable {
     /// Every change of owner needs a mark, so very frequent ones shorten the history.
     private static let maximumMarks = 512
 
+    /// A time that is further ahead than this comes from a wrong clock.
+    static let maxLead: Int64 = 3600 * 1_000_000
+
     /// The heads whose maps must stay. Every other state in the history derives from one of them.
     var roots: [DiskRecord.Head] {
         marks.enumerated().filter { $0.offset == 0 || $0.element.head.position.sequence == 0 }.map(\.element.head)
@@ -26,12 +29,20 @@ struct DiskHistory: Equatable, Sendable {
 
     func earliest(at now: Int64) -> Int64 { max(marks[0].time, now - window) }
 
-    /// Follows the disk's head, and drops what has left the window.
-    mutating func advance(to head: DiskRecord.Head, at now: Int64) {
+    /// Follows the disk's head, and drops what has left the window by the trusted time.
+    mutating func advance(to head: DiskRecord.Head, at now: Int64, trusted: Int64) {
+        correctFutureMarks(now: now, trusted: trusted)
         let last = marks[marks.count - 1]
         let isDue = head.position.epoch != last.head.position.epoch || now - last.time >= window / Self.marksPerWindow
         if isDue { mark(head, at: now) }
-        forget(before: now - window)
+        forget(before: trusted - window)
+    }
+
+    /// Marks from a clock that was ahead would hide all later ones. They were made before now, so they get that time.
+    private mutating func correctFutureMarks(now: Int64, trusted: Int64) {
+        // If it is this clock that has jumped, the marks are right.
+        guard now - trusted < Self.maxLead else { return }
+        for index in marks.indices where marks[index].time > now + Self.maxLead { marks[index].time = now }
     }
 
     mutating func mark(_ head: DiskRecord.Head, at now: Int64) {

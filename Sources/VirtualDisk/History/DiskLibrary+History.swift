@@ -37,7 +37,7 @@ extension DiskLibrary {
 
     /// The earliest time that the disk can be rewound to; `nil` without a history.
     package func earliestTime(of disk: String) throws -> Int64? {
-        try catalog.history(of: catalog.disk(disk))?.earliest(at: catalog.now())
+        try catalog.history(of: catalog.disk(disk))?.earliest(at: catalog.trustedTime())
     }
 
     /// Counts the bytes that only the history keeps, by listing them. `nil` if the disk has changed meanwhile.

@@ -20,12 +20,25 @@ struct PastState {
     ///
     /// Uploads overtake each other, so there may be several, and any will do. The batches before it were sealed before
     /// its predecessor was stored, so they hold no later write. No flush can have completed beyond it.
+    ///
+    /// A batch from a clock that was ahead has no usable time. It counts only if a later batch is old enough.
     private func boundary(at time: Int64) throws -> LogPosition {
-        func wasStored(_ distance: UInt64) throws -> Bool {
-            let name = ObjectID(disk: disk, position: start.position.advanced(by: distance)).name(.batch)
-            let stored: Int64? = try waitFor { catalog.store.time(of: name, then: $0) }
-            return stored.map { $0 <= time } ?? false
+        let future = catalog.now() + DiskHistory.maxLead
+        let count = try countBatches { $0 <= time || $0 > future }
+        guard count > 0, try storedTime(count - 1).map({ $0 > time }) == true else {
+            return start.position.advanced(by: count)
         }
+        return try start.position.advanced(by: countBatches { $0 <= time })
+    }
+
+    private func storedTime(_ distance: UInt64) throws -> Int64? {
+        let name = ObjectID(disk: disk, position: start.position.advanced(by: distance)).name(.batch)
+        return try waitFor { catalog.store.time(of: name, then: $0) }
+    }
+
+    /// Searches for a batch that is missing or not included, right after one that is included.
+    private func countBatches(including isIncluded: (Int64) -> Bool) throws -> UInt64 {
+        func wasStored(_ distance: UInt64) throws -> Bool { try storedTime(distance).map(isIncluded) ?? false }
         var low: UInt64 = 0
         var high: UInt64 = 0
         while high < 1 << 56, try wasStored(high) {
@@ -36,7 +49,7 @@ struct PastState {
             let middle = (low + high) / 2
             if try wasStored(middle) { low = middle + 1 } else { high = middle }
         }
-        return start.position.advanced(by: low)
+        return low
     }
 
     /// The latest map between the mark and `end`. A listing that misses one only makes the replay longer.

@@ -301,7 +301,7 @@ private final class BothServers: StorageHandler {
             .workers, .setWorker,
             .replication(.tables), .replication(.rows), .replication(.fetchTables), .replication(.head),
             .replication(.list), .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows),
-            .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users, .identity, .savings:
+            .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users, .identity, .savings, .clock:
             containers.handle(request, call: call)
         }
     }

@@ -1,6 +1,8 @@
 import Access
 import ArgumentParser
+import CloudCommands
 import ClusterMap
+import Launch
 import Proxy
 import Ring
 
@@ -37,23 +39,31 @@ struct RemoteCommand: ParsableCommand {
         @Option(help: "The access key.") var accessKey: String
         @Option(help: ArgumentHelp("A file with the secret key; - is standard input.", valueName: "file"))
         var secretKeyFile: String
-        @Option(help: "The region for signatures.") var region = "us-east-1"
-        @Option(help: "An account that may replicate to it; repeat for several.") var account: [String] = []
+        @Option(help: "The region for signatures (default: us-east-1).") var region: String?
+        @Option(help: "An account or a project that may replicate to it; repeat for several.") var account: [String] =
+            []
         @Flag(help: "Let every account replicate to it.") var allAccounts = false
-        @Flag(help: "Send SSE-S3 and SSE-KMS objects without asking the remote to encrypt them.")
-        var allowUnencrypted = false
-        @Flag(help: "Replace a remote of this name, for example to change its key or accounts.") var replace = false
+        @Flag(
+            inversion: .prefixedNo, help: "Send SSE-S3 and SSE-KMS objects without asking the remote to encrypt them.")
+        var allowUnencrypted: Bool?
+        @Flag(help: "Change the remote of this name, for example its key. Options that you leave out stay.")
+        var replace = false
 
         func validate() throws {
-            guard account.isEmpty == allAccounts else {
+            guard account.isEmpty == allAccounts || replace && account.isEmpty else {
                 throw ValidationError("give either --account or --all-accounts")
             }
         }
 
         func run() throws {
+            let old = replace ? try Remote.all(in: options.ask { try $0.newestMap() }.settings)[name] : nil
+            guard old != nil || allAccounts || !account.isEmpty else {
+                throw ValidationError("give either --account or --all-accounts")
+            }
+            let accounts = allAccounts ? nil : account.isEmpty ? old?.accounts : try account.map(storageAccount)
             var remote = try Remote(
-                name: name, url: url, region: region, accounts: allAccounts ? nil : try account.map(storageAccount),
-                allowsUnencrypted: allowUnencrypted)
+                name: name, url: url, region: region ?? old?.region ?? "us-east-1", accounts: accounts,
+                allowsUnencrypted: allowUnencrypted ?? old?.allowsUnencrypted ?? false)
             let secret = try CommandEnvironment.contents(ofFile: secretKeyFile == "-" ? "/dev/stdin" : secretKeyFile)
             let keys = ObjectKeys(clusterKey: try ClusterDirectory(options.data).open().accessKey)
             try remote.setCredentials(accessKey: accessKey, secretKey: secret, keys: keys)
@@ -75,7 +85,21 @@ struct RemoteCommand: ParsableCommand {
             guard let path = StorePath(given), path.container == nil,
                 !given.contains(where: { $0.isWhitespace || ",:;*\"".contains($0) })
             else { throw CommandError("\(given.debugDescription) is not an account; repeat --account for several") }
-            return path.description
+            let directory = ClusterDirectory(options.data)
+            let users = try directory.users(directory.open()).load()
+            let isProjectID = path.account.count == "AUTH_".utf8.count + 32
+            guard !isProjectID, !users.list.contains(where: { StorageAccount.name(of: $0.account) == path.account })
+            else {
+                return path.description
+            }
+            // A project's account is named after its id.
+            let projects = (try? CloudSession.signIn(openrcIn: options.data).projectIDs(named: given)) ?? []
+            guard projects.count <= 1 else {
+                throw CommandError(
+                    "several projects are named \(given); use an id: \(projects.joined(separator: ", "))")
+            }
+            if projects.isEmpty { ProgressLog().step("There is no account or project \(given) yet.") }
+            return projects.first.map { "AUTH_\($0)" } ?? path.description
         }
     }
 

@@ -25,10 +25,15 @@ struct ReplicationCommand: ParsableCommand {
             }
             print("BUCKET".padded(32), "DESTINATION".padded(32), "BACKLOG".padded(8), "LAG".padded(8), "STATE")
             for report in reports {
-                let activity = report.isScanning ? "scanning the bucket" : report.backlog > 0 ? "sending" : "up to date"
+                let activity = report.isScanning ? "scanning the bucket" : report.backlog > 0 ? "sending" : nil
+                let states = [
+                    report.problem.isEmpty ? activity : report.problem,
+                    report.failed > 0 ? "\(report.failedText) key(s) failed, such as \(report.failedExample)" : nil,
+                ].compactMap { $0 }
                 print(
                     report.bucket.padded(32), report.destination.padded(32), report.backlogText.padded(8),
-                    Terminal.duration(report.lagSeconds).padded(8), report.problem.isEmpty ? activity : report.problem)
+                    Terminal.duration(report.lagSeconds).padded(8),
+                    states.isEmpty ? "up to date" : states.joined(separator: "; "))
             }
         }
 
@@ -38,6 +43,7 @@ struct ReplicationCommand: ParsableCommand {
                 JSONMember("remote_bucket", .string(report.remoteBucket)),
                 JSONMember("backlog", .integer(report.backlog)),
                 JSONMember("lag_seconds", .integer(Int(report.lagSeconds))),
+                JSONMember("failed_keys", .integer(report.failed)),
                 JSONMember("scanning", .bool(report.isScanning)),
                 JSONMember("problem", report.problem.isEmpty ? .null : .string(report.problem)),
             ])

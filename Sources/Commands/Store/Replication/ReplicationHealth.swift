@@ -10,8 +10,9 @@ enum ReplicationHealth {
     static func findings(map: ClusterMap, data: String) -> [Finding] {
         guard map.settings.keys.contains(where: { $0.hasPrefix(Remote.settingPrefix) }) else { return [] }
         do {
-            return try ReplicationClient(data: data).reports().compactMap {
-                finding(for: $0, data: Quoting.shell(data))
+            return try ReplicationClient(data: data).reports().flatMap { report in
+                [finding(for: report, data: Quoting.shell(data)), failure(in: report, data: Quoting.shell(data))]
+                    .compactMap { $0 }
             }
         } catch {
             return [
@@ -20,6 +21,16 @@ enum ReplicationHealth {
                     fix: "Fix the other problems first.")
             ]
         }
+    }
+
+    private static func failure(in report: ReplicationReport, data: String) -> Finding? {
+        guard report.failed > 0 else { return nil }
+        return .problem(
+            "replication-incomplete",
+            "Bucket \(report.bucket) has \(report.failedText) key(s) that could not be replicated to "
+                + "\(report.destination), such as \(report.failedExample).",
+            fix: "`ringfort replication verify \(Quoting.shell(report.bucket)) --data \(data)` lists them. Remove the "
+                + "cause, delete those versions, or leave them out with the rule's filter.")
     }
 
     private static func finding(for report: ReplicationReport, data: String) -> Finding? {
@@ -44,5 +55,6 @@ enum ReplicationHealth {
 
 extension ReplicationReport {
     var destination: String { "\(remote)/\(remoteBucket)" }
+    var failedText: String { "\(failed)\(failed >= Self.maxFailed ? "+" : "")" }
     var backlogText: String { "\(backlog)\(backlog >= Self.maxBacklog ? "+" : "")" }
 }

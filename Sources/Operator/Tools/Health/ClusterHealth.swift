@@ -1,4 +1,5 @@
 package import ClusterMap
+import Daemon
 import LocalNode
 package import PlatformKit
 import Ring
@@ -21,7 +22,7 @@ package struct ClusterHealth {
     }
 
     package var findings: [Finding] {
-        nodes.flatMap { nodeFindings($0) + deviceFindings($0) } + replicaFindings + layoutFindings
+        nodes.flatMap { nodeFindings($0) + deviceFindings($0) } + clockFindings + replicaFindings + layoutFindings
     }
 
     private func command(_ words: String) -> String { "`ringfort \(words) --data \(Quoting.shell(data))`" }
@@ -41,6 +42,19 @@ package struct ClusterHealth {
                 "clock-skew", "The clock of node \(name) is off by \(view.offset) s, so an older write can win.",
                 fix: "Run `timedatectl set-ntp true` on \(name) and on this machine.")
         ]
+    }
+
+    private var clockFindings: [Finding] {
+        let jumped = nodes.filter { $0.clock?.jump ?? 0 != 0 }
+        guard let status = jumped.first?.clock else { return [] }
+        let message =
+            "The clock of \(jumped.map(\.node.name).joined(separator: ", ")) has jumped "
+            + "\(status.jump > 0 ? "forward" : "back") by \(Terminal.duration(abs(status.jump))), to "
+            + "\(Moment.text(status.believed + status.jump)). "
+            + (status.jump > 0 ? "Nothing is deleted or unlocked by that date" : "New objects are not given that date")
+            + " until it has held for a day."
+        let fix = "If the date is wrong, correct the clock. If it is right, run \(command("clock confirm"))."
+        return [.problem("clock-jump", message, fix: fix)]
     }
 
     private func deviceFindings(_ view: NodeView) -> [Finding] {

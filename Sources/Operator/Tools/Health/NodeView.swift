@@ -1,5 +1,5 @@
 package import ClusterMap
-import Daemon
+package import Daemon
 package import JSON
 package import LocalNode
 import Membership
@@ -18,6 +18,8 @@ package struct NodeView {
     package var program: ProgramReport?
     /// Bytes that compression saves, by device.
     package var savedBytes: [UInt16: Int64] = [:]
+    /// `nil` when it did not say.
+    package var clock: NodeClock.Status?
     /// It runs a program from before programs said which they are.
     package var isOld = false
 
@@ -37,10 +39,12 @@ package struct NodeView {
             let program = client.client.begin(
                 .program, host: node.host, port: node.storagePort, timeout: Self.patience)
             let savings = client.client.begin(.savings, host: node.host, port: node.storagePort, timeout: Self.patience)
-            return (node, standing, program, savings)
+            let clock = client.client.begin(
+                .clock(confirms: false), host: node.host, port: node.storagePort, timeout: Self.patience)
+            return (node, standing, program, savings, clock)
         }
         let statuses = try client.statuses(map)
-        return try asked.map { node, reply, program, savings in
+        return try asked.map { node, reply, program, savings, clock in
             var view = NodeView(node: node, status: statuses[node.id])
             let (answer, began, ended) = try reply.wait()
             if case .mapStanding(let standing) = answer, standing.node == Array(node.id.utf8) {
@@ -55,6 +59,7 @@ package struct NodeView {
             if case .savings(let devices) = try savings.wait() {
                 for device in devices { view.savedBytes[device.device] = device.bytes }
             }
+            if case .clock(let status) = try clock.wait() { view.clock = status }
             return view
         }
     }

@@ -1,4 +1,6 @@
+import Access
 internal import CLDAP
+import Daemon
 import JSON
 
 /// A domain's `ldap` options, checked and with Keystone's defaults.
@@ -243,5 +245,17 @@ private struct OptionValues {
     private func value(_ name: String) -> JSONValue {
         if let value = options[name], value != .null { return value }
         return DomainOptions.defaults["ldap"]?.first { $0.name == name }?.value ?? .null
+    }
+}
+
+extension DirectorySettings {
+    /// libldap loads a file that is not plain PEM without complaint, and then trusts nobody.
+    static func checkAuthorities(in path: String) throws {
+        guard let bytes = try? AtomicFile.read(path, limit: 4 << 20), !bytes.contains("-----BEGIN ".utf8) else {
+            return
+        }
+        let isUTF16 = SavedText.utf8(bytes).contains("-----BEGIN ".utf8)
+        let fix = isUTF16 ? "is UTF-16; save it as UTF-8" : "is not PEM; convert DER with `openssl x509 -inform der`"
+        throw DirectoryError("the CA file \(path) \(fix)")
     }
 }

@@ -87,6 +87,7 @@ final class LDAPConnection: LDAPSearching {
         var (file, folder) = (settings.caFile, settings.caDirectory)
         // A connection with its own TLS settings inherits no authorities.
         if file == nil, folder == nil, settings.verifiesCertificate { (file, folder) = Self.systemAuthorities }
+        if let own = settings.caFile, settings.verifiesCertificate { try DirectorySettings.checkAuthorities(in: own) }
         for (option, path) in [(LDAP_OPT_X_TLS_CACERTFILE, file), (LDAP_OPT_X_TLS_CACERTDIR, folder)] {
             guard let path else { continue }
             guard access(path, R_OK) == 0 else { throw DirectoryError("the CA certificates in \(path) can't be read") }

@@ -13,6 +13,7 @@ final class OAuthTokens: Sendable {
     private let secrets: FernetKeys
     /// Seconds since 1970.
     private let now: @Sendable () -> Int64
+    private let trustedNow: @Sendable () -> Int64
     private let taken = Mutex(TakenSignatures())
 
     /// Seconds. As in Keystone, where nothing else is set.
@@ -21,7 +22,11 @@ final class OAuthTokens: Sendable {
     private static let mostTokens: Int64 = 10_000
     private static let place = "/v3/OS-OAUTH1"
 
-    init(database: Database, secrets: FernetKeys, now: @escaping @Sendable () -> Int64) {
+    init(
+        database: Database, secrets: FernetKeys, trustedNow: @escaping @Sendable () -> Int64,
+        now: @escaping @Sendable () -> Int64
+    ) {
+        self.trustedNow = trustedNow
         self.database = database
         self.secrets = secrets
         self.now = now
@@ -160,7 +165,7 @@ final class OAuthTokens: Sendable {
             guard try rows.row("SELECT 1 FROM project WHERE id = ? AND is_domain = 0", [.text(project)]) != nil else {
                 throw Fault.missing("project", project)
             }
-            try rows.run("DELETE FROM oauth_token WHERE expires <= ?", [.integer(now())])
+            try rows.run("DELETE FROM oauth_token WHERE expires <= ?", [.integer(trustedNow())])
             let known = try rows.row(
                 "SELECT count(*) AS count FROM oauth_token WHERE consumer_id = ?", [.text(consumer)])
             guard known?.integer("count") ?? 0 < Self.mostTokens else {

@@ -33,6 +33,12 @@ package struct World: Sendable {
     /// Microseconds since 1970.
     package var now: Int64 { Int64(clock.ticks * (1_000_000 / WallClock.ticksPerSecond)) }
 
+    /// The time by which things expire, in the same unit; see `WallClock.earliestTicks`.
+    package var trusted: Int64 { Int64(clock.earliestTicks * (1_000_000 / WallClock.ticksPerSecond)) }
+
+    /// The time for dating what will expire, in the same unit; see `WallClock.latestTicks`.
+    package var latest: Int64 { Int64(clock.latestTicks * (1_000_000 / WallClock.ticksPerSecond)) }
+
     /// A random UUID.
     package func newID() -> String { UUIDText.make(high: random(), low: random()) }
 

@@ -100,6 +100,8 @@ struct Collector: Sendable {
                 metric.belong(to: resource)
                 try metric.update(in: rows)
             }
+            // A metric's retention counts back from its newest measure, so one from a wrong clock would erase it.
+            guard Int64(time) <= world.trusted + World.maxLead else { continue }
             let frame = Frame(times: [time], columns: [[value]])
             try metric.add(frame, under: Policy.require(metric.policyID, in: rows), in: rows)
         }
@@ -199,7 +201,7 @@ struct Collector: Sendable {
 
     /// Drops what is past its retention.
     func sweep(goesOn: () -> Bool) throws {
-        let now = world.time
+        let now = Int(world.trusted)
         let expiries = [
             ("seen_event WHERE seen_at", Limits.eventRetention), ("counter WHERE read_at", Limits.usageRetention),
             ("usage_span WHERE ended_at", Limits.usageRetention), ("tally WHERE starts_at", Limits.usageRetention),

@@ -143,7 +143,7 @@ struct Archive: Sendable {
     }
 
     func collectGarbage(goesOn: () -> Bool) throws {
-        let due = try database.read { try $0.rows("SELECT * FROM garbage WHERE due_at < ?", [.int(world.time)]) }
+        let due = try database.read { try $0.rows("SELECT * FROM garbage WHERE due_at < ?", [.integer(world.trusted)]) }
         for row in due where goesOn() {
             try stores.objects(row.int("place")).remove(row.text("id") ?? "")
             try database.write { try $0.run("DELETE FROM garbage WHERE id = ?", [row["id"]]) }

@@ -32,7 +32,7 @@ enum Agents: Resource {
     private static let (heartbeatInterval, timeout) = (15, 60)
 
     static func isAlive(_ agent: Entity, _ tx: Transaction) -> Bool {
-        Int(tx.now) - agent.number("heartbeat") < timeout
+        abs(Int(tx.now) - agent.number("heartbeat")) < timeout
     }
 
     static func complete(_ view: inout [String: JSONValue], of agent: Entity, _ tx: Transaction) {
@@ -58,7 +58,7 @@ enum Agents: Resource {
         case "topic": return (values.contains("n/a") ? "1 = 1" : "1 = 0", [])
         case "alive":
             let isWanted = try ValueType.bool.convert(.string(values[0]), of: name) == true
-            return ("heartbeat \(isWanted ? ">" : "<=") ?", [.integer(tx.now - Int64(timeout))])
+            return ("abs(heartbeat - ?) \(isWanted ? "<" : ">=") \(timeout)", [.integer(tx.now)])
         default: return nil
         }
     }
@@ -91,7 +91,8 @@ enum Agents: Resource {
             let agents = try tx.all(Self.self)
             let members = OVNMembers(agents, tx, isInCluster: isInCluster)
             guard let agent = agents.first(where: { $0.text("host") == report.host }),
-                values.allSatisfy({ agent[$0] == $1 }), Int(tx.now) - agent.number("heartbeat") < heartbeatInterval,
+                values.allSatisfy({ agent[$0] == $1 }),
+                abs(Int(tx.now) - agent.number("heartbeat")) < heartbeatInterval,
                 members.retired.isEmpty, !members.admits(report)
             else { return nil }
             return try plan(for: report.host, agents, members, tx)

@@ -78,7 +78,7 @@ package final class InventoryWorker: @unchecked Sendable {
                     let fingerprint = inventory.fingerprint
                     let failure = failures[Failure(bucket: bucket.hash, fingerprint: fingerprint)]
                     return inventory.isEnabled && failure ?? .distantPast < walk.eventLoop.now
-                        && (days[fingerprint].map { $0 + inventory.interval <= now / 86_400 } ?? true)
+                        && (days[fingerprint].map { !(0..<inventory.interval).contains(now / 86_400 - $0) } ?? true)
                 }
                 write(due[...], bucket, days, now) { promise.succeed() }
                 return promise.futureResult

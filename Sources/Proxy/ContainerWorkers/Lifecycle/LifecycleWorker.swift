@@ -95,7 +95,7 @@ package final class LifecycleWorker: @unchecked Sendable {
     }
 
     private func visit(_ bucket: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
-        let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
+        let now = loop.timestamps.trustedSeconds
         let day = loop.settings?.lifecycleDay ?? LifecycleRules.day
         guard let head = state.head, let text = head.storedItem(Self.item),
             done[bucket.hash].map({ $0.day != now / day || $0.rules != text }) ?? true, var rules = head.lifecycle
@@ -245,6 +245,7 @@ package final class LifecycleWorker: @unchecked Sendable {
     }
 
     private func remove(_ target: ObjectTarget, _ reply: ObjectReply, _ turn: Turn, then: @escaping () -> Void) {
+        let target = target.forDeletion
         guard target.versioning == .off else {
             return ObjectRemoval.run(loop, target) { [self] outcome in
                 note(outcome, turn)

@@ -93,7 +93,7 @@ package final class UploadSweeper: @unchecked Sendable {
             table: container.address(0), limit: Self.marksPage, marker: marker, prefix: UploadName.completed)
         list(container, query) { [self] rows in
             guard let rows else { return then(false) }
-            let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
+            let now = loop.timestamps.trustedSeconds
             let marks = rows.compactMap(Mark.init)
             guard let last = marks.last else { return then(true) }
             unused(marks, in: container) { [self] gone in

@@ -81,7 +81,7 @@ package final class NotificationWorker: @unchecked Sendable {
     }
 
     private func age(_ time: Timestamp) -> Int64 {
-        Timestamp(ticks: loop.timestamps.wallTicks()).seconds - time.seconds
+        loop.timestamps.trustedSeconds - time.seconds
     }
 
     private func isTooOld(_ time: Timestamp) -> Bool { age(time) > Self.longestWait }

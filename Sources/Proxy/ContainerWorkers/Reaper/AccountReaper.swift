@@ -128,7 +128,7 @@ package final class AccountReaper: @unchecked Sendable {
                 note(failure, account)
                 promise.succeed(false)
             case .state(let state):
-                let now = Timestamp(ticks: loop.timestamps.wallTicks()).seconds
+                let now = loop.timestamps.trustedSeconds
                 guard let head = state.head, head.isDeletedAccount, head.deleted.seconds + delay <= now else {
                     return promise.succeed(false)
                 }

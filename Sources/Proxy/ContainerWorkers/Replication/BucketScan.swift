@@ -5,11 +5,14 @@ import NIOCore
 final class BucketScan {
     private let link: ReplicationLink
     private let cursor: KeyCursor
+    private let onFailure: ([UInt8], String) -> Void
     private var due: ArraySlice<[UInt8]> = []
     private(set) var isComplete = false
 
-    init(_ link: ReplicationLink) {
+    /// - Parameter onFailure: gets each key that has a `KeyHistory.failure`.
+    init(_ link: ReplicationLink, onFailure: @escaping (_ key: [UInt8], _ reason: String) -> Void) {
         self.link = link
+        self.onFailure = onFailure
         cursor = KeyCursor(link)
     }
 
@@ -37,6 +40,8 @@ final class BucketScan {
     private func needsWork(_ rows: KeyRows) -> Bool {
         guard let scope = link.scope(of: rows.key) else { return false }
         let history = KeyHistory(rows, now: link.now)
+        if let reason = history.failure(in: scope) { onFailure(rows.key, reason) }
         return history.hasUnsettled || history.nextStep(scope) != nil
+            || history.receipts.contains(where: \.receipt.lacksLock)
     }
 }

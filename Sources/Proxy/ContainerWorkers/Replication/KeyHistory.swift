@@ -86,6 +86,11 @@ struct KeyHistory {
         }
     }
 
+    /// Why a version that the rules want has been given up, or has arrived without its lock.
+    func failure(in scope: Scope) -> String? {
+        versions.filter(scope.includes).compactMap(\.receipt).last { $0.state == .failed || $0.lacksLock }?.reason
+    }
+
     var receipts: [(id: VersionID, receipt: Receipt)] {
         versions.compactMap { version in version.receipt.map { (version.id, $0) } } + orphans.map { ($0.key, $0.value) }
     }
@@ -107,6 +112,11 @@ extension KeyHistory {
     /// After this time a version counts even though its key never came to point to it.
     private static let settleSeconds: Int64 = 20
 
+    /// A write from a clock that was more than an hour ahead is not waited for.
+    private static func isSettling(_ time: Timestamp, now: Timestamp) -> Bool {
+        (-3600..<settleSeconds).contains(now.seconds - time.seconds)
+    }
+
     /// - Parameters:
     ///   - nullID: of what is stored under the key itself. Rows do not have it, so without it it is estimated.
     ///   - removed: when a key that has no row ceased to point to a version.
@@ -126,7 +136,7 @@ extension KeyHistory {
             // A version is written before its key points to it, and is deleted again if a condition fails.
             let isAhead = rows.name.map { id != current && row.modified > $0.timestamp }
             if version.receipt == nil, isAhead ?? !(version.isMarker || isBelowMarker),
-                now.seconds - row.modified.seconds < Self.settleSeconds
+                Self.isSettling(row.modified, now: now)
             {
                 hasUnsettled = true
                 continue
@@ -150,7 +160,7 @@ extension KeyHistory {
     private mutating func addImpliedMarker(removed: Timestamp, now: Timestamp) {
         let receipt = orphans.removeValue(forKey: Version.impliedMarkerID)
         // While a version is being deleted, its key points nowhere for a moment.
-        if receipt == nil, hasUnsettled || !orphans.isEmpty || now.seconds - removed.seconds < Self.settleSeconds {
+        if receipt == nil, hasUnsettled || !orphans.isEmpty || Self.isSettling(removed, now: now) {
             hasUnsettled = true
         } else {
             versions.append(Version(id: Version.impliedMarkerID, isMarker: true, receipt: receipt))

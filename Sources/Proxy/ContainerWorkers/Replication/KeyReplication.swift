@@ -27,20 +27,27 @@ final class KeyReplication {
         self.history = history
     }
 
-    /// - Parameter isRepair: whether to check all receipts against the remote first.
+    /// - Parameters:
+    ///   - isRepair: whether to check all receipts against the remote first.
+    ///   - then: gets the key's `KeyHistory.failure`.
     static func run(
         _ link: ReplicationLink, _ bucket: RemoteBucket, key: [UInt8], isRepair: Bool,
-        then: @escaping ReplicationCallback<Void>
+        then: @escaping ReplicationCallback<String?>
     ) {
-        guard let scope = link.scope(of: key) else { return then(.success(())) }
+        guard let scope = link.scope(of: key) else { return then(.success(nil)) }
         link.history(of: key) { result in
-            result.orFail(then) {
-                KeyReplication(link, bucket, key: key, scope, $0).run(isRepair: isRepair, then: then)
+            result.orFail(then) { history in
+                let replication = KeyReplication(link, bucket, key: key, scope, history)
+                replication.run(isRepair: isRepair) { then($0.map { replication.history.failure(in: scope) }) }
             }
         }
     }
 
     private func run(isRepair: Bool, then: @escaping Done) {
+        // A lock that the remote has refused is tried once more each time.
+        for index in history.versions.indices where history.versions[index].receipt?.lacksLock == true {
+            history.versions[index].receipt?.changed = 0
+        }
         var phases: [(@escaping Done) -> Void] = [takeSteps]
         if isRepair { phases.insert(correctReceipts, at: 0) }
         // The request of an interrupted attempt can still arrive while this one runs, so the remote is read twice.
@@ -192,6 +199,8 @@ final class KeyReplication {
         intent.etag = RemoteVersion.etag(object.visibleETag)
         intent.headers = headers.metadataDigest
         intent.tags = headers.tagsDigest
+        // The step after the upload is then an update, which sends the lock.
+        if !ReplicaLock(object, now: link.now.seconds).text.isEmpty { intent.changed = 0 }
         let earlier = version.receipt ?? blank
         intent.isDynamic = !body.isImmutable || earlier.isDynamic
         if intent.isDynamic {
@@ -235,7 +244,7 @@ final class KeyReplication {
             return send(version, object, then: then)
         }
         guard !version.isMarker, receipt.tags != headers.tagsDigest, let tags = object.tagSet else {
-            return finish(version, receipt, then: then)
+            return updateLock(version, object, receipt, then: then)
         }
         // If the response is lost the remote can have either set, and the tags here can change back meanwhile.
         var inDoubt = receipt
@@ -244,9 +253,25 @@ final class KeyReplication {
         store(inDoubt, of: version.id) { [self, receipt] result in
             result.orFail(then) {
                 sendTags(tags, of: version.id, to: receipt.copy) { [self] result in
-                    result.orFail(then) { finish(version, receipt, then: then) }
+                    result.orFail(then) { updateLock(version, object, receipt, then: then) }
                 }
             }
+        }
+    }
+
+    private func updateLock(_ version: KeyHistory.Version, _ object: ObjectHead, _ old: Receipt, then: @escaping Done) {
+        let lock = ReplicaLock(object, now: link.now.seconds)
+        var receipt = old
+        receipt.reason = ""
+        guard lock.text != old.lock else { return finish(version, receipt, then: then) }
+        lock.send(to: bucket, key: key, old) { [self] result in
+            switch result {
+            case .success: receipt.lock = lock.text
+            case .failure(let failure) where failure.kind == .refused:
+                receipt.reason = "its copy has no object lock, because \(failure.summary)"
+            case .failure(let failure): return then(.failure(failure))
+            }
+            finish(version, receipt, then: then)
         }
     }
 

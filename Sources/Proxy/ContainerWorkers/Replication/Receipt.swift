@@ -38,12 +38,16 @@ struct Receipt: Equatable {
     var upload = ""
     /// An earlier copy of ours, to be deleted once the new one is there.
     var replaced = ""
-    /// Why it has failed.
+    /// The retention and the legal hold that the copy has been given; see `ReplicaLock`.
+    var lock = ""
+    /// Why it has failed, or why its copy lacks the lock.
     var reason = ""
     /// A dynamic large object. Its bytes can change, so a copy is deleted only in favor of one with the same ETag.
     var isDynamic = false
     /// Of a dynamic large object: the ETag of the `replaced` copy.
     var replacedETag = ""
+
+    var lacksLock: Bool { state == .copied && !reason.isEmpty }
 
     /// The `copy` of a version for which the remote has made no version of its own.
     static let unversioned = "null"
@@ -63,7 +67,7 @@ struct Receipt: Equatable {
             ("state", state.rawValue), ("marker", isMarker ? "1" : ""), ("copy", copy), ("foreign", isOwn ? "" : "1"),
             ("sequence", "\(sequence)"), ("changed", "\(changed)"), ("etag", etag), ("headers", headers),
             ("tags", tags), ("rules", rules), ("upload", upload), ("replaced", replaced), ("reason", reason),
-            ("dynamic", isDynamic ? "1" : ""), ("replaced-etag", replacedETag),
+            ("dynamic", isDynamic ? "1" : ""), ("replaced-etag", replacedETag), ("lock", lock),
         ]
         let pairs = fields.filter { !$0.1.isEmpty }.map { Array("\($0.0)=".utf8) + PercentEncoding.encoded($0.1.utf8) }
         return Array(pairs.joined(separator: [UInt8(ascii: "&")]))
@@ -84,8 +88,8 @@ extension Receipt {
             state: State(rawValue: text("state")) ?? .sending, isMarker: text("marker") == "1", copy: text("copy"),
             isOwn: text("foreign") != "1", sequence: UInt64(text("sequence")) ?? 0,
             changed: UInt64(text("changed")) ?? 0, etag: text("etag"), headers: text("headers"), tags: text("tags"),
-            rules: text("rules"), upload: text("upload"), replaced: text("replaced"), reason: text("reason"),
-            isDynamic: text("dynamic") == "1", replacedETag: text("replaced-etag"))
+            rules: text("rules"), upload: text("upload"), replaced: text("replaced"), lock: text("lock"),
+            reason: text("reason"), isDynamic: text("dynamic") == "1", replacedETag: text("replaced-etag"))
     }
 
     /// A short digest by which a change is noticed.

@@ -17,6 +17,7 @@ final class ReplicationLane {
     private(set) var link: ReplicationLink
     private(set) var backlog = ReplicationLink.Backlog()
     private(set) var retries = RetrySchedule()
+    private(set) var failedKeys = FailedKeys()
     private(set) var isStopped = false
 
     private let worker: ReplicationWorker
@@ -120,7 +121,8 @@ final class ReplicationLane {
 
     private func count(then: @escaping ReplicationCallback<Void>) {
         if scan == nil, now >= nextScan {
-            scan = BucketScan(link)
+            failedKeys.beginScan()
+            scan = BucketScan(link) { [weak self] in self?.failedKeys.note($0, $1) }
             scanStart = now + ContainerFactsCache.lifetime
         }
         guard now >= nextCount else { return then(.success(())) }
@@ -136,7 +138,8 @@ final class ReplicationLane {
 
     private func maintainLease(then: @escaping ReplicationCallback<Void>) {
         let hasWork = backlog.count > 0 || !running.isEmpty
-        lease.maintain(hasWork: hasWork, problem: retries.problem, isScanning: scan != nil, then: then)
+        lease.maintain(
+            hasWork: hasWork, problem: retries.problem, failed: failedKeys, isScanning: scan != nil, then: then)
     }
 
     private func sweep(then: @escaping ReplicationCallback<Void>) {
@@ -152,7 +155,10 @@ final class ReplicationLane {
         guard let scan, now >= scanStart, worker.control.timeToNextStep() == nil else { return then(.success(())) }
         let room = Self.shortBacklog - max(0, backlog.count - retries.refusedKeys)
         scan.advance(limit: room, until: now + Self.busyInterval) { [self] result in
-            if scan.isComplete { (self.scan, nextScan) = (nil, now + Self.scanInterval) }
+            if scan.isComplete {
+                (self.scan, nextScan) = (nil, now + Self.scanInterval)
+                failedKeys.endScan()
+            }
             then(result)
         }
     }
@@ -256,8 +262,9 @@ final class ReplicationLane {
         guard bucket.isOpen() else { return done(.failure(RemoteBucket.closed)) }
         let link = link
         KeyReplication.run(link, bucket, key: batch.key, isRepair: batch.entries.contains(where: \.isRepair)) {
-            result in
-            result.orFail(done) {
+            [self] result in
+            result.orFail(done) { reason in
+                failedKeys.note(batch.key, reason)
                 link.loop.forEach(
                     batch.entries[...], { link.remove($0.name(in: link.destination), then: $1) }, then: done)
             }

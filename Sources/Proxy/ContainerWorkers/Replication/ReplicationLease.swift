@@ -18,6 +18,9 @@ final class ReplicationLease {
         /// Why changes are waiting; empty if nothing has failed.
         var problem = ""
         var isScanning = false
+        /// See `FailedKeys`.
+        var failed = 0
+        var failedExample = ""
     }
 
     private let loop: ProxyLoop
@@ -31,6 +34,8 @@ final class ReplicationLease {
     /// The holder stops well before another node may begin, because their clocks differ.
     private static let validity = TimeAmount.seconds(30)
     private static let durationSeconds: Int64 = 45
+    /// A lease that ends later than this was written by a wrong clock, and does not count.
+    private static let maxLeadSeconds: Int64 = 15 * 60
 
     init(_ link: ReplicationLink, holder: Int) {
         loop = link.loop
@@ -47,9 +52,12 @@ final class ReplicationLease {
     var isHeld: Bool { renewed.map { loop.eventLoop.now < $0 + Self.validity } ?? false }
 
     /// Takes or renews the lease if there is work or news, unless another node has it.
-    func maintain(hasWork: Bool, problem: String, isScanning: Bool, then: @escaping ReplicationCallback<Void>) {
+    func maintain(
+        hasWork: Bool, problem: String, failed: FailedKeys, isScanning: Bool, then: @escaping ReplicationCallback<Void>
+    ) {
         let began = loop.eventLoop.now
         if let renewed, problem == record.problem, isScanning == record.isScanning,
+            failed.count == record.failed || isScanning && failed.count < record.failed,
             !hasWork || began < renewed + Self.renewalInterval
         {
             return then(.success(()))
@@ -57,8 +65,9 @@ final class ReplicationLease {
         objects.get(name, range: { 0..<$0 }) { [self] result in
             result.mapError { ReplicationFailure($0) }.orFail(then) { stored in
                 let now = Timestamp(ticks: loop.timestamps.wallTicks()).seconds
-                if let other = stored.flatMap({ Record(stored: $0) }), other.holder != record.holder,
-                    other.expires > now
+                let last = stored.flatMap { Record(stored: $0) }
+                if let other = last, other.holder != record.holder,
+                    other.expires > now, other.expires - now < Self.maxLeadSeconds
                 {
                     renewed = nil
                     return then(.success(()))
@@ -67,7 +76,12 @@ final class ReplicationLease {
                 next.expires = now + Self.durationSeconds
                 next.problem = problem
                 next.isScanning = isScanning
-                objects.put(name, [next.stored], replacing: stored) { [self, next] result in
+                (next.failed, next.failedExample) = (failed.count, failed.example)
+                // After a start, the earlier count stands until the scan has made a new one.
+                if isScanning, let last, last.failed > failed.count {
+                    (next.failed, next.failedExample) = (last.failed, last.failedExample)
+                }
+                objects.put(name, [next.stored], replacing: stored, reserveAccess: .limited) { [self, next] result in
                     if case .success(let isOurs) = result {
                         renewed = isOurs ? began : nil
                         record = next
@@ -92,6 +106,7 @@ extension ReplicationLease.Record {
             JSONMember("remote", .string(destination.remote)), JSONMember("remote_bucket", .string(destination.bucket)),
             JSONMember("holder", .integer(holder)), JSONMember("expires", .integer(Int(expires))),
             JSONMember("problem", .string(problem)), JSONMember("scanning", .bool(isScanning)),
+            JSONMember("failed", .integer(failed)), JSONMember("failed_example", .string(failedExample)),
         ])
         return ByteBuffer(bytes: json.encoded)
     }
@@ -105,6 +120,7 @@ extension ReplicationLease.Record {
         else { return nil }
         self.init(
             account: account, bucket: bucket, destination: RemoteDestination(remote: remote, bucket: remoteBucket),
-            holder: holder, expires: Int64(expires), problem: problem, isScanning: json["scanning"] == .bool(true))
+            holder: holder, expires: Int64(expires), problem: problem, isScanning: json["scanning"] == .bool(true),
+            failed: json["failed"]?.integer ?? 0, failedExample: json["failed_example"]?.string ?? "")
     }
 }

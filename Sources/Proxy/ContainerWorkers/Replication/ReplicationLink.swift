@@ -111,8 +111,11 @@ struct ReplicationLink {
 
     // MARK: Reading and writing
 
+    /// Replication goes on while the store is full, because lifecycle rules wait for it before they delete.
     func target(_ name: [UInt8]) -> Result<ObjectTarget, ReplicationFailure> {
-        facts.target(name, in: loop.cluster).map { .success($0) } ?? .failure(Self.unknownPolicy)
+        guard var target = facts.target(name, in: loop.cluster) else { return .failure(Self.unknownPolicy) }
+        target.reserveAccess = .limited
+        return .success(target)
     }
 
     func list(_ query: ListTable, then: @escaping ReplicationCallback<TablePage>) {

@@ -16,8 +16,12 @@ package struct ReplicationReport: Sendable {
     package var problem: String
     /// Whether the bucket is being searched for versions that are not in the backlog yet.
     package var isScanning: Bool
+    /// Keys with a version that was given up or lacks its lock, counted up to `maxFailed`; and one of them with its reason.
+    package var failed: Int
+    package var failedExample: String
 
     package static let maxBacklog = ReplicationLink.maxCounted
+    package static let maxFailed = FailedKeys.maxCount
     private static let page = 1000
 
     /// Reads the reports of all destinations that a worker has begun with. Backlogs are counted now.
@@ -81,5 +85,7 @@ package struct ReplicationReport: Sendable {
         lagSeconds = backlog.oldest.map { max(0, link.now.seconds - $0.seconds) } ?? 0
         problem = backlog.count > 0 ? record.problem : ""
         isScanning = record.isScanning
+        failed = record.failed
+        failedExample = record.failedExample
     }
 }

@@ -21,6 +21,7 @@ package final class ReplicationWorker: @unchecked Sendable {
         var remote: String
         var backlog: ReplicationLink.Backlog
         var isFailing: Bool
+        var failedKeys: Int
     }
 
     private let walk: ContainerWalk
@@ -103,7 +104,8 @@ package final class ReplicationWorker: @unchecked Sendable {
 
     func publish(_ lane: ReplicationLane) {
         let latest = Figures(
-            remote: lane.link.destination.remote, backlog: lane.backlog, isFailing: !lane.retries.problem.isEmpty)
+            remote: lane.link.destination.remote, backlog: lane.backlog, isFailing: !lane.retries.problem.isEmpty,
+            failedKeys: lane.failedKeys.count)
         figures.withLock { $0[ReplicationLease.name(of: lane.link)] = latest }
     }
 
@@ -121,6 +123,9 @@ package final class ReplicationWorker: @unchecked Sendable {
             [self] in
             let now = Timestamp(ticks: timestamps.wallTicks()).seconds
             return byRemote(max) { Double(max(0, now - ($0.backlog.oldest?.seconds ?? now))) }
+        }
+        try registry.gauges("ringfort_replication_failed_keys", "Keys with a version that was given up", by: "remote") {
+            [self] in byRemote(+) { Double($0.failedKeys) }
         }
         try registry.gauges("ringfort_replication_failing", "Destinations whose last attempt failed", by: "remote") {
             [self] in byRemote(+) { $0.isFailing ? 1 : 0 }

@@ -40,7 +40,7 @@ class ObjectRequest: GatewayRequest {
 
     /// The object that a replica's answer describes, unless it has expired and the caller may not see that.
     func live(_ reply: ObjectReply) -> ObjectHead? {
-        guard let object = try? ObjectHead(decoding: reply.head), !object.isExpired(at: gateway.now()) || opensExpired
+        guard let object = try? ObjectHead(decoding: reply.head), !object.isExpired(by: loop.timestamps) || opensExpired
         else { return nil }
         return object
     }

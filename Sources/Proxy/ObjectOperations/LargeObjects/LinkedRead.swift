@@ -178,9 +178,8 @@ final class LinkedRead {
         case .notFound: finish(.failure(OperationError(.notFound)))
         case .unavailable: finish(.failure(OperationError(.unavailable)))
         case .found(let reply):
-            let now = loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond
             guard let object = try? ObjectHead(decoding: reply.head),
-                !object.isExpired(at: now) || read.target.opensExpired
+                !object.isExpired(by: loop.timestamps) || read.target.opensExpired
             else {
                 return finish(.failure(OperationError(.notFound)))
             }

@@ -4,7 +4,7 @@ import StorageWire
 
 /// What the stored metadata says about an object.
 extension ObjectHead {
-    func isExpired(at now: UInt64) -> Bool { deleteAt > 0 && deleteAt <= Int64(clamping: now) }
+    func isExpired(by timestamps: TimestampSource) -> Bool { deleteAt > 0 && deleteAt <= timestamps.trustedSeconds }
 
     /// The metadata as the rules of the API take it.
     var metadata: ObjectMetadata {

@@ -197,7 +197,7 @@ final class ReplicaCopy {
         var copy = object.with(S3Item.replication, Array("REPLICA".utf8))
         (copy.account, copy.container, copy.object) = (place.account, place.container, place.object)
         if copy.retention == nil, let rule = destination.facts.lock?.retention {
-            let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
+            let now = Int64(clamping: loop.timestamps.datingTicks / SwiftTimestamp.ticksPerSecond)
             copy = copy.with(S3Item.retention, rule.retention(from: now).stored)
         }
         type.policy = nil

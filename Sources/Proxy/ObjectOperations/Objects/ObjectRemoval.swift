@@ -19,6 +19,7 @@ enum ObjectRemoval {
         _ loop: ProxyLoop, _ target: ObjectTarget, ifDeleteAt deleteAt: Int64? = nil,
         completion: @escaping (Outcome) -> Void
     ) {
+        let target = target.forDeletion
         find(loop, target) { found in
             switch found {
             case .unavailable(let failure): return completion(.unavailable(failure))
@@ -63,7 +64,7 @@ enum ObjectRemoval {
     static let locked = OperationError(.forbidden, "The version is locked.")
 
     static func isLocked(_ object: ObjectHead, _ target: ObjectTarget, _ bypassing: Bool, _ loop: ProxyLoop) -> Bool {
-        let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
+        let now = loop.timestamps.trustedSeconds
         return target.lock != nil && object.isLocked(bypassing: bypassing, now: now)
     }
 
@@ -146,6 +147,7 @@ enum ObjectRemoval {
         _ loop: ProxyLoop, _ target: ObjectTarget, _ id: VersionID, bypassing: Bool = false,
         completion: @escaping (Outcome, VersionID?) -> Void
     ) {
+        let target = target.forDeletion
         guard target.lock != nil else { return remove(loop, target, id, completion: completion) }
         find(loop, target.version(id)) { found in
             switch found {
@@ -188,6 +190,10 @@ enum ObjectRemoval {
         DeletionMark.write(loop, target.version(id)) { failure in
             if let failure { return completion(.unavailable(failure)) }
             NameRemoval.run(loop, target, ifLeadsTo: nil) { failure, _ in
+                if let failure, failure.reason == .full {
+                    // There was no room to make the object a version. It stays current, so the marker is withdrawn.
+                    return ObjectChanges.delete(loop, target.version(id)) { _ in completion(.unavailable(failure)) }
+                }
                 if let failure { return completion(.unavailable(failure)) }
                 DeletionMark.finish(loop, target, id) { failure in
                     if let failure { return completion(.unavailable(failure)) }

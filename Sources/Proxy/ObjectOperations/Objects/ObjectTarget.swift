@@ -88,6 +88,7 @@ package struct ObjectTarget {
         primaries = cluster.objects[policy]?.devices(of: hash) ?? []
         isEventual = cluster.isEventual(policy)
         opensExpired = other.opensExpired
+        reserveAccess = other.reserveAccess
     }
 
     /// Where its fragments go, if its storage policy uses erasure coding.
@@ -143,6 +144,13 @@ package struct ObjectTarget {
 extension ObjectTarget {
     /// The object by the name that clients know, of which this may be a version.
     var named: ObjectTarget { VersionName.decode(object).map { beside($0.object) } ?? self }
+
+    /// The same object for a delete. Its markers, pointers and events are written also on a full device.
+    var forDeletion: ObjectTarget {
+        var target = self
+        target.reserveAccess = .essential
+        return target
+    }
 
     /// The same object for a reader who sees it after it has expired.
     var withExpired: ObjectTarget {

@@ -112,7 +112,7 @@ extension StorageRequest {
             .deleteAccount,
             .readTable, .listTable, .status, .workers, .setWorker, .verifyObject, .replication,
             .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users, .reserveObject, .restoreTable,
-            .identity, .savings:
+            .identity, .savings, .clock:
             return self
         }
     }

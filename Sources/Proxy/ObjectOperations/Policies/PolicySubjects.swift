@@ -18,9 +18,9 @@ struct PolicySubject: Sendable {
     func conditionValues(_ key: String) -> [[UInt8]]? {
         switch key {
         case "aws:principalarn": caller.map { [fullARN(of: $0), $0.arn] }
-        case "aws:principalaccount": caller.map { [$0.accounts.first ?? $0.home] }
+        case "aws:principalaccount": caller.map { [$0.accounts.first ?? $0.projectAccount ?? $0.home] }
         case "aws:principaltype": [Array((caller == nil ? "Anonymous" : "User").utf8)]
-        case "aws:username": caller.map { [$0.name] }
+        case "aws:username": caller.map { [$0.conditionName] }
         case "aws:userid": [user?.id ?? caller?.user ?? Array("anonymous".utf8)]
         case "aws:principalisawsservice", "aws:viaawsservice": caller.map { _ in [Array("false".utf8)] }
         default: nil
@@ -29,7 +29,7 @@ struct PolicySubject: Sendable {
 
     /// The ARN with the user's path, or that of the account's root user.
     private func fullARN(of caller: PolicyCaller) -> [UInt8] {
-        guard let user else { return caller.arn }
+        guard let user else { return caller.projectARN ?? caller.arn }
         let name = user.isRoot ? Array(":root".utf8) : Array(":user".utf8) + user.path + user.name
         return Array("arn:aws:iam::".utf8) + caller.home + name
     }
@@ -57,7 +57,7 @@ final class PolicySubjects: Sendable {
         var subject = cached(\.users, identity.user, now: now) { users in
             users[identity.user].map { Self.subject($0, of: users) } ?? PolicySubject()
         }
-        subject.caller = PolicyCaller(accounts: identity.ownedAccounts, user: identity.user)
+        subject.caller = PolicyCaller(identity)
         return subject
     }
 

@@ -31,9 +31,11 @@ final class ArchivedVersions {
     private func place(_ id: VersionID) -> ObjectTarget? { place(Self.prefix(of: target.object) + id.text) }
 
     private func place(_ name: [UInt8]) -> ObjectTarget? {
-        ObjectTarget(
+        var place = ObjectTarget(
             cluster: loop.cluster, policy: policy, account: target.account, container: container.container,
             containerHash: container.hash, object: name)
+        place?.reserveAccess = target.reserveAccess
+        return place
     }
 
     /// Copies what is there of the object, before it is replaced or deleted.

@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 import StorageWire
 
 /// Copies an object to another name as it is, with all that is stored of it; of one with versions the current one. Keeps itself until it is done. Bound to its event loop.
@@ -61,9 +62,11 @@ final class ObjectTransfer {
 
     private func copy(_ reply: ObjectReply) {
         guard let read else { return }
-        guard let object = ObjectHead(live: reply, loop), let target = destination(object, reply) else {
+        guard let object = ObjectHead(live: reply, loop), var target = destination(object, reply) else {
             return end(.missing)
         }
+        // A delete may have to copy a body, which must not take what other deletes need.
+        target.reserveAccess = min(target.reserveAccess, .limited)
         if let version = object.currentVersion { return open(read.target.version(version)) }
         var copy = object
         var type = StoredType(object.contentType)
@@ -106,8 +109,7 @@ final class ObjectTransfer {
 extension ObjectHead {
     /// What a reply describes, unless it has expired.
     init?(live reply: ObjectReply, _ loop: ProxyLoop) {
-        let now = loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond
-        guard let object = try? ObjectHead(decoding: reply.head), !object.isExpired(at: now) else { return nil }
+        guard let object = try? ObjectHead(decoding: reply.head), !object.isExpired(by: loop.timestamps) else { return nil }
         self = object
     }
 }

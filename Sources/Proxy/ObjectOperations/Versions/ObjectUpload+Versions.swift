@@ -128,7 +128,7 @@ extension ObjectUpload {
         var lasting = metadata
         lasting.deleteAt = nil
         if let rule = target.lock?.retention, !lasting.items.contains(where: { $0.name == S3Item.retention }) {
-            let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
+            let now = Int64(clamping: loop.timestamps.datingTicks / SwiftTimestamp.ticksPerSecond)
             lasting.items.set(MetadataItem(name: S3Item.retention, value: rule.retention(from: now).stored))
         }
         var version: CurrentVersion?

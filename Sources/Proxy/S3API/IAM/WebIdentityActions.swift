@@ -111,9 +111,7 @@ private struct WebIdentity {
         case "oaud": return JSONWebToken.audiences(of: claims)
         default: break
         }
-        guard case .object(let members) = claims,
-            let value = claims[claim] ?? members.first(where: { $0.name.lowercased() == claim })?.value
-        else { return [] }
+        guard let value = Self.find(claim, in: claims) else { return [] }
         return (value.array ?? [value]).compactMap { element in
             switch element {
             case .string(let text): text
@@ -121,5 +119,19 @@ private struct WebIdentity {
             case .null, .array, .object: nil
             }
         }
+    }
+
+    /// A nested claim is named by its path, as `realm_access.roles`. Names can have dots themselves: `kubernetes.io`.
+    private static func find(_ path: String, in claims: JSONValue) -> JSONValue? {
+        guard case .object(let members) = claims else { return nil }
+        if let value = claims[path] ?? members.first(where: { $0.name.lowercased() == path })?.value { return value }
+        for member in members {
+            let name = member.name.lowercased()
+            guard path.hasPrefix(name), let separator = path.dropFirst(name.count).first, "./:".contains(separator),
+                let value = find(String(path.dropFirst(name.count + 1)), in: member.value)
+            else { continue }
+            return value
+        }
+        return nil
     }
 }

@@ -125,7 +125,7 @@ final class BulkUpload {
     ) {
         do throws(OperationError) {
             let metadata = try ObjectMetadata(
-                put: headers, object: name.object, now: request.loop.timestamps.wallTicks(),
+                put: headers, object: name.object, now: request.loop.timestamps.datingTicks,
                 constraints: request.gateway.constraints)
             let use = ObjectUse.write(expires: metadata.deleteAt != nil)
             request.reach(name, .write, as: use, length: length) { [self] result in

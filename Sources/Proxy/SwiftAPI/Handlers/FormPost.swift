@@ -147,7 +147,7 @@ final class FormPost: GatewayRequest {
             try name.check(gateway.constraints)
             try headers.checkFields()
             let metadata = try ObjectMetadata(
-                put: headers, object: name.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints)
+                put: headers, object: name.object, now: loop.timestamps.datingTicks, constraints: gateway.constraints)
             isWaiting = true
             reach(name, .write, as: .write(expires: metadata.deleteAt != nil), length: 0) { [self] result in
                 guard !isGone else { return }

@@ -113,13 +113,14 @@ final class ManifestDeleteAtOnce: ObjectRequest {
     private func leave(_ manifest: ByteBuffer, of target: ObjectTarget, in facts: ContainerFacts) {
         let name = Array("\(loop.timestamps.wallTicks())-\(target.hash.hex)".utf8)
         guard
-            let note = ObjectTarget(
+            var note = ObjectTarget(
                 cluster: loop.cluster, policy: facts.head.policy, account: LeftSegments.account,
                 container: LeftSegments.container, containerHash: facts.hash, object: name)
         else { return fail(Self.unknownPolicy) }
+        note.reserveAccess = .limited
         let upload = ObjectUpload(
             loop, target: note, expectedLength: Int64(manifest.readableBytes),
-            seal: { LeftSegments.head(note, etag: $0, size: $1, of: target.account) },
+            seal: { [note] in LeftSegments.head(note, etag: $0, size: $1, of: target.account) },
             completion: { [self] outcome in
                 self.upload = nil
                 switch outcome {

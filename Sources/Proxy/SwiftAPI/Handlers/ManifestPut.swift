@@ -36,7 +36,7 @@ final class ManifestPut: WholeBodyRequest {
                 parsing: Array(body.readableBytesView), own: name,
                 maximumSegments: gateway.constraints.maxManifestSegments)
             let metadata = try ObjectMetadata(
-                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints,
+                put: head, object: target.object, now: loop.timestamps.datingTicks, constraints: gateway.constraints,
                 isManifest: true)
             let parameters = try parameters()
             let format = (try? AcceptHeader.bestFormat(head.value(of: "accept") ?? [])) ?? .text

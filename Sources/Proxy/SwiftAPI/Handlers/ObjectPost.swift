@@ -15,7 +15,7 @@ final class ObjectPost: ObjectRequest {
         }
         do throws(OperationError) {
             named = target
-            update(target, try ObjectHeaders(head, now: loop.timestamps.wallTicks(), constraints: gateway.constraints))
+            update(target, try ObjectHeaders(head, now: loop.timestamps.datingTicks, constraints: gateway.constraints))
         } catch {
             fail(error)
         }

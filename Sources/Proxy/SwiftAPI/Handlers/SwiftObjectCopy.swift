@@ -112,7 +112,7 @@ final class SwiftObjectCopy: ObjectCopy {
 
     override func metadata(of object: ObjectHead, keepsManifest: Bool) throws(OperationError) -> ObjectMetadata {
         let metadata = try object.metadata.copied(
-            head, keepsManifest: keepsManifest, now: loop.timestamps.wallTicks(), constraints: gateway.constraints)
+            head, keepsManifest: keepsManifest, now: loop.timestamps.datingTicks, constraints: gateway.constraints)
         storedMetadata = metadata
         return metadata
     }

@@ -12,7 +12,7 @@ final class SwiftObjectPut: ObjectPut {
         do throws(OperationError) {
             let length = try BodyLength(head, constraints: gateway.constraints)
             let metadata = try ObjectMetadata(
-                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints)
+                put: head, object: target.object, now: loop.timestamps.datingTicks, constraints: gateway.constraints)
             if let etag = head.value(of: "etag"), !etag.isEmpty {
                 givenETag = Preconditions.unquoted(etag).map(ASCII.lower)
             }

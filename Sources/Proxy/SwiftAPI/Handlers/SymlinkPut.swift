@@ -24,7 +24,7 @@ final class SymlinkPut: WholeBodyRequest {
         do throws(OperationError) {
             let link = try LinkRequest(head, own: target, constraints: gateway.constraints)
             var metadata = try ObjectMetadata(
-                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints)
+                put: head, object: target.object, now: loop.timestamps.datingTicks, constraints: gateway.constraints)
             if head.value(of: "content-type")?.isEmpty ?? true { metadata.contentType = [] }
             let isNew = try Preconditions(head).requiresAbsence() && signedTime == nil
             let store = SymlinkStore(

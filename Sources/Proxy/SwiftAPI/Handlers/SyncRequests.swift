@@ -165,7 +165,7 @@ final class SyncedManifestPut: WholeBodyRequest {
                 throw OperationError(.invalid, "The manifest can't be read")
             }
             var metadata = try ObjectMetadata(
-                put: head, object: target.object, now: loop.timestamps.wallTicks(), constraints: gateway.constraints,
+                put: head, object: target.object, now: loop.timestamps.datingTicks, constraints: gateway.constraints,
                 isManifest: true)
             metadata.contentType = StoredType(visible: metadata.contentType[...], whole: whole).bytes
             metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
