@@ -57,6 +57,19 @@ struct BackupArchiveTests {
         #expect(store.names.isEmpty)
     }
 
+    @Test func aBackupReplacesWhatHasVanishedFromTheRepository() throws {
+        let disk: [Int: UInt8] = [0: 1, 2048: 2]
+        try backUp("a", disk)
+        var parent = "a"
+        for (number, name) in store.names.filter({ $0.contains("/chunks/") }).enumerated() {
+            try store.delete([name])
+            // Without an index page there is nothing to build on, and the service makes a full backup.
+            if (try? backUp("b\(number)", disk, since: parent)) == nil { try backUp("b\(number)", disk) }
+            parent = "b\(number)"
+            #expect(try restore(parent) == disk)
+        }
+    }
+
     @Test func deletingACancelledBackupRemovesItsChunks() throws {
         struct Cancelled: Error {}
         #expect(throws: Cancelled.self) {

@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import SQL
 import ServiceAPI
 import TestWorld
 import Testing
@@ -192,7 +193,7 @@ struct RollbackTests {
         try cloud.setWindow(of: server, seconds: 3600)
         var moments: [JSONValue] = []
         for byte in UInt8(1)...8 {
-            try cloud.write(byte, to: server)
+            try cloud.write(byte, count: 1 << 20, to: server)
             cloud.time.run(upTo: .seconds(5))
             moments.append(cloud.moment)
             cloud.time.run(upTo: .seconds(1))
@@ -211,13 +212,55 @@ struct RollbackTests {
         #expect(try cloud.firstBytes(of: server) == [isFull ? 8 : 7])
     }
 
+    @Test func theProjectWithTheLargestHistoryLosesFirst() throws {
+        let tenant = try Tenant(seed: 1, nodes: ["a"])
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let (quiet, busy) = (try tenant.newServer(), try tenant.newServer())
+        try cloud.setWindow(of: busy, seconds: 3600)
+        try cloud.node.run?.volumes.context.write {
+            try $0.rows.run("UPDATE server_window SET project_id = 'other'")
+        }
+        try cloud.setWindow(of: quiet, seconds: 3600)
+        try cloud.write(1, to: quiet)
+        let request = try prepare(.time, quiet, tenant)
+        for byte in UInt8(2)...9 {
+            try cloud.write(byte, to: quiet)
+            try cloud.write(byte, count: 1 << 20, to: busy)
+        }
+        let before = cloud.disks.storedBytes
+        cloud.freeShare = 0.09
+        cloud.time.run(upTo: .seconds(300))
+        #expect(cloud.disks.storedBytes < before - (4 << 20))
+        try cloud.rollBack(quiet, request)
+        #expect(try cloud.inconsistencies() == [] && cloud.firstBytes(of: quiet) == [1])
+    }
+
+    @Test func aRollbackToASnapshotCanBeRewound() throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let server = try tenant.newServer(attaching: tenant.newVolume())
+        try cloud.setWindow(of: server, seconds: 3600)
+        try cloud.write(1, to: server)
+        let snapshot: JSONValue = ["snapshot_id": try cloud.new(.snapshot, of: server).stored]
+        try cloud.write(2, to: server)
+        let moment = try prepare(.time, server, tenant)
+        for (request, byte) in [(snapshot, UInt8(1)), (moment, 2)] {
+            try cloud.rollBack(server, request)
+            try cloud.finishOperations()
+            cloud.time.run(upTo: .seconds(90))
+            #expect(try cloud.firstBytes(of: server) == [byte, byte])
+        }
+    }
+
     @Test func aYoungHistoryMakesRoomAtOnce() throws {
         let tenant = try Tenant(seed: 1)
         let cloud = tenant.cloud
         defer { cloud.close() }
         let server = try tenant.newServer()
         try cloud.setWindow(of: server, seconds: 86_400)
-        for byte in UInt8(1)...8 { try cloud.write(byte, to: server) }
+        for byte in UInt8(1)...8 { try cloud.write(byte, count: 1 << 20, to: server) }
         let before = cloud.disks.storedBytes
         cloud.freeShare = 0.09
         cloud.time.run(upTo: .seconds(30))

@@ -78,11 +78,11 @@ extension SimulatedCloud {
         }
     }
 
-    /// Writes the first byte of each of a server's disks, as its guest would.
-    func write(_ byte: UInt8, to server: String) throws {
+    /// Writes the first bytes of each of a server's disks, as its guest would.
+    func write(_ byte: UInt8, count: Int = 1, to server: String) throws {
         for disk in try diskIDs(of: server) {
             let session = try library.attach(disk)
-            try session.write([byte], at: 0)
+            try session.write([UInt8](repeating: byte, count: count), at: 0)
             try session.close()
         }
     }

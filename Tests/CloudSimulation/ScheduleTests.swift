@@ -27,9 +27,52 @@ struct ScheduleTests {
     }
 
     @Test func aWeeklyRunIsOnItsLocalDay() throws {
-        let timetable = try Timetable(times: ["01:00"], days: [.mon], zone: "Pacific/Auckland")
+        let timetable = try Timetable(times: ["01:00"], days: ["mon"], zone: "Pacific/Auckland")
         let start = try #require(Moment.seconds("2027-01-03T12:00:00Z"))
         #expect(Moment.text(timetable.next(after: start)) == "2027-01-10T12:00:00Z")
+    }
+
+    @Test(arguments: [
+        ("Monday", "mon"), ("mon-fri", "mon tue wed thu fri"), ("weekends", "sat sun"), ("fri..mon", "mon fri sat sun"),
+        ("daily", "mon tue wed thu fri sat sun"),
+    ])
+    func daysAreReadAsPeopleWriteThem(text: String, days: String) throws {
+        let timetable = try Timetable(times: ["01:00"], days: [text], zone: "utc")
+        #expect(timetable.days.map(\.rawValue).joined(separator: " ") == days && timetable.zone == "UTC")
+    }
+
+    @Test(arguments: [("mo", "CET"), ("mon-", "CET"), ("", "CET"), ("mon-tue-wed", "CET"), ("mon", "IST")])
+    func whatIsAmbiguousIsRefused(day: String, zone: String) {
+        #expect(throws: Fault.self) { try Timetable(times: ["01:00"], days: [day], zone: zone) }
+    }
+
+    @Test func aScheduleThatWouldOutgrowTheQuotaIsRefused() throws {
+        let cloud = try SimulatedCloud(seed: 1, nodes: ["a"])
+        defer { cloud.close() }
+        try cloud.send("volume", "PUT", "v3/os-quota-sets/project", ["quota_set": ["backups": 10]])
+        let fields: JSONValue = ["resource": "volume", "names": [try cloud.new("volume", ["size": 1]).stored]]
+        try cloud.addSchedule(fields.with([JSONMember("keep", ["daily": 7])]))
+        let refusal = #expect(throws: Fault.self) {
+            try cloud.addSchedule(fields.with([JSONMember("name", "second"), JSONMember("keep", ["last": 2])]))
+        }
+        #expect(refusal?.status == 403 && refusal?.message.contains("quota set --backups 11") == true)
+        try cloud.addSchedule(fields.with([JSONMember("name", "second")]))
+    }
+
+    @Test func aScheduleGoesOnAfterAClockThatWasAhead() throws {
+        let cloud = try SimulatedCloud(seed: 1, nodes: ["a"])
+        defer { cloud.close() }
+        try cloud.addSchedule(["resource": "volume", "names": [try cloud.new("volume", ["size": 1]).stored]])
+        func backups() throws -> [String] { try cloud.readVolumes { try BlockStorage.Backup.all(in: $0) }.map(\.id) }
+        try cloud.runSchedule()
+        let first = try backups()
+        _ = try cloud.node.run?.compute.context.write { change in
+            let year = SQLValue.integer(365 * 86_400_000_000)
+            try change.rows.run("UPDATE schedule SET next_at = next_at + ?", [year])
+            try change.rows.run("UPDATE schedule_run SET created_at = created_at + ?", [year])
+        }
+        cloud.time.run(upTo: .seconds(120))
+        #expect(try backups().count == 1 && backups() != first)
     }
 
     /// The node is off between runs, and sometimes for days. The short form has only the change to summer time.

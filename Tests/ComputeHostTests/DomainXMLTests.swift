@@ -42,6 +42,17 @@ struct DomainXMLTests {
         #expect(domain.values("devices/graphics/listen", "type") == ["none"])
     }
 
+    @Test(arguments: [HostConfiguration.VirtType.kvm, .qemu])
+    func optionalHardwareIsAdded(type: HostConfiguration.VirtType) throws {
+        let guest = guest {
+            $0.vcpus = 4
+            ($0.options.numaNodes, $0.options.soundModel, $0.options.usbModel) = (2, "ich9", "qemu-xhci")
+        }
+        let domain = try domain(guest, type)
+        #expect(["cpus", "memory"].flatMap { domain.values("cpu/numa/cell", $0) } == ["0-1", "2-3", "256", "256"])
+        #expect(["sound", "controller"].flatMap { domain.values("devices/\($0)", "model") } == ["ich9", "qemu-xhci"])
+    }
+
     @Test func usersTextStaysText() throws {
         // What goes in, and what a parser must read. Combining marks must not hide the character before them.
         let kept = [

@@ -31,9 +31,11 @@ struct ScheduleCommand: ParsableCommand {
         @Option(help: "A database instance's name or id. Can be repeated.") var database: [String] = []
         @Option(help: ArgumentHelp("Times such as 02:30,14:30, or '*:15' for every hour.", valueName: "times")) var at:
             [String]
-        @Option(help: ArgumentHelp("Days such as mon,thu. Defaults to all.", valueName: "days")) var on: [String] = []
+        @Option(help: ArgumentHelp("Days such as mon,thu or mon-fri. Defaults to all.", valueName: "days")) var on:
+            [String] = []
         @Option(help: "A time zone such as Europe/Dublin.") var timeZone = "UTC"
-        @Option(help: "A backup target, or local for this store. Defaults to the default target.") var target: String?
+        @Option(help: "A backup target, or local for this store. Defaults to today's default target.") var target:
+            String?
         @Option(help: ArgumentHelp("Keep the newest ones.", valueName: "count")) var keepLast: Int?
         @Option(help: ArgumentHelp("Keep one for each of so many days.", valueName: "count")) var keepDaily: Int?
         @Option(help: ArgumentHelp("Keep one for each of so many weeks.", valueName: "count")) var keepWeekly: Int?

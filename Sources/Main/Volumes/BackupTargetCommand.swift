@@ -24,9 +24,10 @@ struct BackupTargetCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Add a backup target, or replace its credentials.",
+            abstract: "Add a backup target, or change one.",
             discussion: """
-                The bucket must exist. A small object is written and deleted to check the settings.
+                The bucket must exist. A small object is written and deleted to check the settings. Of an existing \
+                target, only what you name changes.
 
                 Example:
                   ringfort volume backup-target add offsite --s3 https://s3.example.com --bucket backups \\
@@ -48,13 +49,13 @@ struct BackupTargetCommand: ParsableCommand {
         var swift: String?
 
         @Option(help: "The bucket or container.")
-        var bucket: String
+        var bucket: String?
 
         @Option(help: "The S3 access key, the Swift user, or the id of a Keystone application credential.")
-        var user: String
+        var user: String?
 
         @Option(help: "A file with the secret key or password.", completion: .file())
-        var secretFile: String
+        var secretFile: String?
 
         @Option(
             help: ArgumentHelp(
@@ -67,34 +68,44 @@ struct BackupTargetCommand: ParsableCommand {
         @Option(help: "The region: for S3 signatures (us-east-1), or in Keystone's catalog.")
         var region: String?
 
-        @Flag(name: .customLong("default"), help: "Send backups that name no container here.")
-        var isDefault = false
+        @Flag(name: .customLong("default"), inversion: .prefixedNo, help: "Send backups that name no container here.")
+        var isDefault: Bool?
 
         func validate() throws {
-            guard (s3 == nil) != (swift == nil) else { throw ValidationError("Give either --s3 or --swift.") }
+            guard s3 == nil || swift == nil else { throw ValidationError("Give either --s3 or --swift.") }
         }
 
         func run() throws {
             let targets = try BackupTargetCommand.targets(data)
-            guard let bytes = try FileOwner.asCaller({ try AtomicFile.read(secretFile, limit: 4096) }) else {
-                throw CommandError("\(secretFile) does not exist.")
-            }
-            let lines = String(decoding: bytes, as: UTF8.self).trimmingPrefix("\u{FEFF}").split(
-                whereSeparator: \.isNewline)
-            guard lines.count == 1, !bytes.contains(0) else {
-                throw CommandError("\(secretFile) must hold one line of UTF-8 text.")
-            }
+            let old = try targets.all().first { $0.name == name }?.endpoint
+            guard let url = s3 ?? swift ?? old?.url else { throw ValidationError("Give either --s3 or --swift.") }
+            guard let bucket = bucket ?? old?.bucket, let user = user ?? old?.user,
+                let secret = try secretFile.map(Self.secret(in:)) ?? old?.secret
+            else { throw ValidationError("A new target needs --bucket, --user and --secret-file.") }
+            let api: RemoteEndpoint.API = s3 != nil ? .s3 : swift != nil ? .swift : old?.api ?? .s3
             do {
                 var endpoint = try RemoteEndpoint(
-                    api: s3 == nil ? .swift : .s3, url: s3 ?? swift ?? "", bucket: bucket, user: user,
-                    secret: String(lines[0]), region: region)
+                    api: api, url: url, bucket: bucket, user: user, secret: secret,
+                    region: region ?? (api == old?.api ? old?.region : nil))
                 try endpoint.verify()
-                endpoint.key = try key(for: endpoint, known: targets.all().first { $0.name == name }?.endpoint.key)
+                endpoint.key = try key(for: endpoint, known: old?.key)
                 try VolumeCommand.reportingFaults { try targets.set(name, to: endpoint, isDefault: isDefault) }
             } catch BackupError.refused(let reason), BackupError.unavailable(let reason) {
                 throw CommandError(reason)
             }
-            print("Added backup target \(name).")
+            print("\(old == nil ? "Added" : "Changed") backup target \(name).")
+        }
+
+        private static func secret(in path: String) throws -> String {
+            guard let bytes = try FileOwner.asCaller({ try AtomicFile.read(path, limit: 4096) }) else {
+                throw CommandError("\(path) does not exist.")
+            }
+            let lines = String(decoding: bytes, as: UTF8.self).trimmingPrefix("\u{FEFF}").split(
+                whereSeparator: \.isNewline)
+            guard lines.count == 1, !bytes.contains(0) else {
+                throw CommandError("\(path) must hold one line of UTF-8 text.")
+            }
+            return String(lines[0])
         }
 
         /// Without a file, a target keeps the key that it has.

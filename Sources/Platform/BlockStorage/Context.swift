@@ -70,7 +70,7 @@ final class Context: Sendable {
     /// Whether a node with files has been down for as long as operations wait for it.
     func isGone(node: String) throws -> Bool {
         let heartbeat = try read { try HostService.find("file \(node)", in: $0)?.updatedAt ?? 0 }
-        return world.now - heartbeat >= Step.usualOutageLimit.microseconds
+        return !(-World.maxLead..<Step.usualOutageLimit.microseconds).contains(world.now - heartbeat)
     }
 
     /// The image service with the rights of the caller.

@@ -63,8 +63,12 @@ struct Housekeeping: Sendable {
             }
         }
         try context.write { change in
-            try change.rows.run("DELETE FROM message WHERE created_at < ?", [.integer(change.now - Message.lifetime)])
-            let expired = SQLValue.integer(change.now - VolumeAttachment.detachmentLifetime)
+            for table in [Snapshot.table, Backup.table, RestorePoint.table] {
+                try context.world.correctFutureDates(in: table, change.rows)
+            }
+            let now = context.world.trusted
+            try change.rows.run("DELETE FROM message WHERE created_at < ?", [.integer(now - Message.lifetime)])
+            let expired = SQLValue.integer(now - VolumeAttachment.detachmentLifetime)
             try change.rows.run("DELETE FROM detachment WHERE created_at < ?", [expired])
         }
         let used = try context.read { try $0.rows("SELECT policy FROM used_policy") }

@@ -46,10 +46,11 @@ struct Housekeeping: Sendable {
         while goesOn(), try encryptPasswords() == Self.passwordBatch {}
         try context.write { change in
             try change.rows.run("DELETE FROM console_token WHERE expires_at < ?", [.integer(change.now)])
-            try change.rows.run("DELETE FROM server WHERE deleted_at < ?", [.integer(change.now - Self.retention)])
-            try change.rows.run(
-                "DELETE FROM server_action WHERE finished_at < ?", [.integer(change.now - Self.retention)])
+            let expired = SQLValue.integer(context.world.trusted - Self.retention)
+            try change.rows.run("DELETE FROM server WHERE deleted_at < ?", [expired])
+            try change.rows.run("DELETE FROM server_action WHERE finished_at < ?", [expired])
         }
+        try ScheduleRunner(context: context).resumeStalled()
         var failure: (any Error)?
         let condition = "deleted_at IS NULL AND last_job_id IS NULL AND disks LIKE ?"
         for server in try context.read({ try Server.all(where: condition, ["%\"state\": \"discarded\"%"], in: $0) }) {

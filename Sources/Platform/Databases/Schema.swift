@@ -38,6 +38,10 @@ enum Schema {
         CREATE INDEX backup_by_project ON backup (project_id, created_at);
         """,
         Operations.waitsMigration,
+        """
+        ALTER TABLE backup ADD COLUMN access TEXT;
+        UPDATE backup SET access = (SELECT access FROM instance WHERE instance.id = backup.instance_id);
+        """,
     ]
 }
 

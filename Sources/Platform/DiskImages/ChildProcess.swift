@@ -29,7 +29,8 @@ package final class ChildProcess {
 
     /// Whether `program` is on the `PATH`.
     package static func isInstalled(_ program: String) -> Bool {
-        searchPath.split(separator: ":").contains { access("\($0)/\(program)", X_OK) == 0 }
+        guard !program.hasPrefix("/") else { return access(program, X_OK) == 0 }
+        return searchPath.split(separator: ":").contains { access("\($0)/\(program)", X_OK) == 0 }
     }
 
     package init(_ arguments: [String], maxOutputBytes: Int = 64 << 10) throws {

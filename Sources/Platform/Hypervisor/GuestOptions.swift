@@ -42,6 +42,9 @@ package struct GuestOptions: Sendable {
     }
 
     package static let maxVCPUs = 255
+    package static let maxNUMANodes = 16
+    package static let soundModels = ["ich9", "ich6", "ac97", "es1370", "sb16"]
+    package static let usbModels = ["qemu-xhci", "nec-xhci"]
 
     /// The image properties that name a model, with their values.
     package static let models = [
@@ -78,6 +81,10 @@ package struct GuestOptions: Sendable {
     package var hasPackedRing = false
     /// `nil` for one socket for each vCPU.
     package var topology: Topology?
+    /// So many nodes share the vCPUs and the memory evenly.
+    package var numaNodes: Int?
+    /// One of `soundModels`, and one of `usbModels`.
+    package var soundModel, usbModel: String?
     package var watchdog: WatchdogAction?
     package var hasRandomDevice = true
     /// How much the guest may read from it.

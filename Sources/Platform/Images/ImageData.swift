@@ -152,6 +152,7 @@ struct ImageData: Sendable {
         var sha512: String?
         var virtualSize: Int64?
         var appliance: Appliance?
+        var ovaProblem: String?
     }
 
     /// Stores the bytes that `next` gives until it gives none.
@@ -187,7 +188,8 @@ struct ImageData: Sendable {
         let diskSize = appliance?.disks.first?.size ?? reader.inspection.virtualSize
         return Found(
             size: size, md5: String(decoding: ByteText.hex(md5.whole), as: UTF8.self), sha512: reader.sha512.finish(),
-            virtualSize: diskSize ?? (["raw", "gpt", "iso"].contains(format.disk) ? size : nil), appliance: appliance)
+            virtualSize: diskSize ?? (["raw", "gpt", "iso"].contains(format.disk) ? size : nil), appliance: appliance,
+            ovaProblem: reader.ovaProblem)
     }
 
     /// The bytes are there.
@@ -207,6 +209,7 @@ struct ImageData: Sendable {
             ])
         guard changed == 1 else { throw Self.gone }
         try found.appliance?.record(for: id, in: rows)
+        if let problem = found.ovaProblem { try Appliance.record(problem: problem, for: id, in: rows) }
         try keep(upload, way.state, of: id, rows)
     }
 

@@ -11,9 +11,11 @@ final class ImageReader {
     private var isChecked = false
     private(set) var inspection = FormatInspection()
     let sha512 = ImageHasher(.sha512)
-    private let ova: OVAReader?
+    private var ova: OVAReader?
     /// The machine in an OVA, after the last byte.
     private(set) var appliance: Appliance?
+    /// Why there is none.
+    private(set) var ovaProblem: String?
     private(set) var size: Int64 = 0
     private(set) var isOver = false
     /// Bytes that the piece under way still takes.
@@ -29,7 +31,7 @@ final class ImageReader {
         guard room > 0 else { return nil }
         guard var chunk = try rest ?? source() else {
             isOver = true
-            appliance = try ova?.finish()
+            appliance = try readOVA { try $0.finish() }
             try check(isWhole: true)
             return nil
         }
@@ -41,7 +43,7 @@ final class ImageReader {
         size += Int64(length)
         guard size <= format.most else { throw Fault(413, "The image may have \(format.most) bytes, and has more.") }
         part.withUnsafeReadableBytes { sha512.update($0) }
-        try part.withUnsafeReadableBytes { try ova?.add($0) }
+        try readOVA { ova in try part.withUnsafeReadableBytes { try ova.add($0) } }
         inspection.add(part.readableBytesView)
         // Nobody has to send the rest of what can't be used.
         if !isChecked, inspection.isDone {
@@ -49,6 +51,14 @@ final class ImageReader {
             try check(isWhole: false)
         }
         return part
+    }
+
+    @discardableResult
+    private func readOVA<Value>(_ body: (OVAReader) throws -> Value) throws -> Value? {
+        do { return try ova.map(body) } catch let fault as Fault where fault.code == Fault.unusableOVA {
+            (ova, ovaProblem) = (nil, fault.message)
+            return nil
+        }
     }
 
     private func check(isWhole: Bool) throws {

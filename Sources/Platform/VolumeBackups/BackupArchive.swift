@@ -1,5 +1,6 @@
 import Daemon
 package import DiskImages
+import Glibc
 package import JSON
 import Synchronization
 
@@ -17,6 +18,8 @@ package struct BackupArchive: Sendable {
     private static let threadCount = 4
     /// Chunks between two reports of progress. A restore holds that many in memory.
     private static let batchSize = 32
+    /// For how long a restore that is under way waits for its repository, before it gives up what it has.
+    private static let maxOutage = Duration.seconds(300)
     private static let noFingerprint = ChunkHash(bytes: repeatElement(0, count: ChunkHash.length))
 
     package init(_ repository: any BackupRepository, project: String, key: BackupKey? = nil) {
@@ -30,11 +33,19 @@ package struct BackupArchive: Sendable {
         try repository.get(manifests + backup).map { try BackupManifest(decoding: $0) }
     }
 
-    /// Backs up `source`. Ranges that have not changed since the backup `parent` are not read. Safe to repeat.
+    /// Backs up `source`. Ranges that have not changed since the backup `parent` are not read, if the repository still
+    /// lists their chunks. Safe to repeat.
     package func create(
         _ backup: String, of source: any BlockSource, since parent: String?, details: JSONValue, progress: Progress
     ) throws -> BackupManifest {
         let earlier = try parent.flatMap { try self.manifest(of: $0) }?.pages ?? []
+        var present: Set<UInt64> = []
+        if !earlier.isEmpty {
+            try repository.forEachPage(prefix: chunks) { names in
+                try progress(0)
+                present.formUnion(names.compactMap { ChunkHash(hex: $0)?.prefix })
+            }
+        }
         let wanted = Self.chunkNumbers(in: try source.allocatedRanges())
         var pages = [ChunkHash?](repeating: nil, count: BackupManifest.pageCount(size: source.size))
         var (done, chunkCount, addedBytes) = (0, 0, 0)
@@ -42,7 +53,8 @@ package struct BackupArchive: Sendable {
             $0.key < $1.key
         }) {
             let old = try page(number < earlier.count ? earlier[number] : nil)
-            let known = Dictionary(uniqueKeysWithValues: old.entries.map { ($0.slot, $0) })
+            let usable = old.entries.filter { present.contains(name($0.hash).prefix) }
+            let known = Dictionary(uniqueKeysWithValues: usable.map { ($0.slot, $0) })
             var page = IndexPage()
             for batch in Self.batches(of: members) {
                 try progress(Double(done) / Double(wanted.count))
@@ -74,10 +86,21 @@ package struct BackupArchive: Sendable {
     /// Writes the contents of a backup to a new disk. Every chunk is verified first.
     package func restore(_ manifest: BackupManifest, to write: BlockWriter, progress: Progress) throws {
         var done = 0
-        for (number, hash) in manifest.pages.enumerated() {
-            for batch in Self.batches(of: try page(hash).entries) {
+        func outlastingOutages<Value>(_ read: () throws -> Value) throws -> Value {
+            let began = ContinuousClock.now
+            while true {
                 try progress(min(1, Double(done) / Double(max(1, manifest.chunkCount))))
-                for (entry, contents) in zip(batch, try Self.parallelMap(batch) { try load($0.hash) }) {
+                do { return try read() } catch BackupError.unavailable
+                    where done > 0 && ContinuousClock.now - began < Self.maxOutage
+                {
+                    sleep(1)
+                }
+            }
+        }
+        for (number, hash) in manifest.pages.enumerated() {
+            for batch in Self.batches(of: try outlastingOutages { try page(hash) }.entries) {
+                let loaded = try outlastingOutages { try Self.parallelMap(batch) { try load($0.hash) } }
+                for (entry, contents) in zip(batch, loaded) {
                     let offset = Int64(number) * IndexPage.span + Int64(entry.slot * Chunk.size)
                     guard Int64(contents.count) == min(Int64(Chunk.size), manifest.size - offset) else {
                         throw BackupError.damaged("Chunk \(entry.hash.hex) of the backup has the wrong length.")

@@ -1,3 +1,6 @@
+import CCrypto
+import Encoding
+import Glibc
 import HTTPClient
 import JSON
 import Synchronization
@@ -9,6 +12,10 @@ final class RemoteRepository: BackupRepository {
     private let session = Mutex<(token: String, storageURL: String)?>(nil)
 
     private static let timeout = Duration.seconds(120)
+    /// A request that has failed in passing is repeated after each of these pauses.
+    private static let pauseMilliseconds: [UInt32] = [100, 200, 400, 800, 1600]
+    /// A listing may be truncated before its first key, so many times in a row.
+    private static let maxEmptyPages = 10_000
 
     init(_ endpoint: RemoteEndpoint) { self.endpoint = endpoint }
 
@@ -27,31 +34,64 @@ final class RemoteRepository: BackupRepository {
         let (prefix, marker) = (prefix.replacing("/", with: "%2F"), marker.replacing("/", with: "%2F"))
         switch endpoint.api {
         case .s3:
-            // In the order that the signature needs. Our keys hold nothing that XML escapes.
-            let query = "?list-type=2&prefix=\(prefix)" + (marker.isEmpty ? "" : "&start-after=\(marker)")
-            let document = String(decoding: try send("GET", query).body, as: UTF8.self)
-            let tags = document.split(separator: "<")
-            guard tags.contains(where: { $0.hasPrefix("ListBucketResult") }) else {
-                throw BackupError.refused("The backup target did not return an S3 listing.")
+            var position = marker.isEmpty ? ("", "") : ("", "&start-after=\(marker)")
+            for _ in 0..<Self.maxEmptyPages {
+                // In the order that the signature needs. Our keys hold nothing that XML escapes.
+                let body = try send("GET", "?\(position.0)list-type=2&prefix=\(prefix)\(position.1)").body
+                let tags = String(decoding: body, as: UTF8.self).split(separator: "<")
+                guard tags.contains(where: { $0.hasPrefix("ListBucketResult") }) else {
+                    throw BackupError.refused("The backup target did not return an S3 listing.")
+                }
+                let keys = Self.values(of: "Key", in: tags)
+                guard keys.isEmpty, Self.values(of: "IsTruncated", in: tags) == ["true"] else { return keys }
+                guard let token = Self.values(of: "NextContinuationToken", in: tags).first else { break }
+                position = ("continuation-token=\(Self.queryValue(xml: token))&", "")
             }
-            return tags.filter { $0.hasPrefix("Key>") }.map { String($0.dropFirst(4)) }
+            throw BackupError.refused("The backup target returned an invalid listing.")
         case .swift:
             let body = try send("GET", "?format=plain&limit=1000&marker=\(marker)&prefix=\(prefix)").body
             return body.split(separator: 10).map { String(decoding: $0, as: UTF8.self) }
         }
     }
 
+    private static func values(of element: String, in tags: [Substring]) -> [String] {
+        tags.filter { $0.hasPrefix(element + ">") }.map { String($0.dropFirst(element.count + 1)) }
+    }
+
+    private static func queryValue(xml text: String) -> String {
+        let entities = [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&apos;", "'"), ("&amp;", "&")]
+        return entities.reduce(text) { $0.replacing($1.0, with: $1.1) }.utf8.map { byte in
+            let isUnreserved = byte < 128 && isalnum(Int32(byte)) != 0 || "-._~".utf8.contains(byte)
+            return isUnreserved
+                ? String(UnicodeScalar(byte)) : "%" + String(decoding: ByteText.hex([byte]), as: UTF8.self).uppercased()
+        }.joined()
+    }
+
     private func send(
         _ method: String, _ target: String, body: [UInt8]? = nil, allowsMissing: Bool = false
     ) throws -> HTTPClientResponse {
+        let began = ContinuousClock.now
+        for pause in Self.pauseMilliseconds {
+            do {
+                return try sendOnce(method, target, body: body, allowsMissing: allowsMissing)
+            } catch BackupError.unavailable(let reason) {
+                guard ContinuousClock.now - began < Self.timeout else { throw BackupError.unavailable(reason) }
+                usleep(.random(in: pause * 500...pause * 1000))
+            }
+        }
+        return try sendOnce(method, target, body: body, allowsMissing: allowsMissing)
+    }
+
+    private func sendOnce(_ method: String, _ target: String, body: [UInt8]?, allowsMissing: Bool) throws
+        -> HTTPClientResponse
+    {
         var response = try exchange(request(method, target, body: body), body)
         if response.status == 401, endpoint.api == .swift {
             session.withLock { $0 = nil }
             response = try exchange(request(method, target, body: body), body)
         }
-        guard response.isSuccess || allowsMissing && response.status == 404 else {
-            throw Self.failure(response, method)
-        }
+        guard response.isSuccess || allowsMissing && response.status == 404 && Self.code(response) != "NoSuchBucket"
+        else { throw Self.failure(response, method) }
         return response
     }
 
@@ -60,6 +100,11 @@ final class RemoteRepository: BackupRepository {
         case .s3:
             var request = try Self.request(method, "\(endpoint.url)/\(endpoint.bucket)\(target)")
             request.headers = [HTTPField("x-amz-content-sha256", ChunkHash(of: body ?? []).hex)]
+            // A bucket with object lock refuses a PUT without it.
+            if let digest = body.flatMap(Self.md5) {
+                request.headers.append(
+                    HTTPField("Content-MD5", String(decoding: ByteText.base64(digest), as: UTF8.self)))
+            }
             request.signing = .init(
                 accessKey: endpoint.user, secretKey: endpoint.secret, region: endpoint.region ?? "us-east-1")
             return request
@@ -117,8 +162,25 @@ final class RemoteRepository: BackupRepository {
         }
     }
 
+    private static func md5(_ bytes: [UInt8]) -> [UInt8]? {
+        var digest = [UInt8](repeating: 0, count: 16)
+        return EVP_Digest(bytes, bytes.count, &digest, nil, EVP_md5(), nil) == 1 ? digest : nil
+    }
+
+    /// Only the code of an S3 error, because the rest can repeat the access key. Empty if there is none.
+    private static func code(_ response: HTTPClientResponse) -> String {
+        let tags = String(decoding: response.body.prefix(4096), as: UTF8.self).split(separator: "<")
+        return String(
+            (values(of: "Code", in: tags).first ?? "").filter { $0.isASCII && ($0.isLetter || $0.isNumber) }.prefix(64))
+    }
+
     private static func failure(_ response: HTTPClientResponse, _ operation: String) -> BackupError {
-        let message = "The backup target responded to \(operation) with status \(response.status)."
-        return [408, 429, 498, 500, 502, 503, 504].contains(response.status) ? .unavailable(message) : .refused(message)
+        let code = code(response)
+        let message =
+            "The backup target responded to \(operation) with status \(response.status)\(code.isEmpty ? "" : " (\(code))")."
+        let isPassing =
+            [408, 429, 498, 500, 502, 503, 504].contains(response.status)
+            || ["RequestTimeout", "OperationAborted", "BadDigest"].contains(code)
+        return isPassing ? .unavailable(message) : .refused(message)
     }
 }

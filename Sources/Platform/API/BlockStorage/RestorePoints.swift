@@ -189,4 +189,10 @@ extension VolumeClient {
             .read(QuotaSet.self, "quota_set").gigabytes
         return quota.limit == Quotas.unlimited ? nil : max(0, quota.limit - quota.inUse)
     }
+
+    /// A project's quotas, by resource.
+    package func limits(of project: String) throws -> [String: Int] {
+        let members = try send("GET", ["os-quota-sets", project]).read(JSONValue.self, "quota_set").members ?? []
+        return Dictionary(members.compactMap { member in member.value.integer.map { (member.name, $0) } }) { $1 }
+    }
 }

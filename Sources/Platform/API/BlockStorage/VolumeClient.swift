@@ -7,6 +7,8 @@ package import PlatformKit
 package struct VolumeClient: Sendable {
     /// The project that owns the local disks of all servers. Nobody can sign in to it, and it has no quota.
     package static let serverDiskProject = "server-disks"
+    /// In the metadata of a blank volume of the compute service: the file system to make on it.
+    package static let formatKey = "ringfort:format"
     /// An incremental backup was refused, because it would be the first.
     package static let noParentBackup = FaultCode("backup.noParent")
 
@@ -98,10 +100,14 @@ package struct VolumeClient: Sendable {
     }
 
     /// Starts to back a snapshot up. The service chooses the id, so a repeated call makes a second backup.
-    package func backUp(snapshot: String, of volume: String, named name: String, isIncremental: Bool) throws {
+    package func backUp(
+        snapshot: String, of volume: String, named name: String, to target: String?, isIncremental: Bool
+    )
+        throws
+    {
         let fields: JSONValue = [
             "volume_id": .string(volume), "snapshot_id": .string(snapshot), "name": .string(name),
-            "incremental": .bool(isIncremental),
+            "container": JSONValue(target), "incremental": .bool(isIncremental),
         ]
         try send("POST", ["backups"], body: ["backup": fields])
     }

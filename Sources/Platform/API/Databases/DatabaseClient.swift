@@ -43,9 +43,17 @@ package struct DatabaseClient: Sendable {
         try send("GET", ["backups"], query: [("instance_id", instance)]).read([Entry].self, "backups")
     }
 
-    package func backUp(_ instance: String, named name: String) throws -> Entry {
-        let fields: JSONValue = ["instance": .string(instance), "name": .string(name), "incremental": true]
+    package func backUp(_ instance: String, named name: String, to target: String?) throws -> Entry {
+        let fields: JSONValue = [
+            "instance": .string(instance), "name": .string(name), "incremental": true, "target": JSONValue(target),
+        ]
         return try send("POST", ["backups"], body: ["backup": fields]).read(Entry.self, "backup")
+    }
+
+    /// The project's quota.
+    package func maxBackups() throws -> Int {
+        struct Limits: Decodable { let maxBackups: Int }
+        return try send("GET", ["limits"]).read([Limits].self, "limits").first?.maxBackups ?? Quotas.unlimited
     }
 
     package func find(backup id: String) throws -> Backup? {

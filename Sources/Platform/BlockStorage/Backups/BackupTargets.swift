@@ -28,7 +28,9 @@ package struct BackupTargets: Sendable {
     }
 
     /// Adds a target, or replaces its credentials. Its backups stay with their bucket and key.
-    package func set(_ name: String, to endpoint: RemoteEndpoint, isDefault: Bool) throws {
+    ///
+    /// - Parameter isDefault: `nil` leaves that as it is.
+    package func set(_ name: String, to endpoint: RemoteEndpoint, isDefault wanted: Bool?) throws {
         guard (1...64).contains(name.utf8.count),
             name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
         else { throw Fault.invalid("A target's name has 1 to 64 letters, digits, dots, dashes and underscores.") }
@@ -39,6 +41,7 @@ package struct BackupTargets: Sendable {
             {
                 try requireUnused(name, in: rows)
             }
+            let isDefault = try wanted ?? Row.find(name, in: rows)?.isDefault ?? false
             if isDefault { try rows.run("UPDATE backup_target SET is_default = 0") }
             try rows.run("DELETE FROM backup_target WHERE id = ?", [.text(name)])
             try Row(id: name, sealedEndpoint: String(decoding: sealed, as: UTF8.self), isDefault: isDefault).insert(

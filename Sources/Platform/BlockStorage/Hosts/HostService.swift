@@ -20,7 +20,7 @@ struct HostService: Record {
     var disabledReason: String?
     var updatedAt: Int64
 
-    func isUp(at now: Int64) -> Bool { now - updatedAt < Self.timeout }
+    func isUp(at now: Int64) -> Bool { (-World.maxLead..<Self.timeout).contains(now - updatedAt) }
 
     /// Records that this node is running.
     static func heartbeat(_ configuration: BlockStorageConfiguration, _ change: Change) throws {

@@ -1,3 +1,4 @@
+import DiskImages
 import JSON
 import ServiceAPI
 import PlatformKit
@@ -18,6 +19,8 @@ struct CreateVolume: VolumeOperation {
     var restoresName = false
     /// For a source that is a volume: a moment in its rewind window, in microseconds since 1970.
     var time: Int64?
+    /// For a blank source: see `FileSystemImage`.
+    var format: String?
 
     var disks: [Disk] {
         switch source {
@@ -56,7 +59,7 @@ struct CreateVolume: VolumeOperation {
 
     func fill(_ work: DiskWork) throws -> BackupDetails? {
         switch source {
-        case .blank: try work.driver(target).create(target.id, size: size.gibibytes)
+        case .blank: try createBlank(work)
         case .snapshot(let snapshot): try work.copy(snapshot, to: target, gibibytes: size)
         case .volume(let disk, let snapshot):
             if let time { try work.take(snapshot, of: disk, at: time) } else { try work.take(snapshot, of: disk) }
@@ -65,6 +68,21 @@ struct CreateVolume: VolumeOperation {
         case .image(let image): try ImageConversion(work: work, image: image, target: target, size: size).run()
         }
         return nil
+    }
+
+    private func createBlank(_ work: DiskWork) throws {
+        let driver = try work.driver(target)
+        guard let image = format.flatMap(FileSystemImage.init) else {
+            return try driver.create(target.id, size: size.gibibytes)
+        }
+        try driver.create(
+            target.id, size: size.gibibytes,
+            fill: {
+                try image.write(
+                    size: size.gibibytes, to: $0, in: work.context.configuration.scratchDirectory,
+                    progress: work.progress)
+            },
+            progress: work.progress)
     }
 
     func fail(_ problem: String, _ change: Change) throws {

@@ -4,8 +4,9 @@ import SQL
 
 /// What a project uses, counted from its rows, and whether more fits.
 enum Usage {
+    /// Unlike Cinder's, they leave room for a week of nightly snapshots and backups of a project's ten servers.
     static let builtInLimits = [
-        "volumes": 10, "snapshots": 10, "gigabytes": 1000, "backups": 10, "backup_gigabytes": 1000,
+        "volumes": 10, "snapshots": 100, "gigabytes": 1000, "backups": 100, "backup_gigabytes": 10_000,
         "per_volume_gigabytes": Quotas.unlimited, "groups": 10,
     ]
     /// These can also be limited for each volume type.

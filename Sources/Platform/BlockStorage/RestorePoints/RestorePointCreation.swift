@@ -24,6 +24,7 @@ struct RestorePointCreation {
         point.isTemporary = operation != nil
         if operation == nil { try admit(point) }
         if request.kind == .backup { point.archive = try archive(of: point.projectID) }
+        try context.world.correctFutureDates(in: RestorePoint.table, change.rows)
         try point.insert(in: change.rows)
         try change.notify("create.start", of: point)
         return (point, operation)

@@ -8,8 +8,10 @@ struct Rewinding: Sendable {
     let context: Context
 
     private static let second: Int64 = 1_000_000
-    /// With less than this share of a device free, the oldest history goes. `doctor` warns at half of it.
+    /// With less than this share of a device free, the largest history is shortened. `doctor` warns at half of it.
     private static let minFreeShare = 0.1
+    /// A project whose histories take less keeps them, since dropping them would free nothing.
+    private static let minBytesToFree = 4 << 20
 
     func window(of volumes: [Volume]) throws -> RewindWindow {
         let histories = try context.read { rows in
@@ -114,19 +116,45 @@ struct Rewinding: Sendable {
         }
     }
 
-    /// While the store is short of space, each call drops the oldest quarter of the time that histories cover.
+    /// Shortens the histories of each project that is over its quota, and while the store is short of space, those of
+    /// the project that has the most.
     func relieve() throws {
-        let histories = try context.read { try RewindHistory.all(where: "seconds > 0", in: $0) }
-        guard !histories.isEmpty, try context.configuration.freeShare() < Self.minFreeShare,
-            let lease = try context.leases.acquire("rewind")
-        else { return }
+        func projects() throws -> [(histories: [RewindHistory], bytes: Int, isOverQuota: Bool)] {
+            try context.read { rows in
+                let histories = try RewindHistory.all(where: "seconds > 0 ORDER BY id", in: rows)
+                return try Dictionary(grouping: histories, by: \.projectID).sorted { $0.key < $1.key }.map {
+                    project, own in
+                    let bytes = own.reduce(0) { $0 + $1.bytes }
+                    let quota = try Quotas(of: project, builtIn: Usage.builtInLimits, in: rows)["gigabytes"]
+                    let isLimited = quota != Quotas.unlimited && project != VolumeClient.serverDiskProject
+                    return (own, bytes, isLimited && (bytes - 1) >> 30 >= quota)
+                }
+            }
+        }
+        let known = try projects()
+        guard !known.isEmpty else { return }
+        let isShort = try context.configuration.freeShare() < Self.minFreeShare
+        guard isShort || known.contains(where: \.isOverQuota), let lease = try context.leases.acquire("rewind") else {
+            return
+        }
         defer { lease.release() }
+        // A disk that cannot be measured counts with its last size.
+        try? measure(under: lease)
+        let measured = try projects().sorted { $0.bytes > $1.bytes }
+        try each(Array(measured.enumerated())) { rank, project in
+            guard project.isOverQuota || isShort && rank == 0 && project.bytes >= Self.minBytesToFree else { return }
+            try dropOldestQuarter(of: project.histories, lease)
+        }
+    }
+
+    /// Of the time that these histories cover.
+    private func dropOldestQuarter(of histories: [RewindHistory], _ lease: Lease) throws {
         func oldestStart() -> Int64? {
             histories.compactMap { history in try? using(history.disk) { try $0.earliestTime(of: history.id) } }.min()
         }
         guard let oldest = oldestStart() else { return }
         // A history loses whole intervals between its marks, and the first of them can be longer than a quarter.
-        let span = context.world.now - oldest
+        let span = max(0, context.world.trusted - oldest)
         for limit in [oldest + span / 4, oldest + span / 2, .max] {
             try shorten(histories, to: limit, lease)
             guard let start = oldestStart(), start < oldest + span / 8 else { return }

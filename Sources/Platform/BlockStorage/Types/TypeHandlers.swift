@@ -161,15 +161,11 @@ struct TypeHandlers: Sendable {
         return try Validation.metadata(specs)
     }
 
-    /// The specs choose the backend, so those of a type in use would no longer describe its volumes.
+    /// Existing volumes of the type stay on their backend.
     private func changeSpecs(_ call: Call, _ body: (inout [String: String]) throws -> Void) throws {
-        try change(call) { type, rows in
-            let before = type.backendSpecs
+        try change(call) { type, _ in
             try body(&type.specs)
             try Validation.metadata(type.specs)
-            guard try type.backendSpecs == before || !type.isInUse(in: rows) else {
-                throw Fault.invalid("Volume Type is currently in use.")
-            }
         }
     }
 

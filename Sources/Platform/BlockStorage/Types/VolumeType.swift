@@ -62,11 +62,6 @@ struct VolumeType: Record {
             || Snapshot.count(where: "type_id = ?", [.text(id)], in: rows) > 0
     }
 
-    /// The specs that describe existing volumes. The others can change at any time.
-    var backendSpecs: [String: String] {
-        specs.filter { ![Self.minSizeSpec, Self.maxSizeSpec, Self.zonesSpec, Self.rewindSpec].contains($0.key) }
-    }
-
     static func rewindSeconds(_ spec: String) throws -> Int {
         guard let seconds = Int(spec) ?? Quantities.wholeSeconds(spec).map({ Int($0) }),
             RewindHistory.windows.contains(seconds)

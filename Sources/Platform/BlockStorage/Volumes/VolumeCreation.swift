@@ -79,7 +79,7 @@ struct VolumeCreation {
         let type =
             try request.volumeType.nonEmpty.map { try VolumeType.find($0, for: call, in: change.rows) }
             ?? source.typeID.flatMap { try VolumeType.find($0, in: change.rows) }
-            ?? VolumeType.default(of: volume.projectID, in: change.rows)
+            ?? type(namedBy: image, for: volume) ?? VolumeType.default(of: volume.projectID, in: change.rows)
         volume.typeID = type.id
         try type.requireSize(size)
         try Usage.require(volumes: 1, gigabytes: size, volumeSize: size, of: type, in: volume.projectID, change.rows)
@@ -89,6 +89,7 @@ struct VolumeCreation {
             try backend.requireOneNode(with: source.backend)
             operation = CreateVolume(
                 header: header, source: source.contents, target: change.newDisk(in: backend), size: size)
+            operation?.format = try format(of: volume)
             volume.jobID = header.id
         case .failure(let fault):
             volume.status = .error
@@ -101,6 +102,26 @@ struct VolumeCreation {
             try change.save(backup, event: "restore.start")
         }
         return (volume, operation)
+    }
+
+    /// As in Cinder, an image that names an unknown type gets the default. A flavor's disk is no volume to its user.
+    private func type(namedBy image: ImageClient.Image?, for volume: Volume) throws -> VolumeType? {
+        guard let name = image?.fields["cinder_img_volume_type"].nonEmpty,
+            volume.projectID != VolumeClient.serverDiskProject
+        else { return nil }
+        do { return try VolumeType.find(name, for: call, in: change.rows) } catch let fault as Fault
+            where fault.status == 404
+        {
+            return nil
+        }
+    }
+
+    /// The file system that the compute service wants on a blank disk.
+    private func format(of volume: Volume) throws -> String? {
+        guard call.isByService, let format = volume.metadata[VolumeClient.formatKey] else { return nil }
+        guard let image = FileSystemImage(format: format) else { throw Fault.invalid("The format is not supported.") }
+        if let problem = image.problem { throw Fault.invalid("The disk cannot be formatted: \(problem).") }
+        return format
     }
 
     private func useSource(_ request: CreateVolumeRequest, _ volume: inout Volume) throws -> Source {
@@ -160,10 +181,11 @@ struct VolumeCreation {
             backend: base.disk.backend)
     }
 
-    /// Cinder does this from 3.46 on, and before that makes a volume of zeros, which nobody wants.
+    /// For an image without data. Cinder uses its snapshot from 3.46 on. Without one, the volume is blank.
     private func useSnapshot(of image: ImageClient.Image, _ volume: inout Volume) throws -> Source {
         guard let id = image.bootSnapshotID else {
-            throw Fault.invalid("Invalid input received: Image \(image.id) has no data.")
+            (volume.imageMetadata, volume.bootable) = (["image_id": image.id], true)
+            return Source(minSize: max(1, image.minDisk))
         }
         // The image's owner chose this id, so the caller's rights must not count: the caller may be an administrator.
         guard let snapshot = try Snapshot.find(id, in: change.rows), snapshot.projectID == volume.projectID else {
@@ -182,7 +204,8 @@ struct VolumeCreation {
         guard image.containerFormat == "ova" else { return nil }
         let disks = image.ovaDisks
         guard !disks.isEmpty else {
-            throw Fault.invalid("Invalid input received: The OVA's disks are not known. Upload it again.")
+            let problem = image.fields["os_glance_ova_problem"] ?? "The OVA's disks are not known. Upload it again."
+            throw Fault.invalid("Invalid input received: \(problem)")
         }
         guard let number = Int(volume.metadata[ImageClient.ovaDiskKey] ?? "1"), (1...disks.count).contains(number),
             disks[number - 1].file != nil

@@ -76,7 +76,7 @@ struct GuestPlan {
     private func bus(of disk: ServerDisk) -> String? {
         switch disk.role {
         case .root, .data, .ephemeral, .swap: disk.bus ?? server.image.diskBus
-        case .cdrom: server.image.cdromBus
+        case .cdrom: disk.bus ?? server.image.cdromBus
         case .rescue: server.rescueImage?.properties["hw_disk_bus"] ?? server.image.diskBus
         case .copy, .firmware: nil
         }

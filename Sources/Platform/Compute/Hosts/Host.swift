@@ -30,7 +30,12 @@ struct Host: Record {
     /// The `HostLoad` of its last heartbeat.
     var cpuPercent, usedRam: Int?
 
-    func isUp(at now: Int64) -> Bool { !isForcedDown && now - updatedAt < Self.timeout }
+    func isUp(at now: Int64) -> Bool { !isForcedDown && silence(at: now) < Self.timeout }
+
+    /// The time since its last heartbeat. One from a clock that was far ahead says nothing about now.
+    func silence(at now: Int64) -> Int64 { updatedAt - now > Self.maxLead ? .max : now - updatedAt }
+
+    static let maxLead = 120 * Timestamp.second
 
     /// Whether all its servers are leaving it.
     var isVacated: Bool { lostAt != nil || disabledReason == Maintenance.reason }

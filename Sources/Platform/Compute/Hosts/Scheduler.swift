@@ -93,8 +93,9 @@ struct Scheduler {
 
     private func filter(in rows: SQLConnection) throws -> ([Choice], preference: [String: Int]) {
         var hosts = try rows.rows(
-            "SELECT name, id FROM compute_host WHERE is_disabled = 0 AND is_forced_down = 0 AND updated_at > ?",
-            [.integer(context.world.now - Host.timeout)]
+            "SELECT name, id FROM compute_host WHERE is_disabled = 0 AND is_forced_down = 0 "
+                + "AND updated_at > ? AND updated_at <= ?",
+            [.integer(context.world.now - Host.timeout), .integer(context.world.now + Host.maxLead)]
         ).map { Choice(name: $0.text("name") ?? "", provider: $0.text("id") ?? "") }
         func keep(_ reason: String, _ isAllowed: (String) -> Bool) throws {
             hosts.removeAll { !isAllowed($0.name) }

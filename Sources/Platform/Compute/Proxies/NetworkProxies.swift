@@ -235,10 +235,15 @@ struct SecurityGroupViews {
         let group: JSONValue =
             remote.map { ["name": $0.name.stored, "tenant_id": $0.projectID.stored] } ?? [:]
         let range: JSONValue = rule.remotePrefix.map { ["cidr": $0.stored] } ?? [:]
+        // As in Nova, a rule without ports has the whole range, or -1.
+        let isOpen =
+            ["tcp", "udp"].contains(rule.protocol?.string?.lowercased()) && rule.portRangeMin == nil
+            && rule.portRangeMax == nil
+        let ports = isOpen ? (1, 65535) : (rule.portRangeMin ?? -1, rule.portRangeMax ?? -1)
         return [
             "id": rule.id.stored, "parent_group_id": rule.securityGroupID.stored,
-            "ip_protocol": rule.protocol.stored, "from_port": rule.portRangeMin.stored,
-            "to_port": rule.portRangeMax.stored, "group": group, "ip_range": range,
+            "ip_protocol": rule.protocol.stored, "from_port": ports.0.stored,
+            "to_port": ports.1.stored, "group": group, "ip_range": range,
         ]
     }
 }

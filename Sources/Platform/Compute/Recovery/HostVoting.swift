@@ -21,7 +21,8 @@ final class HostVoting: Sendable {
         let (late, count) = try context.read { rows in
             (
                 try Host.all(
-                    where: "lost_at IS NULL AND is_forced_down = 0 AND updated_at < ?", [.integer(oldest)], in: rows),
+                    where: "lost_at IS NULL AND is_forced_down = 0 AND (updated_at < ? OR updated_at > ?)",
+                    [.integer(oldest), .integer(context.world.now + Host.maxLead)], in: rows),
                 try Host.count(where: "lost_at IS NULL", [], in: rows)
             )
         }

@@ -32,7 +32,7 @@ struct HostWatch {
         silentSince = Dictionary(silent.map { ($0.name, known[$0.name] ?? now) }) { first, _ in first }
         guard silent.count <= Self.maxLosses(among: hostCount) else { return [] }
         return silent.filter { host in
-            now - host.updatedAt >= Self.voteAge && now - (silentSince[host.name] ?? now) >= Self.minSilence
+            host.silence(at: now) >= Self.voteAge && now - (silentSince[host.name] ?? now) >= Self.minSilence
                 && (host.updatedAt > returnedAt || now - returnedAt >= Self.bootTime)
         }
     }

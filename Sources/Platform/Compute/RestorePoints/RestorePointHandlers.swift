@@ -99,7 +99,7 @@ struct RestorePointHandlers: Sendable {
         try check(known)
         let id = context.world.newID()
         let name = try Validation.name(request.name.nonEmpty ?? Self.name(kind.rawValue, at: context.world.now, id))
-        var new = known.restorePoint(kind, id: id, named: name)
+        var new = known.restorePoint(kind, id: id, named: name, ports: try context.describePorts(of: known, call.id))
         new.description = request.description
         new.target = request.target.nonEmpty
         let type: any RestorePointOperation.Type = kind == .snapshot ? TakeServerSnapshot.self : TakeServerBackup.self

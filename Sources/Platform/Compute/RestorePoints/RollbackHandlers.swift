@@ -49,7 +49,7 @@ struct RollbackHandlers: Sendable {
         if hasRoot { _ = try DiskPlan(context: context, call: call).bootImage(past.image.properties, known.flavor) }
         let (pairs, missing) = try match(chosen, with: known, call)
         let temporary = try temporarySnapshot(request, of: known, pairs)
-        let present = presentSnapshot(of: known, goingTo: source?.name ?? request.time)
+        let present = try presentSnapshot(of: known, goingTo: source?.name ?? request.time, call)
         guard let sourceID = temporary?.id ?? source?.id else { throw Self.noSource }
         var grown = known
         if let source { try grown.growDisks(pairs, toFit: source) }
@@ -137,10 +137,11 @@ struct RollbackHandlers: Sendable {
         return point
     }
 
-    private func presentSnapshot(of server: Server, goingTo goal: String?) -> NewRestorePoint {
+    private func presentSnapshot(of server: Server, goingTo goal: String?, _ call: Call) throws -> NewRestorePoint {
         let id = context.world.newID()
         var point = server.restorePoint(
-            .snapshot, id: id, named: RestorePointHandlers.name("before-rollback", at: context.world.now, id))
+            .snapshot, id: id, named: RestorePointHandlers.name("before-rollback", at: context.world.now, id),
+            ports: try context.describePorts(of: server, call.id))
         point.description = goal.map { "Before the rollback to \(String($0.unicodeScalars.prefix(200)))" }
         point.mayExceedQuota = true
         return point

@@ -15,6 +15,15 @@ struct ServerDescription: StoredValue {
         let bootIndex: Int?
     }
 
+    /// What protects one of the ports.
+    struct Port: StoredValue {
+        struct Group: StoredValue, Hashable { let id, name: String }
+
+        let networkID: String
+        let isSecured: Bool
+        let groups: [Group]
+    }
+
     let flavorName: String
     let vcpus, ram: Int
     let imageID: String?
@@ -24,8 +33,11 @@ struct ServerDescription: StoredValue {
     let metadata: [String: String]
     let tags, networks, securityGroups: [String]
     let disks: [Disk]
+    /// In the order of `networks`. `nil` if 0.11 or earlier has made it, or the networking service was unavailable.
+    let ports: [Port]?
 
-    init(_ server: Server) {
+    init(_ server: Server, ports: [Port]? = nil) {
+        self.ports = ports
         flavorName = server.flavor.name
         vcpus = server.flavor.vcpus
         ram = server.flavor.ram
@@ -84,6 +96,21 @@ extension RestorePointView {
     }
 }
 
+extension Context {
+    /// The ports of a server as they are now. `nil` during an outage, which must not keep a backup from being made.
+    func describePorts(of server: Server, _ requestID: String) throws -> [ServerDescription.Port]? {
+        do {
+            let client = networks(requestID)
+            return try server.portIDs.compactMap { try client.find(PortView.self, $0) }.map { port in
+                let groups = try port.securityGroups.compactMap { try client.find(SecurityGroupView.self, $0) }
+                return ServerDescription.Port(
+                    networkID: port.networkID, isSecured: port.portSecurityEnabled,
+                    groups: groups.map { .init(id: $0.id, name: $0.name) })
+            }
+        } catch let fault as Fault where fault.status >= 500 { return nil }
+    }
+}
+
 extension ServerDisk {
     /// The source that `RestorePointView.copy` has given it.
     var restorePointSource: RestorePointDisk? {
@@ -97,10 +124,13 @@ extension Server {
     var protectedDisks: [ServerDisk] { disks.filter { $0.isInGuest && $0.role != .rescue } }
 
     /// The request for a restore point of all of them.
-    func restorePoint(_ kind: RestorePointKind, id point: String, named pointName: String) -> NewRestorePoint {
+    func restorePoint(
+        _ kind: RestorePointKind, id point: String, named pointName: String,
+        ports: [ServerDescription.Port]? = nil
+    ) -> NewRestorePoint {
         NewRestorePoint(
             id: point, kind: kind, name: pointName, serverID: id, serverName: name,
-            server: ServerDescription(self).stored,
+            server: ServerDescription(self, ports: ports).stored,
             disks: protectedDisks.map { DiskPair($0.volumeID) })
     }
 

@@ -33,7 +33,6 @@ struct ServerOrigin {
         imply("config_drive", past.hasConfigDrive.stored)
         try imply("flavorRef", flavor().id.stored)
         try imply("networks", networks())
-        try imply("security_groups", securityGroups())
         let completed = call.with(body: call.body.with([JSONMember("server", fields)]))
         return try ServerCreation(context: context, call: completed, origin: self).run()
     }
@@ -81,12 +80,52 @@ struct ServerOrigin {
         return .string(past.networks.isEmpty ? "none" : "auto")
     }
 
-    /// Those of the old server's that the project has.
-    private func securityGroups() throws -> JSONValue {
-        let client = context.networks(as: try call.user, call.id)
-        let names = try past.securityGroups.filter {
-            try !client.list(SecurityGroupView.self, [("project_id", call.projectID), ("name", $0)]).isEmpty
+    /// Gives each new port the groups of the old port on its network, unless the request names groups.
+    ///
+    /// A port on another network gets those that all old ports had. A group that the project lacks is left out.
+    func secure(_ server: inout Server) throws {
+        guard try !call.object("server").has("security_groups") else { return }
+        let ports = try pastPorts()
+        let secured = ports.filter(\.isSecured)
+        guard !secured.isEmpty else { return }
+        let shared = secured[0].groups.filter { group in secured.allSatisfy { $0.groups.contains(group) } }
+        var unused = ports
+        var names: Set<String> = []
+        for index in server.interfaces.indices where !server.interfaces[index].isPreexisting {
+            let network = server.interfaces[index].networkID
+            let old = unused.firstIndex { $0.networkID == network }.map { unused.remove(at: $0) }
+            guard old?.isSecured != false else { continue }
+            let groups = try (old?.groups ?? shared).compactMap(counterpart)
+            server.interfaces[index].securityGroupIDs = Set(groups.map(\.id)).sorted()
+            names.formUnion(groups.map(\.name))
         }
-        return .array(names.map { ["name": $0.stored] })
+        server.securityGroups = names.sorted().map { GroupName(name: $0) }
+    }
+
+    /// An older description has only the groups of all ports together. With several ports, the old server has to tell.
+    private func pastPorts() throws -> [ServerDescription.Port] {
+        if let ports = past.ports { return ports }
+        let groups = past.securityGroups.map { ServerDescription.Port.Group(id: "", name: $0) }
+        guard past.networks.count > 1 else {
+            return past.networks.map { .init(networkID: $0, isSecured: !groups.isEmpty, groups: groups) }
+        }
+        let old = try context.read { try Server.find(point.serverID, in: $0) }
+        let present = try old.flatMap { try context.describePorts(of: $0, call.id) } ?? []
+        return past.networks.map { network in
+            let port = present.first { $0.networkID == network }
+            return .init(
+                networkID: network, isSecured: port?.isSecured ?? true,
+                groups: port?.groups.filter { past.securityGroups.contains($0.name) } ?? [])
+        }
+    }
+
+    /// The same group, or else the project's only one of that name.
+    private func counterpart(of group: ServerDescription.Port.Group) throws -> SecurityGroupView? {
+        let (client, project) = (context.networks(as: try call.user, call.id), try call.projectID)
+        if !group.id.isEmpty, project == point.projectID, let same = try client.find(SecurityGroupView.self, group.id) {
+            return same
+        }
+        let named = try client.list(SecurityGroupView.self, [("project_id", project), ("name", group.name)])
+        return named.count == 1 ? named[0] : nil
     }
 }

@@ -19,6 +19,18 @@ struct RetentionRule: StoredValue {
         }
     }
 
+    /// How many it keeps once every count is reached.
+    func count(under timetable: Timetable, at now: Int64) -> Int {
+        let span = max(7 * max(last ?? 0, daily ?? 0, weekly ?? 0), 31 * (monthly ?? 0)) + 7
+        let today = timetable.day(of: now)
+        var days: [Int64] = []
+        // Weekdays repeat, so moving whole weeks ahead keeps the days after 1970.
+        for day in (today...today + Int64(span / 7 + 1) * 7).reversed() where timetable.runs(on: day) {
+            days += repeatElement(day, count: days.count < last ?? 0 ? timetable.minutes.count : 1)
+        }
+        return kept(ofDays: days).count
+    }
+
     /// The indices of those to keep, given their local dates in days since 1970, newest first.
     func kept(ofDays days: [Int64]) -> Set<Int> {
         func newest(_ count: Int?, of periods: [Int64]) -> ArraySlice<Int> {

@@ -14,7 +14,9 @@ struct Schedule: Record {
     let resource: Resource
     /// Names or ids. They are looked up for each run.
     let names: [String]
-    let tag, target: String?
+    let tag: String?
+    /// Without one, backups go to this store until the operator makes another target the default. That one is then kept.
+    var target: String?
     let timetable: Timetable
     let keep: RetentionRule
     var nextAt: Int64 = 0

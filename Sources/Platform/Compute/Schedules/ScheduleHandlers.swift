@@ -12,7 +12,7 @@ struct ScheduleHandlers: Sendable {
         let names: [String]?
         let tag, target, timeZone: String?
         let times: [String]
-        let days: [Timetable.Day]?
+        let days: [String]?
         let keep: RetentionRule
     }
 
@@ -84,7 +84,9 @@ struct ScheduleHandlers: Sendable {
             keep: request.keep, createdAt: context.world.now)
         schedule.advance(past: schedule.createdAt)
         try validate(schedule)
-        try validateTarget(of: schedule, call)
+        schedule.target = try target(of: schedule, call)
+        let others = try context.read { try Schedule.all(where: "project_id = ?", [.text(schedule.projectID)], in: $0) }
+        try ScheduleQuota(context: context).require(schedule, beside: others.filter { $0.name != schedule.name })
         return try context.write { [schedule] change in
             let others = try Schedule.all(where: "project_id = ?", [.text(schedule.projectID)], in: change.rows)
             guard others.count < Self.maxPerProject else {
@@ -112,9 +114,8 @@ struct ScheduleHandlers: Sendable {
                 throw Fault.invalid("tag", "That of a volume is one of its properties, as KEY=VALUE.")
             }
         case .database:
-            guard schedule.kind == .backup, schedule.tag == nil, schedule.target == nil else {
-                throw Fault.invalid(
-                    "Databases have no tags and no snapshots, and their backups go to the default target.")
+            guard schedule.kind == .backup, schedule.tag == nil else {
+                throw Fault.invalid("Databases have no tags and no snapshots.")
             }
         }
         if let name = schedule.select(among: try schedule.subjects(in: context).all()).missing.first {
@@ -122,10 +123,10 @@ struct ScheduleHandlers: Sendable {
         }
     }
 
-    private func validateTarget(of schedule: Schedule, _ call: Call) throws {
+    private func target(of schedule: Schedule, _ call: Call) throws -> String? {
         guard schedule.kind == .backup else {
             guard schedule.target == nil else { throw Fault.invalid("target", "Only backups have one.") }
-            return
+            return nil
         }
         let targets = try context.volumes(as: call.user, call.id).backupTargets()
         guard let target = targets.first(where: { schedule.target == nil ? $0.isDefault : $0.name == schedule.target })
@@ -135,6 +136,7 @@ struct ScheduleHandlers: Sendable {
         guard schedule.resource != .server || target.isEncrypted || target.name == BackupTargetView.local else {
             throw BackupTargetView.missingKey(target.name)
         }
+        return target.name == BackupTargetView.local ? schedule.target : target.name
     }
 
     private func view(_ schedule: Schedule, in rows: SQLConnection) throws -> JSONValue {

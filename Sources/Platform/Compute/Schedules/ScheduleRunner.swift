@@ -21,6 +21,9 @@ struct ScheduleRunner {
             let lease = try context.leases.acquire("schedules")
         else { return }
         defer { lease.release() }
+        if try context.read({ try context.world.hasFutureDates(in: ScheduleRun.table, $0) }) {
+            try context.write { try context.world.correctFutureDates(in: ScheduleRun.table, $0.rows) }
+        }
         var failure: Fault?
         // One schedule whose service is down does not hold up the others.
         func work(on id: String, _ body: (ScheduleWork) throws -> Void) throws {
@@ -33,6 +36,24 @@ struct ScheduleRunner {
         for run in try context.read(runs) { try work(on: run.scheduleID) { try $0.advance(run.id) } }
         if let failure { throw failure }
     }
+
+    /// A clock that was ahead has put schedules and runs off to a date that may be far away. They are due now.
+    func resumeStalled() throws {
+        let now = context.world.now
+        let stalled = try context.read { try Schedule.all(where: "next_at > ?", [.integer(now)], in: $0) }.filter {
+            var expected = $0
+            expected.advance(past: now + World.maxLead)
+            return $0.nextAt > expected.nextAt
+        }
+        try context.write { change in
+            for schedule in stalled {
+                try change.rows.run(
+                    "UPDATE schedule SET next_at = ? WHERE id = ?", [.integer(now), .text(schedule.id)])
+            }
+            let limit = SQLValue.integer(now + ScheduleWork.timeout + World.maxLead)
+            try change.rows.run("UPDATE schedule_run SET check_at = ? WHERE check_at > ?", [.integer(now), limit])
+        }
+    }
 }
 
 /// The steps of one schedule's runs. Each is safe to repeat.
@@ -43,7 +64,7 @@ private struct ScheduleWork {
     private let subjects: any ScheduleSubjects
 
     /// For how long a run waits for a subject that is busy, and after how long a failed deletion is retried.
-    private static let timeout = 3600 * Timestamp.second
+    static let timeout = 3600 * Timestamp.second
     private static let pauses = Timestamp.second...(60 * Timestamp.second)
 
     init(_ schedule: Schedule, _ context: Context, _ lease: Lease) throws {
@@ -61,8 +82,7 @@ private struct ScheduleWork {
             func newRun(_ id: String, _ name: String) -> ScheduleRun {
                 ScheduleRun(
                     id: change.newID(), scheduleID: schedule.id, subjectID: id, subjectName: name,
-                    createdAt: change.now,
-                    checkAt: schedule.nextAt)
+                    createdAt: context.world.latest, checkAt: schedule.nextAt)
             }
             let covered = Set(found.map(\.id))
             try expire(schedule.runs(.failed, in: change.rows).filter { !covered.contains($0.subjectID) }, change)
@@ -99,7 +119,7 @@ private struct ScheduleWork {
         let startedAt = run.startedAt ?? now
         run.startedAt = startedAt
         do {
-            run.productID = try subjects.begin(run)
+            run.productID = try withTarget().subjects(in: context).begin(run)
             run.status = .running
         } catch let fault as Fault where fault != .ending {
             let isPassing = [422, 503].contains(fault.status) || fault.code == ServerFault.busy
@@ -108,6 +128,27 @@ private struct ScheduleWork {
             }
         }
         try postpone(run)
+    }
+
+    /// Keeps the default target once it is another store, and throws if the schedule's own has been removed.
+    private func withTarget() throws -> Schedule {
+        guard schedule.kind == .backup else { return schedule }
+        let targets = try context.volumes(as: .nova, "").backupTargets()
+        if let name = schedule.target {
+            guard targets.contains(where: { $0.name == name }) else {
+                throw Fault.conflict("The backup target \(name) has been removed.")
+            }
+            return schedule
+        }
+        guard let usual = targets.first(where: \.isDefault), usual.name != BackupTargetView.local else {
+            return schedule
+        }
+        var settled = schedule
+        settled.target = usual.name
+        try write {
+            try $0.rows.run("UPDATE schedule SET target = ? WHERE id = ?", [.text(usual.name), .text(schedule.id)])
+        }
+        return settled
     }
 
     private func follow(_ run: ScheduleRun) throws {

@@ -7,6 +7,8 @@ import ServiceAPI
 struct ScheduleSubject {
     let id, name: String
     var tags: [String] = []
+    /// In GiB.
+    var size = 0
 }
 
 /// What has become of a run's snapshot or backup.
@@ -23,6 +25,8 @@ protocol ScheduleSubjects {
     /// `nil` if it is gone.
     func product(_ id: String) throws -> ScheduleProduct?
     func delete(_ id: String) throws
+    /// The project's quotas, by resource.
+    func limits() throws -> [String: Int]
 }
 
 extension Schedule {
@@ -54,8 +58,14 @@ private struct ScheduledServers: ScheduleSubjects {
     func all() throws -> [ScheduleSubject] {
         let condition = "project_id = ? AND deleted_at IS NULL ORDER BY number"
         return try context.read { try Server.all(where: condition, [.text(schedule.projectID)], in: $0) }
-            .map { ScheduleSubject(id: $0.id, name: $0.name, tags: $0.tags) }
+            .map { server in
+                ScheduleSubject(
+                    id: server.id, name: server.name, tags: server.tags,
+                    size: server.protectedDisks.reduce(0) { $0 + $1.size })
+            }
     }
+
+    func limits() throws -> [String: Int] { try volumes.limits(of: schedule.projectID) }
 
     func begin(_ run: ScheduleRun) throws -> String {
         struct Created: Decodable { let id: String }
@@ -91,9 +101,12 @@ private struct ScheduledVolumes: ScheduleSubjects {
     func all() throws -> [ScheduleSubject] {
         try volumes.allVolumes().map { volume in
             ScheduleSubject(
-                id: volume.id, name: volume.name.nonEmpty ?? volume.id, tags: volume.metadata.map { "\($0)=\($1)" })
+                id: volume.id, name: volume.name.nonEmpty ?? volume.id, tags: volume.metadata.map { "\($0)=\($1)" },
+                size: volume.size)
         }
     }
+
+    func limits() throws -> [String: Int] { try volumes.limits(of: schedule.projectID) }
 
     func begin(_ run: ScheduleRun) throws -> String {
         // The id makes the name unique among the volumes of a run.
@@ -134,10 +147,11 @@ private struct ScheduledDatabases: ScheduleSubjects {
 
     func begin(_ run: ScheduleRun) throws -> String {
         let name = run.productName(in: schedule)
-        return try
-            (client.backups(of: run.subjectID).first { $0.name == name } ?? client.backUp(run.subjectID, named: name))
-            .id
+        let earlier = try client.backups(of: run.subjectID).first { $0.name == name }
+        return try (earlier ?? client.backUp(run.subjectID, named: name, to: schedule.target)).id
     }
+
+    func limits() throws -> [String: Int] { ["backups": try client.maxBackups()] }
 
     func product(_ id: String) throws -> ScheduleProduct? {
         try client.find(backup: id).map { ScheduleProduct(condition: $0.condition, problem: $0.fault) }

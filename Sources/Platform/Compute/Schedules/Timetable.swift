@@ -15,15 +15,47 @@ struct Timetable: StoredValue {
     let zone: String
 
     /// `times` are as in `02:30`; `*:30` stands for every hour. Without days, it runs on all.
-    init(times: [String], days: [Day], zone: String) throws {
-        guard zone.utf8.count <= 64, zone == "UTC" || zone.contains("/"), TimeZone(identifier: zone) != nil else {
-            throw Fault.invalid("time_zone", "It must be UTC or a name such as Europe/Dublin.")
-        }
+    init(times: [String], days: [String], zone: String) throws {
+        self.zone = try Self.zone(named: zone)
         minutes = Set(try times.flatMap(Self.minutes)).sorted()
         try Validation.number(minutes.count, "number of times", min: 1, max: Self.maxTimes)
-        self.days = Day.allCases.filter { days.isEmpty || days.contains($0) }
-        self.zone = zone
+        let chosen = try days.flatMap(Self.days)
+        self.days = Day.allCases.filter { chosen.isEmpty || chosen.contains($0) }
     }
+
+    /// Other abbreviations are refused: IST and CST each name several zones, and EST has no summer time.
+    private static func zone(named name: String) throws -> String {
+        let short = ["UTC", "GMT", "CET", "EET", "WET"]
+        if name.utf8.count <= 64, name.contains("/"), TimeZone(identifier: name) != nil { return name }
+        guard
+            let zone = (short + TimeZone.knownTimeZoneIdentifiers).first(where: { $0.lowercased() == name.lowercased() }
+            ),
+            TimeZone(identifier: zone) != nil
+        else {
+            throw Fault.invalid(
+                "time_zone", "It must be \(short.joined(separator: ", ")) or a name such as Europe/Dublin.")
+        }
+        return zone
+    }
+
+    /// `mon`, `Monday`, `mon-fri`, `sat..sun`, `daily`, `weekdays` or `weekends`.
+    private static func days(in text: String) throws -> [Day] {
+        let words = ["daily": "mon-sun", "*": "mon-sun", "weekdays": "mon-fri", "weekends": "sat-sun"]
+        let names = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"]
+        let ends = (words[text.lowercased()] ?? text.lowercased()).replacing("..", with: "-")
+            .split(separator: "-", omittingEmptySubsequences: false)
+            .map { end in names.firstIndex { end.count >= 3 && $0.hasPrefix(end) } }
+        guard ends.count <= 2, let first = ends[0], let last = ends[ends.count - 1] else {
+            throw Fault.invalid(
+                "days",
+                "'\(text.prefix(20))' is not a day such as mon or monday, a range such as mon-fri, or one of daily, "
+                    + "weekdays and weekends.")
+        }
+        return (0...(last - first + 7) % 7).map { Day.allCases[(first + $0) % 7] }
+    }
+
+    /// - Parameter day: since 1970, which began on a Thursday.
+    func runs(on day: Int64) -> Bool { days.contains(Day.allCases[Int((day % 7 + 10) % 7)]) }
 
     private static func minutes(of text: String) throws -> [Int] {
         let fields = text.split(separator: ":", omittingEmptySubsequences: false)
@@ -42,8 +74,7 @@ struct Timetable: StoredValue {
     /// The first run after a time.
     func next(after time: Int64) -> Int64 {
         let today = day(of: time)
-        // 1970 began on a Thursday.
-        for day in today - 1...today + 8 where days.contains(Day.allCases[Int((day + 3) % 7)]) {
+        for day in today - 1...today + 8 where runs(on: day) {
             let runs = minutes.map { moment(ofLocal: day * Self.secondsPerDay + Int64($0) * 60) }
             if let first = runs.filter({ $0 > time }).min() { return first }
         }

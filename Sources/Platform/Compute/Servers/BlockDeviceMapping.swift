@@ -41,7 +41,7 @@ struct BlockDeviceMapping: Decodable {
         return try decode(list, named: name, [:], call)
     }
 
-    /// Records the buses that the mappings ask for. All disks of a guest share one bus, and so do all its CDs.
+    /// Records the buses of the disks and CDs that name none: the root disk's, and the first CD's.
     static func applyBuses(of mappings: [Self], to image: inout BootImage) throws {
         let disks = mappings.filter { !$0.isCDROM && $0.diskBus != nil }
         let cdroms = mappings.filter { $0.isCDROM && $0.diskBus != nil }
@@ -50,16 +50,8 @@ struct BlockDeviceMapping: Decodable {
                 throw invalid("The disk_bus \(bus.prefix(100)) is not one of: \(buses.joined(separator: ", ")).")
             }
         }
-        guard Set(cdroms.map(\.diskBus)).count <= 1 else {
-            throw invalid("All CDs of a server have the same disk_bus.")
-        }
         let shared = disks.first(where: \.isRoot)?.diskBus ?? image.properties["hw_disk_bus"] ?? "virtio"
-        guard disks.allSatisfy({ $0.diskBus == shared }) else {
-            throw invalid(
-                "All disks of a server have the same disk_bus, here \(shared.prefix(100)). "
-                    + "The root disk's mapping or the image property hw_disk_bus chooses it.")
-        }
-        image.use(diskBus: disks.first?.diskBus, cdromBus: cdroms.first?.diskBus)
+        image.use(diskBus: disks.contains { $0.diskBus == shared } ? shared : nil, cdromBus: cdroms.first?.diskBus)
     }
 
     private static func decode(_ list: JSONValue, named name: String, _ members: Call.Members, _ call: Call) throws

@@ -1,3 +1,4 @@
+import DiskImages
 import JSON
 import ServiceAPI
 import PlatformKit
@@ -6,7 +7,7 @@ import PlatformKit
 struct DiskPlan {
     static let rootDevice = "/dev/vda"
     static let maxDisks = devices.count + 1
-    /// In GiB: the most that an image can ask for where no flavor gives the size, since no quota counts local disks.
+    /// In GiB: what a root disk can have where no flavor gives the size. More counts against the volume quota.
     static let unsizedDiskLimit = 20
     private static let cdromDevice = "/dev/sdz"
     private static let devices = "bcdefghijklmnopqrstuvwxy".map { "/dev/vd\($0)" }
@@ -54,7 +55,12 @@ struct DiskPlan {
             server.disks = try bootDisks(image, for: server)
         }
         try BlockDeviceMapping.applyBuses(of: local + entries.map(\.mapping), to: &server.image)
-        var others = try entries.filter { !$0.mapping.isRoot }.map { try disk(for: $0, server).0 }
+        var others = try entries.filter { !$0.mapping.isRoot }.map { entry in
+            var disk = try disk(for: entry, server).0
+            let usual = entry.mapping.isCDROM ? server.image.cdromBus : server.image.diskBus
+            if entry.mapping.diskBus != usual { disk.bus = entry.mapping.diskBus }
+            return disk
+        }
         guard others.filter({ $0.role == .ephemeral }).map(\.size).reduce(0, +) <= server.flavor.ephemeral else {
             throw Fault.invalid("Ephemeral disks requested are larger than the flavor allows.")
         }
@@ -92,6 +98,7 @@ struct DiskPlan {
             throw Fault.invalid("Image \(id.prefix(100)) could not be found.")
         }
         guard image.status == .active else { throw Fault.invalid("Image \(id) is not active.") }
+        if let problem = image.fields["os_glance_ova_problem"] { throw Fault.invalid(problem) }
         return image
     }
 
@@ -133,16 +140,9 @@ struct DiskPlan {
     /// A root disk with the image. An ISO image is a CD beside an empty root disk instead, from which the firmware
     /// falls through to the CD until a system has been installed.
     func bootDisks(_ image: ImageClient.Image, for server: Server) throws -> [ServerDisk] {
-        try Self.requireData(in: image)
+        if image.bootSnapshotID != nil { try Self.requireData(in: image) }
         let flavor = server.flavor
         var root = ServerDisk(role: .root, source: .image, sourceID: image.id, size: Self.size(of: image))
-        let maxSize = Self.maxUnsizedDisk(of: server)
-        guard flavor.disk > 0 || root.size <= maxSize || call.isAdmin else {
-            throw Fault(
-                403,
-                "The image needs \(root.size) GiB, and a flavor with zero disk gives at most \(maxSize) GiB. "
-                    + "Boot from a volume, or use a flavor with a disk.")
-        }
         guard flavor.disk == 0 || flavor.disk >= root.size else {
             throw Fault.invalid("Flavor's disk is too small for requested image.")
         }
@@ -233,7 +233,6 @@ struct DiskPlan {
             if let snapshot = image.bootSnapshotID {
                 fields = try use(snapshot: snapshot, namedBy: image, for: &disk)
             } else {
-                try Self.requireData(in: image)
                 (disk.source, disk.sourceID, disk.size) = (.image, image.id, Self.size(of: image))
                 fields = image.fields
             }
@@ -261,13 +260,17 @@ struct DiskPlan {
     /// An ephemeral or swap disk.
     private static func scratchDisk(for mapping: BlockDeviceMapping, _ flavor: Flavor) throws -> ServerDisk {
         let isSwap = mapping.guestFormat == "swap"
-        guard isSwap || mapping.guestFormat == nil else {
-            throw BlockDeviceMapping.invalid("Ephemeral disks are not formatted. Leave guest_format out.")
+        let format = mapping.guestFormat.map {
+            ["fat", "fat32", "msdos"].contains($0.lowercased()) ? "vfat" : $0.lowercased()
+        }
+        guard format.map(FileSystemImage.formats.contains) ?? true else {
+            throw BlockDeviceMapping.invalid(
+                "The guest_format must be one of: \(FileSystemImage.formats.joined(separator: ", ")).")
         }
         let size = mapping.volumeSize ?? (isSwap ? flavor.swap : flavor.ephemeral)
         try Validation.number(size, "volume_size", min: 1, max: max(1, isSwap ? flavor.swap : Validation.maxInteger))
         return ServerDisk(
             role: isSwap ? .swap : .ephemeral, source: .blank, size: isSwap ? (size + 1023) / 1024 : size,
-            tag: try Validation.tag(mapping.tag))
+            format: format, tag: try Validation.tag(mapping.tag))
     }
 }

@@ -10,6 +10,11 @@ struct GuestProperties {
     var options: GuestOptions {
         var options = GuestOptions()
         options.topology = try? topology()
+        options.numaNodes = try? numaNodes()
+        options.soundModel = (try? agreed("sound_model")).flatMap { name in
+            GuestOptions.soundModels.first { $0 == name }
+        }
+        options.usbModel = (try? agreed("usb_model")).flatMap { name in GuestOptions.usbModels.first { $0 == name } }
         options.watchdog = (image["hw_watchdog_action"] ?? flavor.specs["hw:watchdog_action"])
             .flatMap(GuestOptions.WatchdogAction.init)
         options.hasRandomDevice = flag(flavor.specs["hw_rng:allowed"]) ?? true
@@ -45,6 +50,8 @@ struct GuestProperties {
         _ = try topology()
         _ = try firmware()
         _ = try tpm()
+        _ = try numaNodes()
+        for name in ["sound_model", "usb_model"] { _ = try agreed(name) }
         if isQ35, image["hw_disk_bus"] == "ide" {
             throw Fault.invalid("The machine type q35 has no IDE bus. Set hw_disk_bus=sata or hw_machine_type=pc.")
         }
@@ -78,6 +85,14 @@ struct GuestProperties {
         let model = try agreed("tpm_model").flatMap(GuestOptions.TPM.Model.init) ?? .tis
         guard model == .tis || version == .two else { throw Fault.invalid("The TPM model tpm-crb needs version 2.0.") }
         return GuestOptions.TPM(version: version, model: model)
+    }
+
+    private func numaNodes() throws -> Int? {
+        guard let nodes = count(try agreed("numa_nodes")), nodes <= GuestOptions.maxNUMANodes else { return nil }
+        guard flavor.vcpus % nodes == 0, flavor.ram % nodes == 0 else {
+            throw Fault.invalid("The flavor's vCPUs and memory cannot be divided evenly by numa_nodes=\(nodes).")
+        }
+        return nodes
     }
 
     /// The value of `hw_NAME` and `hw:NAME`, which must not differ.

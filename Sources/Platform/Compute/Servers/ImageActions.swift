@@ -27,9 +27,15 @@ struct ImageActions: Sendable {
         let image = try plan.find(image: body.first.imageRef)
         let boot = try plan.bootImage(image.fields, known.flavor)
         let spare = known.imageID == nil && call.minor >= 93 ? try spareRoot(of: known, with: image, call) : nil
+        // Zeros would take the place of the root disk.
+        if known.imageID != nil { try DiskPlan.requireData(in: image) }
+        let isUnsized = known.imageID != nil && known.flavor.disk == 0 && !call.isAdmin
+        let added = isUnsized ? DiskPlan.size(of: image) - DiskPlan.maxUnsizedDisk(of: known) : 0
+        let free = try added > 0 ? context.volumes(as: .nova, call.id).freeGibibytes(of: known.projectID) : nil
         var view = JSONValue.null
         try context.start(call) { server, header, change in
             try server.require([.active, .stopped, .error], to: "rebuild", call)
+            try Usage.require(diskBeyondFlavors: added, free: free, in: server.projectID, change.rows)
             try body.second.first.apply(to: &server, given: call.body["rebuild"], call)
             let password = try body.second.second.apply(to: &server, given: call.body["rebuild"], call, change.rows)
             view = ["adminPass": password.stored]
@@ -47,7 +53,9 @@ struct ImageActions: Sendable {
                 $0.isLocal && $0.isInGuest && ($0.role != .ephemeral || body.first.preserveEphemeral != true)
             }
             let blank = old.filter { [.ephemeral, .swap].contains($0.role) }.map {
-                ServerDisk(role: $0.role, source: .blank, size: $0.size, device: $0.device, tag: $0.tag)
+                ServerDisk(
+                    role: $0.role, source: .blank, size: $0.size, format: $0.format, device: $0.device, bus: $0.bus,
+                    tag: $0.tag)
             }
             var boot = boot
             if spare != nil { boot.properties["image_id"] = image.id }

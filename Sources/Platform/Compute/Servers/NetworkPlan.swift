@@ -110,7 +110,8 @@ struct NetworkPlan {
         fields.networkID = interface.networkID
         fields.projectID = server.projectID
         fields.fixedIPs = interface.requestedAddress.map { [PortFields.FixedIP(ipAddress: $0)] }
-        fields.securityGroups = groups.isEmpty ? nil : groups
+        fields.securityGroups = interface.securityGroupIDs ?? (groups.isEmpty ? nil : groups)
+        if interface.securityGroupIDs != nil { fields.portSecurityEnabled = true }
         return fields
     }
 }

@@ -28,6 +28,8 @@ enum PropertyRules {
         "boot_menu": .flag, "pmu": .flag, "vif_multiqueue_enabled": .flag, "virtio_packed_ring": .flag,
         "tpm_version": .oneOf(GuestOptions.TPM.Version.allCases.map(\.rawValue)),
         "tpm_model": .oneOf(GuestOptions.TPM.Model.allCases.map(\.rawValue)),
+        "numa_nodes": .number(1...GuestOptions.maxNUMANodes), "sound_model": .oneOf(GuestOptions.soundModels),
+        "usb_model": .oneOf(GuestOptions.usbModels),
         "cpu_policy": .oneOf(["shared"]), "mem_page_size": .oneOf(["small", "any"]),
         "serial_port_count": .oneOf(["1"]), "redirected_usb_ports": .oneOf(["0"]),
         "cpu_realtime": .off, "locked_memory": .off, "mem_encryption": .off, "ephemeral_encryption": .off,
@@ -35,8 +37,7 @@ enum PropertyRules {
     /// The beginnings of such names.
     private static let missingHardware = [
         "cpu_thread_policy", "cpu_dedicated_mask", "cpu_realtime_mask", "emulator_threads_policy", "numa_", "tpm_",
-        "mem_encryption_model", "ephemeral_encryption_", "maxphysaddr_", "pmem", "viommu_model", "sound_model",
-        "usb_model",
+        "mem_encryption_model", "ephemeral_encryption_", "maxphysaddr_", "pmem", "viommu_model",
     ]
 
     private static let image: [String: Rule] = [

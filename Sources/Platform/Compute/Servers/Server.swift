@@ -207,6 +207,8 @@ struct ServerDisk: StoredValue {
     /// In GiB.
     var size = 0
     var volumeType: String?
+    /// The file system that a blank disk is made with.
+    var format: String?
     /// Whether the volume is hidden from the user, and stands for what Nova keeps on a host's disk.
     var isLocal = true
     var deletesWithServer = true
@@ -240,6 +242,8 @@ struct ServerInterface: StoredValue {
     var requestedAddress, tag: String?
     /// Whether the user has made the port, which then outlives the server.
     var isPreexisting = false
+    /// For a restored port: exactly these groups, with port security. Otherwise it gets the server's.
+    var securityGroupIDs: [String]?
     var macAddress = ""
     var mtu = 1500
     var isInGuest = true

@@ -55,6 +55,7 @@ struct ServerCreation {
         }
         try NetworkPlan(context: context, call: call, project: server.projectID).plan(
             &server, networks: request.networks, groups: request.securityGroups)
+        try origin?.secure(&server)
         guard most == 1 || !server.disks.contains(where: { $0.source == .existing }),
             most == 1 || !server.interfaces.contains(where: { $0.isPreexisting || $0.requestedAddress != nil })
         else { throw Fault.invalid("Several servers cannot share a volume, a port or a fixed address.") }
@@ -112,11 +113,13 @@ struct ServerCreation {
     /// Records as many servers as the quota allows, all in one transaction. Returns the id of the first.
     private func record(_ template: Server, counts: ClosedRange<Int>, host: String?) throws -> String {
         var ids: [String] = []
-        let free = try origin == nil ? nil : context.volumes(as: .nova, call.id).freeGibibytes(of: template.projectID)
+        let isCounted = template.diskBeyondFlavor > 0 && (origin != nil || !call.isAdmin)
+        let free = try !isCounted ? nil : context.volumes(as: .nova, call.id).freeGibibytes(of: template.projectID)
         try context.operations.beginAll(locking: [Lock.project(template.projectID).name]) { rows in
             let change = context.change(in: rows)
             let count = try admit(template, counts: counts, rows)
-            try Usage.require(diskBeyondFlavors: template.diskBeyondFlavor, free: free, in: template.projectID, rows)
+            try Usage.require(
+                diskBeyondFlavors: count * template.diskBeyondFlavor, free: free, in: template.projectID, rows)
             return try (0..<count).map { index in
                 var server = template
                 (server.id, server.number) = (change.newID(), try change.nextNumber(of: Server.table))

@@ -114,7 +114,7 @@ struct DomainXML {
             \(agentChannel)\(channel)
             <graphics type='vnc'><listen type='none'/></graphics>
             <video><model type='\(property("hw_video_model"))'/></video>
-            \(tablet)<memballoon model='none'/>\(randomDevice)\(watchdog)\(tpm)
+            \(tablet)\(sound)<memballoon model='none'/>\(randomDevice)\(watchdog)\(tpm)
             </devices>\(securityLabel)</domain>
             """
     }
@@ -180,10 +180,19 @@ struct DomainXML {
     }
 
     private var tablet: String {
-        guard options.hasUSBTablet else {
-            return "<input type='tablet' bus='virtio'/><controller type='usb' model='none'/>"
+        let model = (options.usbModel ?? (options.hasUSBTablet ? nil : "none")).map { " model='\($0)'" } ?? ""
+        return "<input type='tablet' bus='\(options.hasUSBTablet ? "usb" : "virtio")'/><controller type='usb'\(model)/>"
+    }
+
+    private var sound: String { options.soundModel.map { "<sound model='\($0)'/><audio id='1' type='none'/>" } ?? "" }
+
+    private var numa: String {
+        guard let nodes = options.numaNodes else { return "" }
+        let (vcpus, memory) = (guest.vcpus / nodes, guest.memoryMiB / nodes)
+        let cells = (0..<nodes).map { node in
+            "<cell id='\(node)' cpus='\(node * vcpus)-\((node + 1) * vcpus - 1)' memory='\(memory)' unit='MiB'/>"
         }
-        return "<input type='tablet' bus='usb'/><controller type='usb'/>"
+        return "<numa>\(cells.joined())</numa>"
     }
 
     private var randomDevice: String {
@@ -205,12 +214,12 @@ struct DomainXML {
             ?? ""
         guard virtType == .qemu else {
             let hidden = options.hidesHypervisor ? "<kvm><hidden state='on'/></kvm>" : ""
-            return "<features>\(common)\(hyperV)\(hidden)</features><cpu mode='host-model'>\(topology)</cpu>"
+            return "<features>\(common)\(hyperV)\(hidden)</features><cpu mode='host-model'>\(topology)\(numa)</cpu>"
         }
         // The x86-64-v2 level, which several distributions require. The default translation cache has 1 GiB.
         let features = ["ssse3", "sse4.1", "sse4.2", "popcnt"].map { "<feature policy='require' name='\($0)'/>" }
         return "<features>\(common)<tcg><tb-cache unit='MiB'>128</tb-cache></tcg></features>"
-            + "<cpu mode='custom' check='none'><model>qemu64</model>\(topology)\(features.joined())</cpu>"
+            + "<cpu mode='custom' check='none'><model>qemu64</model>\(topology)\(features.joined())\(numa)</cpu>"
     }
 
     private var controllers: String {

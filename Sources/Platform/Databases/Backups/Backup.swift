@@ -23,6 +23,8 @@ struct Backup: Owned {
     var volumeBackupID, fault: String?
     let createdAt: Int
     var updatedAt: Int
+    /// That of the instance at the time. `nil` if it was deleted before backups recorded this.
+    var access: Instance.Access?
 
     /// The payload of its events.
     func notification(state: String) -> JSONValue {

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 struct BackupHandlers: Sendable {
     let context: Context
@@ -54,11 +55,16 @@ struct BackupHandlers: Sendable {
         enum Driver: String, Decodable { case cinder }
         struct Request: Decodable {
             let name, instance: String
-            let description, parentID: String?
+            let description, parentID, target: String?
             let incremental: Bool?
             let storageDriver: Driver?
         }
         let request: Request = try call.decode("backup")
+        if let target = request.target,
+            try !context.cloud(call).volumes.backupTargets().contains(where: { $0.name == target })
+        {
+            throw Fault.invalid("There is no backup target \(target.prefix(64)).")
+        }
         var view = JSONValue.null
         try context.start(in: call.scope) { rows in
             var instance = try call.find(Instance.self, request.instance, in: rows)
@@ -72,12 +78,12 @@ struct BackupHandlers: Sendable {
                 instanceID: instance.id, versionID: version.id,
                 parentID: try parent(request.parentID, isIncremental: request.incremental == true, of: instance, rows),
                 volumeSize: instance.size, usedBytes: instance.health.usedBytes ?? 0, createdAt: context.now,
-                updatedAt: context.now)
+                updatedAt: context.now, access: instance.access)
             let header = OperationHeader(for: instance, call.id, context.world)
             try backup.insert(in: rows)
             try instance.begin(header, as: .backup, at: context.now, in: rows)
             view = backup.view(of: version)
-            return [CreateBackup(header: header, backupID: backup.id)]
+            return [CreateBackup(header: header, backupID: backup.id, target: request.target)]
         }
         return Reply(202, ["backup": view])
     }

@@ -19,6 +19,9 @@ struct Instance: Owned {
         var isPublic = false
         /// An empty list admits everyone who can reach the port.
         var allowedCIDRs: JSONValue = []
+
+        /// Admits no client.
+        static let closed = Access(allowedCIDRs: ["127.0.0.1/32"])
     }
 
     static let table = "instance"

@@ -182,7 +182,7 @@ struct InstanceActions: Sendable {
             for var member in try subject.replicaSet(in: rows) {
                 try member.requireIdle()
                 // Should the primary come back, no client may commit to it unnoticed.
-                if member.id == subject.id { member.access.allowedCIDRs = ["127.0.0.1/32"] }
+                if member.id == subject.id { member.access.allowedCIDRs = Instance.Access.closed.allowedCIDRs }
                 try member.begin(header, as: .eject, at: context.now, in: rows)
             }
             return [EjectPrimary(header: header, previousAccess: subject.access)]

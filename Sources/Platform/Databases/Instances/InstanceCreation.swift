@@ -138,13 +138,15 @@ struct InstanceCreation {
         let own = context.cloud(for: call.projectID, call.id)
         let image = try DatastoreVersion.image(version.imageID, tags: version.imageTags, own)
         try Engine(of: image).requireData(of: version.engine)
+        // A restore has the data and the passwords of its source, so it admits nobody whom that did not.
+        let source = primary?.access ?? backup.map { $0.access ?? .closed }
         var instance = Instance(
             id: context.world.newID(), projectID: call.projectID, userID: call.userID,
             name: try Validation.name(request.name),
             versionID: version.id, imageID: image.id, flavor: flavor,
             size: try Validation.number(size, "volume size", in: (inherited ?? 1)...Limits.volumeSize),
             volumeType: request.volume?.type ?? primary?.volumeType, nic: try nic(beside: primary),
-            access: Instance.Access(allowedCIDRs: primary?.access.allowedCIDRs ?? []), volumeID: context.world.newID(),
+            access: Instance.Access(allowedCIDRs: source?.allowedCIDRs ?? []), volumeID: context.world.newID(),
             createdAt: context.now)
         instance.access = try request.access?.applied(to: instance.access) ?? instance.access
         if instance.access.isPublic { _ = try own.externalNetwork(behind: instance.nic.networkID) }

@@ -8,6 +8,8 @@ struct CreateBackup: BackupOperation {
 
     let header: OperationHeader
     let backupID: String
+    /// `nil` for the default backup target.
+    var target: String?
 
     var steps: [InstanceStep] {
         [
@@ -38,7 +40,8 @@ struct CreateBackup: BackupOperation {
     private func startCopy(_ work: InstanceWork) throws {
         let (volumes, volume) = (try work.cloud.volumes, try work.instance().volumeID)
         func start(isIncremental: Bool) throws {
-            try volumes.backUp(snapshot: header.snapshotID, of: volume, named: backupID, isIncremental: isIncremental)
+            try volumes.backUp(
+                snapshot: header.snapshotID, of: volume, named: backupID, to: target, isIncremental: isIncremental)
         }
         if try work.context.read({ try Backup.require(backupID, in: $0).parentID != nil }) {
             // The earlier backups may have been deleted, or be in another backup target.

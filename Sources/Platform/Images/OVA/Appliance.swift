@@ -25,6 +25,12 @@ struct Appliance: Equatable {
     /// Users cannot set a property with this prefix.
     private static let disksProperty = "os_glance_ova_disks"
 
+    /// Notes on an image why no server or volume can be made of it.
+    static func record(problem: String, for image: String, in rows: SQLConnection) throws {
+        try rows.run(
+            "INSERT OR REPLACE INTO property VALUES (?, 'os_glance_ova_problem', ?)", [.text(image), .text(problem)])
+    }
+
     /// Gives an image the machine's properties and memory. What its owner has set stays.
     func record(for image: String, in rows: SQLConnection) throws {
         let known = try rows.rows("SELECT name FROM property WHERE image_id = ?", [.text(image)]).map {

@@ -43,11 +43,11 @@ final class OVAReader {
     /// Call it after the last byte.
     func finish() throws -> Appliance {
         guard tar.hasBegun else { throw Fault.invalidOVA("it is not an uncompressed tar archive") }
-        guard tar.isAtBoundary else { throw Fault.invalidOVA("it is cut short") }
+        guard tar.isAtBoundary else { throw Fault.damagedOVA("it is cut short") }
         guard let descriptor else { throw Fault.invalidOVA("it has no .ovf descriptor") }
         for entry in manifest ?? [] {
             guard try file(entry.name).digests[entry.algorithm]?.hex == entry.digest else {
-                throw Fault.invalidOVA("\(entry.name.prefix(100)) does not have the checksum in the manifest")
+                throw Fault.damagedOVA("\(entry.name.prefix(100)) does not have the checksum in the manifest")
             }
         }
         let disks = try descriptor.disks().map(disk)
@@ -89,8 +89,6 @@ final class OVAReader {
         if name.lowercased().hasSuffix(".ovf") {
             guard descriptor == nil else { throw Fault.invalidOVA("it has more than one .ovf descriptor") }
             descriptor = try OVFDescriptor(file.text)
-            // Nobody has to send the disks of a machine that is refused.
-            _ = try descriptor?.disks()
         } else if Self.isText(name) {
             guard manifest == nil else { throw Fault.invalidOVA("it has more than one manifest") }
             manifest = try Self.entries(ofManifest: file.text)
@@ -132,7 +130,7 @@ final class OVAReader {
             let file = try file(reference)
             let (member, name) = (file.member, reference.prefix(100))
             guard member.size > 0, size == nil || size == member.size else {
-                throw Fault.invalidOVA("\(name) is empty, or does not have the size in the descriptor")
+                throw Fault.damagedOVA("\(name) is empty, or does not have the size in the descriptor")
             }
             let format = isVMDK ? "vmdk" : file.inspection.format ?? "raw"
             if let refusal = file.inspection.refusal(of: format, in: "bare") {

@@ -71,7 +71,8 @@ struct TarStream {
         // The checksum counts its own field as spaces.
         let sum = (header[..<148] + header[156...]).reduce(Int64(8 * 32)) { $0 + Int64($1) }
         guard Self.number(header[148..<156]) == sum, let size = Self.number(header[124..<136]) else {
-            throw Fault.invalidOVA(hasBegun ? "its tar archive is damaged" : "it is not an uncompressed tar archive")
+            throw hasBegun
+                ? Fault.damagedOVA("its tar archive is damaged") : .invalidOVA("it is not an uncompressed tar archive")
         }
         headers += 1
         guard headers <= Self.maxHeaders else { throw Fault.invalidOVA("it has more than \(Self.maxHeaders) files") }
@@ -100,7 +101,7 @@ struct TarStream {
         while !rest.isEmpty {
             let digits = rest.prefix { $0 != UInt8(ascii: " ") }
             guard let length = Int(Self.text(digits)), length > digits.count + 1, length <= rest.count else {
-                throw Fault.invalidOVA("its tar archive is damaged")
+                throw Fault.damagedOVA("its tar archive is damaged")
             }
             let record = Self.text(rest.prefix(length - 1).dropFirst(digits.count + 1))
             if record.hasPrefix("path=") { nextName = String(record.dropFirst(5)) }
@@ -122,5 +123,11 @@ struct TarStream {
 }
 
 extension Fault {
-    static func invalidOVA(_ reason: String) -> Fault { Fault(415, "The OVA cannot be used: \(reason).") }
+    /// Such a file is stored all the same, but no disk can be made of it.
+    static let unusableOVA = FaultCode("image.unusableOVA")
+
+    static func invalidOVA(_ reason: String) -> Fault { damagedOVA(reason).with(unusableOVA) }
+
+    /// Its upload is refused, so that nobody takes it for a good copy.
+    static func damagedOVA(_ reason: String) -> Fault { Fault(415, "The OVA cannot be used: \(reason).") }
 }

@@ -6,7 +6,7 @@ import PlatformKit
 package final class CloudSession {
     /// By their types in the service catalog.
     enum Service: String {
-        case image, network, compute, database
+        case identity, image, network, compute, database
         case volume = "block-storage"
     }
 

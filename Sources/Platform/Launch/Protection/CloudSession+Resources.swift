@@ -15,6 +15,11 @@ extension CloudSession {
     /// The work goes on while a node restarts, so the command does too.
     private static let maxOutage = Duration.seconds(300)
 
+    /// The ids of the projects with this name, in all domains. Needs an administrator.
+    package func projectIDs(named name: String) throws -> [String] {
+        try (list(.identity, "/projects", "projects", where: ["name": name]) as [Named]).map(\.id)
+    }
+
     /// The id of the only one among `all` with this id or name.
     static func choose(_ wanted: String, among all: [Named], _ kind: String) throws -> String {
         let found = all.first { $0.id == wanted }.map { [$0] } ?? all.filter { $0.name == wanted }

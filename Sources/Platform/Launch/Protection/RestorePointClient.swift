@@ -54,7 +54,7 @@ package struct RestorePointClient {
         return CommandResult(.array(documents), table: [headings] + rows, notes: notes)
     }
 
-    /// Without a name, the newest that is available.
+    /// Without a name, the newest that has been completed. If that is damaged, the user has to choose.
     package func find(_ name: String?, of server: String) throws -> Point {
         let points: [Point] = try documents(of: server).map { try $0.decoded() }
         let servers = Set(points.map(\.serverID)).sorted()
@@ -65,8 +65,13 @@ package struct RestorePointClient {
         }
         let named = points.map { Named(id: $0.id, name: $0.name) }
         let id = try name.map { try CloudSession.choose($0, among: named, kind.rawValue) }
-        guard let point = points.first(where: { id == nil ? $0.status == .available : $0.id == id }) else {
+        let completed: [RestorePointStatus] = [.available, .verifying, .restoring, .damaged]
+        guard let point = points.first(where: { id == nil ? completed.contains($0.status) : $0.id == id }) else {
             throw LaunchError("\(server) has no available \(kind)")
+        }
+        guard id != nil || point.status != .damaged else {
+            let older = points.first { $0.status == .available }.map { ", such as \($0.name) of \($0.createdAt)" }
+            throw LaunchError("the newest \(kind), \(point.name), is damaged; name the one that you want\(older ?? "")")
         }
         return point
     }

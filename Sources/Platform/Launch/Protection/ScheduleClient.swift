@@ -8,7 +8,7 @@ package struct ScheduleClient {
 
         let name, kind, resource, timeZone, nextRun, status: String
         let names, times, days: [String]
-        let tag: String?
+        let tag, target: String?
         let keep: [String: Int]
         let failures: [Failure]
 
@@ -19,7 +19,8 @@ package struct ScheduleClient {
             let counts = ["last", "daily", "weekly", "monthly"].compactMap { period in
                 keep[period].map { "\($0) \(period)" }
             }
-            return [name, "\(resource) \(kind)", subjects, when, counts.joined(separator: ", "), nextRun, status]
+            let takes = "\(resource) \(kind)" + (target.map { " to \($0)" } ?? "")
+            return [name, takes, subjects, when, counts.joined(separator: ", "), nextRun, status]
         }
 
         var problems: [String] { failures.map { "\(name) has failed for \($0.subjectName): \($0.failReason)" } }
@@ -33,7 +34,6 @@ package struct ScheduleClient {
         let document: JSONValue = try session.send(.compute, "POST", "/os-schedules", ["schedule": fields]).decoded(
             "schedule")
         let schedule: Schedule = try document.decoded()
-        try warnOfQuota(for: schedule)
         return CommandResult(document, "Added schedule \(schedule.name). Its first run is at \(schedule.nextRun).")
     }
 
@@ -66,18 +66,5 @@ package struct ScheduleClient {
 
     private func id(_ name: String) throws -> String {
         try CloudSession.choose(name, among: session.list(.compute, "/os-schedules", "schedules"), "schedule")
-    }
-
-    /// Otherwise the first sign of too small a quota would be a failed run, weeks later.
-    private func warnOfQuota(for schedule: Schedule) throws {
-        struct Quotas: Decodable { let snapshots, backups: Int }
-        guard schedule.resource != "database" else { return }
-        let quotas: Quotas = try session.send(.volume, "GET", "/os-quota-sets/\(session.project)").decoded("quota_set")
-        let limit = schedule.kind == "backup" ? quotas.backups : quotas.snapshots
-        let needed = (schedule.keep.values.reduce(0, +) + 1) * max(1, schedule.names.count)
-        guard (0..<needed).contains(limit) else { return }
-        ProgressLog().step(
-            "It can come to \(needed) \(schedule.kind)s, but the project's quota is \(limit). "
-                + "An administrator raises it with `openstack quota set --\(schedule.kind)s`.")
     }
 }

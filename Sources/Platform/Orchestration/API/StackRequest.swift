@@ -119,8 +119,9 @@ struct StackRequest {
         if let minutes = options["timeout_mins"]?.integer, minutes > 0 { stack.timeoutMinutes = minutes }
         if let isDisabled = options["disable_rollback"]?.bool { stack.rollsBack = !isDisabled }
         guard body[given: "tags"] != .none || !isPatch else { return }
-        let tags = try at("tags") { try ValueKind.list.convertParameter(body[given: "tags"] ?? []) }.elements.map(
-            \.plainText)
+        let tags = try at("tags") { try ValueKind.list.convertParameter(body[given: "tags"] ?? []) }.elements
+            // Terraform's provider sends one empty tag for none.
+            .map(\.plainText).filter { !$0.isEmpty }
         guard tags.count <= maxTags,
             tags.allSatisfy({ (1...80).contains($0.unicodeScalars.count) && !$0.utf8.contains(UInt8(ascii: ",")) })
         else {

@@ -132,7 +132,7 @@ final class Engine: Sendable {
     private func sweep() throws {
         try Trusts(engine: self).sweep()
         let condition = "deleted_at < ?"
-        let limit = [SQLValue.integer(Int64(store.now - Limits.retention * microsecondsPerSecond))]
+        let limit = [SQLValue.integer(store.world.trusted - Int64(Limits.retention * microsecondsPerSecond))]
         guard try store.database.read({ try Stack.count(where: condition, limit, in: $0) }) > 0 else { return }
         try store.database.write { try $0.run("DELETE FROM stack WHERE \(condition)", limit) }
     }

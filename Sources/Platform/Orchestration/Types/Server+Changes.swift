@@ -22,13 +22,16 @@ extension Server {
     static func vet(_ new: Resource, _ old: Resource?, _ changed: Set<String>) throws {
         let given = givenPorts(in: new["networks"])
         let isAffected = old == nil || !changed.isDisjoint(with: ["networks", "security_groups"])
-        if isAffected, !given.isEmpty, new["security_groups"]?.elements.isEmpty == false {
+        let entries = new["networks"]?.elements ?? []
+        // As in Nova, the groups are for the ports that are created. Adding them to a given port would open it.
+        if isAffected, !given.isEmpty, given.count == entries.count, new["security_groups"]?.elements.isEmpty == false {
             throw Fault.invalid("security_groups does not apply to a port in networks. Set them on the port.")
         }
-        if isAffected,
-            new["networks"]?.elements.contains(where: { $0["port"] != .none && $0["fixed_ip"] != .none }) == true
-        {
-            throw Fault.invalid("networks: An entry has a port or a fixed_ip, not both.")
+        for entry in entries where isAffected {
+            guard let name = entry["port"]?.string, let address = entry["fixed_ip"]?.string,
+                let port = try new.session.find(PortView.self, name, in: .ports), !port.addresses.contains(address)
+            else { continue }
+            throw Fault.invalid("networks: The port does not have the fixed_ip beside it. Set the address on the port.")
         }
         guard let old else { return try requireZone(of: new) }
         let hasNewImage = changed.contains("image") && new["image"] != .none

@@ -38,7 +38,9 @@ struct ServerResources: Sendable {
             case .snapshot: volume.snapshotID = disk.sourceID
             case .clone: volume.sourceVolumeID = disk.sourceID
             case .restorePoint: volume.restorePoint = disk.restorePointSource
-            case .blank, .existing: break
+            case .blank:
+                volume.metadata = (disk.role == .swap ? "swap" : disk.format).map { [VolumeClient.formatKey: $0] }
+            case .existing: break
             }
             try client(disk).ensure(volume)
         }

@@ -1,0 +1,39 @@
+import Daemon
+import PlatformKit
+import ServiceAPI
+
+/// Refuses a schedule that would outgrow its project's quota, since its runs would fail for good from then on.
+struct ScheduleQuota {
+    let context: Context
+
+    /// - Parameter others: the project's other schedules, which share the quota.
+    func require(_ schedule: Schedule, beside others: [Schedule]) throws {
+        let isDatabase = schedule.resource == .database
+        let rivals = others.filter { $0.kind == schedule.kind && ($0.resource == .database) == isDatabase }
+        var subjects: [Schedule.Resource: [ScheduleSubject]] = [:]
+        var (count, gibibytes) = (0, 0)
+        for one in rivals + [schedule] {
+            let all = try subjects[one.resource] ?? one.subjects(in: context).all()
+            subjects[one.resource] = all
+            let found = one.select(among: all).found
+            // A run makes its product before it deletes the oldest.
+            let each = one.keep.count(under: one.timetable, at: context.world.clock.seconds) + 1
+            count += each * max(1, found.count)
+            gibibytes += each * found.reduce(0) { $0 + $1.size }
+        }
+        let size = schedule.kind == .backup ? "backup_gigabytes" : "gigabytes"
+        let needs = [("\(schedule.kind)s", count)] + (isDatabase ? [] : [(size, gibibytes)])
+        let limits = try schedule.subjects(in: context).limits()
+        for (resource, amount) in needs {
+            guard let limit = limits[resource], limit != Quotas.unlimited, amount > limit else { continue }
+            let command =
+                isDatabase
+                ? "openstack database quota update PROJECT backups \(amount)"
+                : "openstack quota set --\(resource.replacing("_", with: "-")) \(amount) PROJECT"
+            throw Fault(
+                403,
+                "The project's schedules would need a quota of \(amount) \(resource), but it is \(limit). "
+                    + "Keep fewer, or have an administrator run `\(command)`.")
+        }
+    }
+}
