@@ -23,7 +23,8 @@ package final class NetworkingService: Sendable {
         keyManager: (service: LocalService, clusterKey: ClusterKey)? = nil, logger: Logger
     ) throws {
         context = try Context(
-            database: database, hostName: hostName, world: world, certificates: BalancerCertificates(keyManager))
+            database: database, hostName: hostName, world: world,
+            certificates: BalancerCertificates(keyManager, monotonic: world.monotonic))
         leases = try Leases(database: context.database, node: nodeID, world: world)
         progress = ReconcilerProgress(clock: world.monotonic)
         self.logger = logger

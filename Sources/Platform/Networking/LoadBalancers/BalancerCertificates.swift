@@ -1,5 +1,6 @@
 import CCertificates
 import Cryptography
+import Daemon
 import Encoding
 import Glibc
 import HAProxy
@@ -46,8 +47,10 @@ struct BalancerCertificates: Sendable {
     private static let maxTime = Duration.seconds(30)
 
     private let keyManager: (service: LocalService, box: SealedBox)?
+    private let monotonic: MonotonicClock
 
-    init(_ keyManager: (service: LocalService, clusterKey: ClusterKey)?) {
+    init(_ keyManager: (service: LocalService, clusterKey: ClusterKey)?, monotonic: MonotonicClock) {
+        self.monotonic = monotonic
         self.keyManager = keyManager.map {
             ($0.service, SealedBox(key: $0.clusterKey.derive("load balancer certificates")))
         }
@@ -61,9 +64,9 @@ struct BalancerCertificates: Sendable {
             throw Fault.invalid("A request names at most \(Self.maxPerRequest) certificates.")
         }
         var parameters = call.parameters
-        let began = ContinuousClock.now
+        let began = monotonic.nanoseconds
         for (key, reference) in wanted {
-            guard ContinuousClock.now - began < Self.maxTime else {
+            guard .nanoseconds(monotonic.nanoseconds - began) < Self.maxTime else {
                 throw Fault.invalid(
                     "Decrypting the certificates takes too long. Store them unencrypted, or name fewer.")
             }
@@ -147,6 +150,10 @@ struct BalancerCertificates: Sendable {
                 case .authorities: certificate_authorities(text, &problem)
                 case .revocations: certificate_revocations(text, &problem)
                 }
+            if converted == nil, use != .identity, bytes.first == 0x30 {
+                throw Fault.invalid(
+                    "it has no \(use == .authorities ? "certificate" : "revocation list") in PEM or DER.")
+            }
         }
         guard let converted else { throw Fault.invalid(problem.map { String(cString: $0) + "." } ?? "") }
         defer { free(converted) }
