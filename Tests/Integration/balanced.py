@@ -22,7 +22,7 @@ PEM = serialization.Encoding.PEM
 class Identity:
     """A key with a certificate. Without an issuer it is an authority."""
 
-    def __init__(self, name, issuer=None):
+    def __init__(self, name, issuer=None, is_authority=False):
         self.key, self.issuer = ec.generate_private_key(ec.SECP256R1()), issuer
         self.name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, name)])
         signer, now = issuer or self, datetime.datetime.now(datetime.UTC)
@@ -30,10 +30,11 @@ class Identity:
         builder = x509.CertificateBuilder(
             signer.name, self.name, self.key.public_key(), x509.random_serial_number(), self.since, self.until
         )
-        builder = builder.add_extension(x509.BasicConstraints(issuer is None, None), True)
+        builder = builder.add_extension(x509.BasicConstraints(is_authority or issuer is None, None), True)
         builder = builder.add_extension(x509.SubjectAlternativeName([x509.DNSName(name)]), False)
         self.certificate = builder.sign(signer.key, hashes.SHA256())
         self.pem = self.certificate.public_bytes(PEM)
+        self.der = self.certificate.public_bytes(serialization.Encoding.DER)
 
     def key_pem(self, passphrase=None):
         encryption = serialization.BestAvailableEncryption(passphrase) if passphrase else serialization.NoEncryption()

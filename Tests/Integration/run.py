@@ -31,7 +31,7 @@ GUARDING_DATA = (
     "test_reaper", "test_policies", "test_users", "test_tls", "test_operations", "test_sync", "test_s3_classes",
     "test_s3_lifecycle", "test_expiry", "test_stopped", "test_tombstones", "test_compression", "test_audit",
     "test_simulation_membership", "test_secrets", "test_image_stores", "test_cloud_postgresql", "test_cloud_locks",
-    "test_cloud_cluster", "test_compute_hosts",
+    "test_cloud_cluster", "test_compute_hosts", "test_clock", "test_full_store",
 )  # fmt: skip
 OTHERS_IN_CI = (
     "test_manual_cloud", "test_manual_services", "test_manual_operator", "test_package", "test_network_packets",
@@ -80,7 +80,7 @@ PARTS = {
     ),
     "s3": ("test_s3", "test_iam"),
     "cluster": (
-        "test_admin", "test_audit", "test_cluster", "test_disks", "test_durability", "test_encryption", "test_erasure",
+        "test_admin", "test_audit", "test_clock", "test_cluster", "test_disks", "test_durability", "test_encryption", "test_erasure",
         "test_join", "test_manual", "test_operations", "test_policies", "test_reaper", "test_rebalance",
         "test_replication", "test_simulation", "test_stopped", "test_tombstones", "test_upgrade", "test_users",
     ),

@@ -7,6 +7,7 @@ import time
 import uuid
 
 import boto3
+import s3
 from botocore.exceptions import ClientError
 from ringfort import call
 from test_identity import AdminTestCase
@@ -136,6 +137,27 @@ class AccessTests(CloudAccessTestCase):
         )
         with self.assertRaisesRegex(ClientError, "InvalidAccessKeyId"):
             client.list_buckets()
+
+    def test_a_policy_can_deny_a_project_member_by_name(self):
+        project = self.make("project")["id"]
+
+        def member():
+            user, token = self.user("member", "project", project)
+            pair = self.identity("POST", f"users/{user['id']}/credentials/OS-EC2", token, tenant_id=project)[1]
+            return user["name"], s3.connect(self.store, pair["credential"]["access"], pair["credential"]["secret"])
+
+        (name, denied), (_, other) = member(), member()
+        other.create_bucket(Bucket="named")
+        for condition in (
+            {"StringEquals": {"aws:username": name}},
+            {"ArnEquals": {"aws:PrincipalArn": f"arn:aws:iam::AUTH_{project}:user/{name}"}},
+        ):
+            denial = {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::named/*"}
+            policy = {"Version": "2012-10-17", "Statement": [denial | {"Condition": condition}]}
+            other.put_bucket_policy(Bucket="named", Policy=json.dumps(policy))
+            other.put_object(Bucket="named", Key="o")
+            with self.assertRaisesRegex(ClientError, "AccessDenied"):
+                denied.put_object(Bucket="named", Key="o")
 
     def test_images_need_a_project_and_downloads_a_member(self):
         project = self.make("project")["id"]

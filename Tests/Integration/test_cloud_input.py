@@ -148,6 +148,37 @@ class InputTests(CloudAccessTestCase):
         remote["any_one_of"] = ["[" * 4000 + "a" + "]" * 4000]
         self.assertEqual(self.identity("PUT", "OS-FEDERATION/mappings/deep", mapping={"rules": [rule]})[0], 400)
 
+    def test_a_download_that_breaks_off_is_resumed_unless_the_file_has_changed(self):
+        disk, offsets = bytes(range(256)) * 1000, []
+
+        class Source(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                offset = int(self.headers.get("Range", "bytes=0-")[len("bytes=") : -1]) if self.path == "/ranges" else 0
+                offsets.append(offset)
+                self.send_response(206 if offset else 200)
+                self.send_header("ETag", '"same"')
+                self.send_header("Content-Length", str(len(disk) - offset))
+                if offset:
+                    self.send_header("Content-Range", f"bytes {offset}-{len(disk) - 1}/{len(disk)}")
+                self.end_headers()
+                rest = disk[::-1] if self.path == "/changed" else disk[offset:]
+                self.wfile.write(disk[:100_000] if len(offsets) == 1 else rest)
+
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Source)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        ringfort("settings", "set", "--data", self.store.data, "images.networks", "127.0.0.1/32")
+        for path, status in (("ranges", "success"), ("whole", "success"), ("changed", "failure")):
+            offsets.clear()
+            made = self.image("POST", "images", body={"disk_format": "raw", "container_format": "bare"})
+            image = f"images/{json.loads(made.body)['id']}"
+            method = {"name": "web-download", "uri": f"http://127.0.0.1:{server.server_port}/{path}"}
+            self.assertEqual(self.image("POST", f"{image}/import", body={"method": method}).status, 202)
+            eventually(lambda i=image, s=status: f'"{s}"'.encode() in self.image("GET", f"{i}/tasks").body, status)
+            self.assertEqual(self.image("GET", f"{image}/file").body == disk, status == "success")
+            self.assertEqual((len(offsets), offsets[1] > 0), (2, path == "ranges"))
+
     def test_an_import_survives_restarts_but_not_three_deaths_in_a_row(self):
         class Source(Mirror):
             disk = b"disk" * 1000

@@ -265,7 +265,7 @@ class ServerTests(ComputeTestCase):
             self.assertEqual(response.status, 200)
 
         properties = {
-            "hw_firmware_type": "efi", "os_secure_boot": "required", "hw_tpm_version": "3.0", "hw_numa_nodes": "3",
+            "hw_firmware_type": "efi", "os_secure_boot": "required", "hw_tpm_version": "3.0", "hw_numa_nodes": "17",
             "hw_disk_bus": "virtio'/><x", "architecture": "aarch64", "hw_cpu_policy": "dedicated", "hw_cpu_cores": "x",
             "hw_mem_encryption": "true", "hypervisor_type": "vmware", "trait:HW_CPU_X86_SGX": "preferred",
         }  # fmt: skip

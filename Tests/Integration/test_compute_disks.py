@@ -5,6 +5,7 @@ import subprocess
 
 import test_compute
 from test_compute import mapping
+from test_join import eventually
 from volume_export import Export
 
 
@@ -58,13 +59,13 @@ class DiskAndKeyTests(test_compute.ComputeTestCase):
         for user in (stranger, self.admin):
             self.refused(404, "POST", "/volume/v3/volumes", request, user=user, says="another project")
 
-    def test_an_image_without_data_is_refused(self):
+    def test_an_image_without_data_gives_a_blank_disk_but_replaces_none(self):
         empty, server = self.admin.public_image(b""), self.user.boot(self.image)
-        self.refused_boot("has no data", image=empty)
+        self.user.boot(empty)
         self.refused_boot("has no data", image=self.admin.public_image(kernel_id=empty))
-        self.refused_boot("has no data", mapping("image", empty, boot_index=0, volume_size=1))
+        self.user.boot("", block_device_mapping_v2=[mapping("image", empty, boot_index=0, volume_size=1)])
         self.refused_boot("not JSON", image=self.admin.public_image(b"", block_device_mapping="[{"))
-        self.refused(400, "POST", "/volume/v3/volumes", {"volume": {"size": 1, "imageRef": empty}}, says="has no data")
+        self.assert_begins_with(self.user.new_volume(imageRef=empty), "\0")
         for action in ({"rebuild": {"imageRef": empty}}, {"rescue": {"rescue_image_ref": empty}}):
             self.refused(400, "POST", f"servers/{server}/action", action, says="has no data")
 
@@ -110,19 +111,47 @@ class DiskAndKeyTests(test_compute.ComputeTestCase):
         )
         saved = self.saved(server)
         self.assertEqual((saved["hw_disk_bus"], saved["hw_cdrom_bus"]), ("scsi", "sata"))
-        self.refused_boot("same disk_bus, here scsi", root, mapping("blank", volume_size=1, disk_bus="virtio"))
-        self.refused_boot(
-            "same disk_bus, here virtio", mapping("blank", volume_size=1, disk_bus="ide"), image=self.image
-        )
         self.refused_boot("usb is not one of", root | {"disk_bus": "usb"})
-        formatted = mapping("blank", volume_size=1, destination_type="local", guest_format="ext4")
-        self.refused_boot("not formatted", formatted, image=self.image, flavorRef=self.admin.flavor(ephemeral=1))
 
-    def test_a_flavor_without_a_disk_gives_a_bounded_one(self):
-        flavor, large = self.admin.flavor(disk=0), self.admin.public_image(min_disk=21)
-        self.refused_boot("at most 20 GiB", image=large, flavorRef=flavor, status=403)
+    def test_local_disks_are_formatted_as_asked_also_after_a_rebuild(self):
+        def local(kind):
+            return mapping("blank", volume_size=1, destination_type="local", guest_format=kind)
+
+        def formats():
+            found = set()
+            for disk in self.admin.local_disks(server):
+                self.admin.read(self.admin.new_volume(source_volid=disk["id"]), 0)
+                probe = ["blkid", "-p", "-o", "value", "-s", "TYPE", self.store.scratch / "target.raw"]
+                found.add(subprocess.run(probe, capture_output=True, text=True, check=False).stdout.strip())
+            return found
+
+        flavor = self.admin.flavor(ephemeral=1, swap=16)
+        self.refused_boot("must be one of", local("zfs"), image=self.image, flavorRef=flavor)
+        server = self.user.boot(self.image, flavorRef=flavor, block_device_mapping_v2=[local("ext4")])
+        self.assertEqual(formats(), {"", "ext4", "swap"})
+        self.user.do(server, "rebuild", imageRef=self.image)
+        eventually(lambda: len(self.admin.local_disks(server)) == 3, "the old disks are gone")
+        self.assertEqual(formats(), {"", "ext4", "swap"})
+
+    def test_a_large_disk_on_a_flavor_without_one_counts_against_the_quota(self):
+        flavor, large = self.admin.flavor(disk=0), self.admin.public_image(min_disk=30)
+        quota = f"/volume/v3/os-quota-sets/{self.user.project}"
+        self.admin("PUT", quota, {"quota_set": {"gigabytes": 9}})
+        self.refused_boot("only 9 are left", image=large, flavorRef=flavor, status=403)
         server = self.user.boot(self.admin.public_image(min_disk=20), flavorRef=flavor)
-        self.refused(403, "POST", f"servers/{server}/action", {"rebuild": {"imageRef": large}}, says="zero disk")
+        self.refused(403, "POST", f"servers/{server}/action", {"rebuild": {"imageRef": large}}, says="only 9 are left")
+        self.admin("PUT", quota, {"quota_set": {"gigabytes": 10}})
+        self.user.boot(large, flavorRef=flavor)
+        self.refused_boot("only 0 are left", image=large, flavorRef=flavor, status=403)
+
+    def test_an_image_can_name_the_type_of_its_volumes(self):
+        self.admin("POST", "/volume/v3/types", {"volume_type": {"name": "named"}})
+        for name, expected in (
+            ("named", "named"),
+            ("unknown", self.user.volume(self.user.new_volume())["volume_type"]),
+        ):
+            volume = self.user.new_volume(imageRef=self.admin.public_image(cinder_img_volume_type=name))
+            self.assertEqual(self.user.volume(volume)["volume_type"], expected)
 
     def make_key(self, *options):
         path = self.store.scratch / f"key{''.join(options)}"

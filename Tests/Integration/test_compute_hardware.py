@@ -62,6 +62,12 @@ class HardwareTests(test_compute.ComputeTestCase):
         self.user.do(server, "rescue", "RESCUE", rescue_image_ref=self.admin.public_image(hw_disk_bus="ide"))
         self.assertEqual([one["bus"] for one in self.guest_disks(server)], ["ide", "sata", "virtio", "sata"])
 
+    def test_disks_can_be_on_different_buses(self):
+        disks = [mapping("blank", volume_size=1, disk_bus=bus) for bus in ("scsi", "virtio", "sata")]
+        server = self.user.boot(self.image, block_device_mapping_v2=disks)
+        buses = [one.get("bus") or "virtio" for one in self.guest_disks(server)]
+        self.assertEqual(buses, ["virtio", "scsi", "virtio", "sata"])
+
     def test_an_ide_volume_keeps_a_server_from_q35(self):
         uefi = self.admin.public_image(hw_firmware_type="uefi")
         server = self.user.boot(self.admin.public_image(hw_disk_bus="ide"))
@@ -144,7 +150,7 @@ class HardwareTests(test_compute.ComputeTestCase):
         image = self.upload(forms[0], hw_disk_bus="virtio", min_ram=64)
         self.assertEqual((image["hw_disk_bus"], image["min_ram"]), ("virtio", 64))
 
-    def test_a_malformed_ova_is_refused_and_its_image_stays_empty(self):
+    def test_a_damaged_ova_is_refused_and_an_unusable_one_names_its_problem(self):
         disk = ova.vmdk(b"a")
         files = ova.virtualbox(disk, "vm")
         whole, plain = ova.archive(files), {"vm.ovf": files["vm.ovf"], "vm-disk001.vmdk": disk}
@@ -154,19 +160,26 @@ class HardwareTests(test_compute.ComputeTestCase):
 
         image = self.user("POST", "/image/v2/images", {"disk_format": "vmdk", "container_format": "ova"})["id"]
         for contents, says in (
-            (b"", "not an uncompressed tar"), (disk, "not an uncompressed tar"), (whole[:10000], "cut short"),
-            (ova.archive({"vm-disk001.vmdk": disk}), "no .ovf descriptor"),
-            (ova.archive({"vm.ovf": files["vm.ovf"]}), "does not have the file vm-disk001.vmdk"),
+            (b"", "other files"),
+            (whole[:10000], "cut short"),
             (ova.archive(files | {"vm-disk001.vmdk": ova.vmdk(b"b")}), "checksum in the manifest"),
-            (ova.archive(files | {"vm.mf": b"MD5(vm.ovf)= 00"}), "SHA1, SHA256 or SHA512"),
             (ova.archive(plain | {"vm-disk001.vmdk": disk.replace(b"SPARSE ", b"FLAT   ")}), "other files"),
             (ova.archive(plain | {"vm-disk001.vmdk": b"x" * 600}), "not vmdk"),
+        ):
+            self.refused(415, "PUT", f"/image/v2/images/{image}/file", contents, says=says)
+        for contents, says in (
+            (disk, "not an uncompressed tar"),
+            (ova.archive({"vm-disk001.vmdk": disk}), "no .ovf descriptor"),
+            (ova.archive({"vm.ovf": files["vm.ovf"]}), "does not have the file vm-disk001.vmdk"),
+            (ova.archive(files | {"vm.mf": b"MD5(vm.ovf)= 00"}), "SHA1, SHA256 or SHA512"),
             (edited(b"</Envelope>", b""), "not valid XML"), (edited(b"?>", b"?><!DOCTYPE a>"), "DOCTYPE"),
             (edited(b"MegaBytes", b"pages"), "unknown unit"), (edited(b">128<", b">9223372036854775807<"), "64 TiB"),
             (edited(b"<File ", b'<File ovf:compression="gzip" '), "gzipped"),
             (edited(b"/disk/vmdisk1", b"/disk/other"), "does not have the disk other"),
             (edited(b"</Envelope>", b"<VirtualSystem/></Envelope>"), "one virtual machine"),
         ):  # fmt: skip
-            self.refused(415, "PUT", f"/image/v2/images/{image}/file", contents, says=says)
+            stored = self.upload(contents)["id"]
+            self.refused(400, "POST", "servers", self.user.request(stored), says=says)
+            self.refused(400, "POST", "/volume/v3/volumes", {"volume": {"size": 1, "imageRef": stored}}, says=says)
         shown = self.user("GET", f"/image/v2/images/{image}")
         self.assertEqual((shown["status"], shown["size"], shown.get("hw_disk_bus")), ("queued", None, None))

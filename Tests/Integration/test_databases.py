@@ -322,7 +322,8 @@ class DatabaseTests(DatabaseTestCase):
             self.refused(422, "POST", "configurations", group(name, given), says=says)
 
     def test_backups_and_usage(self):
-        instance = self.user.create(volume={"size": 2}, flavorRef=self.small)
+        access = {"allowed_cidrs": ["192.0.2.0/24"]}
+        instance = self.user.create(volume={"size": 2}, flavorRef=self.small, access=access)
         agent = self.agent(instance)
         first = self.client("database backup create first --instance db")["id"]
         self.user.settle(instance)
@@ -340,7 +341,7 @@ class DatabaseTests(DatabaseTestCase):
         self.refused(400, "POST", "instances", self.user.request(**source), says="from 2")
         self.refused(400, "POST", "instances", self.user.request("keys", volume={"size": 2}, **source))
         restored = self.client("database instance create again --flavor small --size 3 --backup saved")["id"]
-        self.user.settle(restored)
+        self.assertEqual(self.user.settle(restored)["access"]["allowed_cidrs"], access["allowed_cidrs"])
         self.assertEqual(self.agent(restored).requests[0][1]["source"], "backup")
 
         def usage():

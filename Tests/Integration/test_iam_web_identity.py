@@ -128,7 +128,10 @@ class WebIdentityTests(WebIdentityTestCase):
         branch = self.trust(StringLike={f"{self.host}:sub": "repo:acme/shop:*"})
         in_group = self.trust(**{"ForAnyValue:StringEquals": {f"{self.host}:groups": "ops"}})
         denial = self.trust("Deny", "*", Bool={f"{self.host}:isFork": "true"})
+        nested = self.trust(StringEquals={f"{self.host}:kubernetes.io.namespace": "shop"})
         for trust, claims, is_allowed in [
+            ([nested], {"kubernetes.io": {"namespace": "shop"}}, True),
+            ([nested], {"kubernetes.io": {"namespace": "other"}}, False),
             ([branch], {"sub": "repo:acme/shop:main"}, True),
             ([branch], {"sub": "repo:acme/shop2:main", "SUB": "repo:acme/shop:main"}, False),
             ([in_group], {}, True),

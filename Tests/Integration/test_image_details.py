@@ -82,7 +82,7 @@ class ImageDetailTests(AdminTestCase):
 
     def test_limits_of_other_regions_do_not_count(self):
         service = self.store.ask("GET", "/v3/services?type=image", self.admin)[2]["services"][0]["id"]
-        for region, amount, shown in ((self.make("region")["id"], 0, -1), (None, 900, 900), ("RegionOne", 800, 800)):
+        for region, amount, shown in ((self.make("region")["id"], 0, 10_000), (None, 900, 900), ("RegionOne", 800, 800)):
             limit = {"service_id": service, "region_id": region, "resource_name": "image_count_total", "default_limit": amount}
             made = self.store.ask("POST", "/v3/registered_limits", self.admin, {"registered_limits": [limit]})[2]
             self.addCleanup(self.store.ask, "DELETE", f"/v3/registered_limits/{made['registered_limits'][0]['id']}", self.admin)

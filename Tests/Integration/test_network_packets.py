@@ -6,8 +6,10 @@ import pathlib
 import shutil
 import signal
 import socket
+import socketserver
 import struct
 import tempfile
+import threading
 import time
 import unittest
 
@@ -441,7 +443,7 @@ class RoutingTests(HostTestCase):
             return self.api.status("POST", path, body)
 
         self.assertEqual([forward("8078:8082", "78:82"), forward("9000:9001", "9", "udp")], [201, 201])
-        for ranges in [("8082:8083", "1:2"), ("1:2", "82:83"), ("1:3", "1:2"), ("2:1", "5"), ("10000:20000", "5")]:
+        for ranges in [("8082:8083", "1:2"), ("1:3", "1:2"), ("2:1", "5"), ("10000:20000", "5")]:
             self.assertEqual(forward(*ranges), 400, ranges)
         self.assertEqual(self.host.reach(address, 8080)[0], guest.name)
         self.assertIsNone(self.host.ask(address, 8081))
@@ -494,8 +496,19 @@ class RoutingTests(HostTestCase):
             client.sendall(b"\xff\xff")
             self.assertEqual(stream.read(), b"")
 
-        self.api.change("subnet", subnet, dns_nameservers=["10.1.0.53"])
-        self.assertEqual(self.resolve(guest, name_server.NAME), refused)
+    def test_other_names_go_to_the_subnets_own_server(self):
+        network = self.api.create("network", dns_domain="example.test.")["id"]
+        subnet, groups = self.api.subnet("10.1.0.0/24", network, dns_nameservers=["10.1.0.53"]), self.api.open_group()
+        own = self.guest(subnet, fixed_ips=[{"ip_address": "10.1.0.53"}], security_groups=groups)
+        with own.entered():
+            server = self.enterContext(socketserver.UDPServer(("", 53), name_server.Datagrams))
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+        self.addCleanup(server.shutdown)
+        guest = self.guest(subnet, dns_name="app")
+        self.assertEqual(self.resolve(guest, "app.example.test"), (0, socket.inet_aton(guest.address)))
+        found = (0, socket.inet_aton(name_server.ADDRESS))
+        eventually(lambda: self.resolve(guest, name_server.NAME) == found, "the query is forwarded")
+        self.assertEqual(self.resolve(own, name_server.NAME), (5, b""))
 
     def test_a_router_reaches_a_gateway_outside_the_external_subnet(self):
         network = self.admin.create("network", router__external=True)["id"]

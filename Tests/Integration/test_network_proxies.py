@@ -296,6 +296,7 @@ class ProxyTests(Balancing, HostTestCase):
             ),
             {"action": "REJECT"},
         ]
+        policies[:0] = [policy("REJECT", "FILE_TYPE", "EQUAL_TO", ending) for ending in (".php", "tar.gz")]
         inverted = [policy("REJECT", "PATH", "EQUAL_TO", "/", invert=True)]
         self.balance(
             listener_of(pool_of(self.first), l7policies=policies),
@@ -314,6 +315,7 @@ class ProxyTests(Balancing, HostTestCase):
             self.assertEqual(self.get(80, path, headers).seen["server"], self.b.name, (path, headers))
         refused = [self.get(80, "/api/123"), self.get(headers={"X-Flag": "-f"}), self.get(81, "/x"), self.get(81)]
         self.assertEqual([response.status for response in refused], [403, 403, 403, 200])
+        self.assertEqual([self.get(80, path).status for path in ("/a.php?b", "/a.tar.gz", "/php")], [403, 403, 200])
         redirects = [(r.status, r.headers["Location"]) for r in (self.get(80, "/old"), self.get(80, "/secure?a=1"))]
         self.assertEqual(redirects, [(302, "https://a.test/%20%[src]#${HOME}"), (308, "https://a.test/secure?a=1")])
 
@@ -379,9 +381,34 @@ class ProxyTests(Balancing, HostTestCase):
         for context in (authority.trusting(), mallory.load(authority.trusting())):
             self.assertIsNone(self.get(444, tls=context, host="main.test"))
         self.assertEqual([self.get(port, host="shop.test").status for port in (80, 81)], [200, 503])
+        self.assertEqual(self.get(80).status, 200, "a request by address")
         self.assertEqual(self.get(445, tls=authority.trusting(), host="main.test").seen["server"], self.a.name)
         self.assertNotIn("PRIVATE KEY", self.store.log.read_text())
         self.assertEqual(list(pathlib.Path("/run/ringfort-ovn").glob("*/balancers/*/*.pem")), [])
+
+    def test_old_tls_a_chain_in_der_and_members_that_offer_http2(self):
+        root = Identity("root")
+        middle = Identity("middle", root, is_authority=True)
+        site = Identity("site.test", middle)
+        parts = {"certificate": site.pem, "private_key": site.key_pem(), "intermediates": middle.der}
+        references = [{"name": name, "secret_ref": self.api.store_secret(payload)} for name, payload in parts.items()]
+        container = self.api("POST", "/key-manager/v1/containers", {"type": "certificate", "secret_refs": references})
+        tls = {"protocol": "TERMINATED_HTTPS", "default_tls_container_ref": container["container_ref"]}
+        old = {"tls_versions": ["TLSv1", "TLSv1.1", "TLSv1.2"], "tls_ciphers": "ECDHE-ECDSA-AES128-SHA"}
+        self.balance(listener_of(pool_of(self.first), 443, **tls), listener_of(pool_of(self.first), 444, **tls, **old))
+        self.assertEqual(self.get(443, tls=root.trusting(), host="site.test").status, 200)
+        client = root.trusting()
+        client.set_ciphers("DEFAULT:@SECLEVEL=0")
+        client.minimum_version = client.maximum_version = ssl.TLSVersion.TLSv1
+        self.assertEqual(self.get(444, tls=client, host="site.test").status, 200)
+        self.assertIsNone(self.get(443, tls=client, host="site.test"))
+
+        # The first load balancer speaks HTTP/2, and serves as the member of a second.
+        member, monitor = {"address": self.vip, "protocol_port": 443}, {"type": "HTTPS", **QUICK}
+        pool = pool_of(member, tls_enabled=True, alpn_protocols=["h2", "http/1.1"], healthmonitor=monitor)
+        self.balance(listener_of(pool))
+        eventually(lambda: self.states() == {member["address"]: "ONLINE"}, "the monitor has checked")
+        self.assertEqual(self.get().seen["server"], self.a.name)
 
     def test_a_tcp_listener_moves_from_ovn_to_haproxy_and_keeps_its_connections(self):
         pool = pool_of(self.first, protocol="TCP", lb_algorithm="SOURCE_IP_PORT")
@@ -465,6 +492,25 @@ class ProxyTests(Balancing, HostTestCase):
         self.assertEqual(list(spread(54, 20)), [self.a.name])
         self.first.health = 500
         eventually(lambda: list(spread(54, 20)) == [self.b.name], "the backup has taken over")
+
+    def test_udp_under_the_provider_amphora_comes_from_the_members_subnet(self):
+        stops = {guest.name: guest.serve(5353, udp=True) for guest in (self.a, self.b)}
+        for stop in stops.values():
+            self.addCleanup(stop)
+        members = ({"address": guest.address, "protocol_port": 5353} for guest in (self.a, self.b))
+        pool = pool_of(*members, protocol="UDP", healthmonitor={"type": "UDP-CONNECT", **QUICK})
+        self.balance(listener_of(pool, 53, protocol="UDP"), provider="amphora")
+
+        def seen():
+            return {self.client.reach(self.vip, 53, udp=True) for _ in range(6)}
+
+        eventually(lambda: set(self.states(53).values()) == {"ONLINE"}, "the monitor has checked")
+        names, sources = zip(*seen(), strict=True)
+        self.assertEqual(set(names), set(stops))
+        self.assertNotIn(self.client.address, sources)
+        stops[self.a.name]()
+        eventually(lambda: self.states(53)[self.a.address] == "ERROR", "the failure is noticed")
+        self.assertEqual({name for name, _ in seen()}, {self.b.name})
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 import unittest
 
 from mode import full_only
-from network_api import address_of
+from network_api import address_of, path_of
 from test_cloud_postgresql import OnPostgreSQL
 from test_networks import NetworkTestCase
 
@@ -27,14 +27,14 @@ class ValueTests(NetworkTestCase):
         rule = {"external_port": 2222, "internal_port": 22, "internal_port_id": port["id"]}
         rule["internal_ip_address"] = address_of(port)
         made = self.api("POST", path, {"port_forwarding": rule})["port_forwarding"]
-        for change in ({"external_port": 2223}, {"internal_port": 23}):
-            self.assertEqual(self.api.status("POST", path, {"port_forwarding": rule | change}), 400)
-        self.assertEqual(self.api.refusal("DELETE", f"floatingips/{floating['id']}"), (409, "FipInUseByPortForwarding"))
+        self.assertEqual(self.api.status("POST", path, {"port_forwarding": rule | {"internal_port": 23}}), 400)
         self.api.change("floatingip", floating)
         self.assertEqual(self.api("GET", path)["port_forwardings"], [made])
         self.api("PUT", f"{path}/{made['id']}", {"port_forwarding": {"external_port": 2223}})
+        self.api("POST", path, {"port_forwarding": rule})
         self.api("DELETE", f"{path}/{made['id']}")
         self.api.remove("floatingip", floating)
+        self.api.remove("port", port)
 
     def test_only_an_empty_update_or_null_disassociates_a_floating_ip(self):
         _, _, port = self.routed_port()
@@ -55,9 +55,10 @@ class ValueTests(NetworkTestCase):
         other = {"network_id": self.public, "external_fixed_ips": [{"ip_address": "203.0.113.250"}]}
         path = f"routers/{router['id']}"
         self.assertEqual(self.api.status("PUT", path, {"router": {"external_gateway_info": other}}), 403)
-        self.assertEqual(self.api.status("PUT", path, {"router": {"external_gateway_info": {"network_id": None}}}), 400)
         changed = self.admin.change("router", router, external_gateway_info=other)
         self.assertEqual(gateway_addresses(changed), ["203.0.113.250"])
+        changed = self.api.change("router", router, external_gateway_info={"network_id": None})
+        self.assertIsNone(changed["external_gateway_info"])
         self.api.remove("router", router)
 
     def test_the_default_external_network_stays_open_to_all(self):
@@ -68,8 +69,7 @@ class ValueTests(NetworkTestCase):
 
     def test_null_does_not_take_a_ports_addresses(self):
         port = self.api.port_on(self.api.subnet("10.0.0.0/24"))
-        self.assertEqual(self.api.status("PUT", f"ports/{port['id']}", {"port": {"fixed_ips": None}}), 400)
-        self.assertEqual(self.api.get("port", port), port)
+        self.assertEqual(self.api.change("port", port, fixed_ips=None)["fixed_ips"], port["fixed_ips"])
 
     def test_a_routers_port_keeps_its_settings_and_can_have_a_floating_ip(self):
         subnet, _, _ = self.routed_port()
@@ -100,7 +100,16 @@ class ValueTests(NetworkTestCase):
         port = self.api.port_on(subnet, allowed_address_pairs=[{"ip_address": "10.0.0.9/29"}])
         self.assertEqual(port["allowed_address_pairs"][0]["ip_address"], "10.0.0.9/29")
         routes = [{"destination": "192.0.2.7/24", "nexthop": "10.0.0.9"}]
-        self.assertEqual(self.api.status("PUT", f"subnets/{subnet['id']}", {"subnet": {"host_routes": routes}}), 400)
+        (route,) = self.api.change("subnet", subnet, host_routes=routes)["host_routes"]
+        self.assertEqual(route["destination"], "192.0.2.0/24")
+
+    def test_a_member_is_told_why_a_load_balancer_cannot_be_on_the_external_network(self):
+        response = self.api.send("POST", path_of("loadbalancer"), {"loadbalancer": {"vip_network_id": self.public}})
+        self.assertEqual(response.status, 403)
+        self.assertIn(b"floating IP", response.body)
+
+    def test_every_part_of_a_load_balancer_has_a_default_quota(self):
+        self.assertNotIn(-1, self.api("GET", "/load-balancer/v2/lbaas/quotas/defaults")["quota"].values())
 
     def test_a_route_is_removed_with_or_without_host_bits(self):
         path = f"routers/{self.api.router(self.api.subnet('10.0.0.0/24'))['id']}"

@@ -143,6 +143,7 @@ class LifecycleTests(unittest.TestCase):
         self.assertEqual((len(self.keys("plain")), len(self.versions())), (5, 7))
         self.store.kill()
         self.start(DAY)
+        ringfort("clock", "confirm", "--data", self.store.data)
         self.until(lambda: self.keys("plain"), ["kept", "old/big", "tagged/b"])
         self.until(lambda: self.s3.list_multipart_uploads(Bucket="plain").get("Uploads", []), [])
         self.until(lambda: [row for row in self.versions() if row[0] == "many"], [("many", False)] * 3)
@@ -214,6 +215,7 @@ class LifecycleTests(unittest.TestCase):
             bucket.delete_object(Key=key)
         self.store.kill()
         self.start(DAY)
+        ringfort("clock", "confirm", "--data", self.store.data)
         used = sum(len(bodies[key]) for key in ("small", "stays"))
         self.until(lambda: int(self.store.client()("HEAD", "/moving").headers["X-Container-Bytes-Used"]), used)
 

@@ -1,5 +1,6 @@
 """Replication to another site: faults, several sites, and objects that S3 has no plain equivalent of."""
 
+import datetime
 import functools
 import http.client
 import http.server
@@ -213,6 +214,45 @@ class FaultTests(KilledTests, RemoteTestCase):
         self.assert_equal_buckets()
         self.assertEqual(self.findings(), {})
         eventually(lambda: metric(self.here, "backlog", self.name) == 0, "the metric follows")
+
+    def test_a_key_that_is_given_up_is_reported_until_it_is_gone(self):
+        self.relay()
+        version = self.put("customer", **customer())
+        self.put("plain")
+
+        def assert_counted(count):
+            eventually(lambda: [one["failed_keys"] for one in self.reports()] == [count], f"{count} failed", pause=0.3)
+            eventually(lambda: metric(self.here, "failed_keys", self.name) == count, "the metric follows")
+            self.assertEqual('"customer"' in self.findings().get("replication-incomplete", ""), count > 0)
+
+        assert_counted(1)
+        self.here.stop()
+        self.here.start()
+        self.put("after")
+        eventually(lambda: self.status("after") == "COMPLETED", "the worker runs again", 90, pause=0.3)
+        assert_counted(1)
+        self.bucket.delete_object(Key="customer", VersionId=version)
+        assert_counted(0)
+
+    def test_locks_are_replicated_or_reported(self):
+        lock = {"ObjectLockConfiguration": {"ObjectLockEnabled": "Enabled"}}
+        until = datetime.datetime.now(datetime.UTC).replace(microsecond=0) + datetime.timedelta(days=1)
+        self.bucket.put_object_lock_configuration(**lock)
+        self.relay()
+        self.put("refused", ObjectLockLegalHoldStatus="ON")
+        eventually(lambda: "replication-incomplete" in self.findings(), "doctor has it", pause=0.5)
+        self.assertEqual(bodies(self.copy, "refused"), [b"x"])
+
+        self.copy.put_object_lock_configuration(**lock)
+        self.put("o", ObjectLockMode="COMPLIANCE", ObjectLockRetainUntilDate=until, ObjectLockLegalHoldStatus="ON")
+        for days, hold in ((0, "ON"), (1, "OFF")):
+            retention = {"Mode": "COMPLIANCE", "RetainUntilDate": until + datetime.timedelta(days=days)}
+            if days:
+                self.bucket.put_object_retention(Key="o", Retention=retention)
+                self.bucket.put_object_legal_hold(Key="o", LegalHold={"Status": hold})
+            self.drain()
+            self.assertEqual(self.copy.get_object_retention(Key="o")["Retention"], retention)
+            self.assertEqual(self.copy.get_object_legal_hold(Key="o")["LegalHold"]["Status"], hold)
 
     def test_a_refused_object_holds_up_no_other(self):
         relay = self.relay()

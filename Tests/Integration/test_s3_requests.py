@@ -332,7 +332,7 @@ class CompletionTests(RequestTestCase):
             part = self.bucket.get_object(Key=key, PartNumber=number)
             self.assertEqual((part["Body"].read(), part["PartsCount"]), (b"", number))
             self.assertEqual(self.bucket.head_object(Key=key, PartNumber=number)["ContentLength"], 0)
-            self.assertRefused("InvalidPart", self.bucket.get_object, Key=key, PartNumber=number + 1)
+            self.assertRefused("InvalidPartNumber", self.bucket.get_object, Key=key, PartNumber=number + 1)
 
     def test_no_customer_key_without_a_checksum_algorithm(self):
         keys = customer(bytes(range(32)))

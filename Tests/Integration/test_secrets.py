@@ -165,19 +165,21 @@ class SecretTests(CloudTestCase):
 
         store = self.api.store_secret
         windows = b"\xef\xbb\xbf" + (site.pem + site.key_pem()).replace(b"\n", b"\r\n")
-        for payload in (site.pkcs12(), exported(), exported("-legacy"), windows):
+        unusual = exported("-iter", "600000"), site.pem.strip() + site.key_pem(), windows.decode().encode("utf-16")
+        broken = authority.pem[:100] + authority.pem[140:]
+        for payload in (site.pkcs12(), exported(), exported("-legacy"), windows, *unusual):
             self.assertEqual(create(store(payload)), (201, ""))
         good = store(site.pkcs12())
         for reference, fields, reason in [
             (self.admin.new_user().store_secret(site.pkcs12()), {}, "not authorized"),
             ("http://192.0.2.1/v1/secrets/none", {}, "not found"),
-            (store(site.pkcs12(b"password")), {}, "no password"),
-            (store(exported("-iter", "300000")), {}, "PKCS #12"),
+            (store(site.pkcs12(b"password")), {}, "has a password"),
+            (store(exported("-iter", "1000001")), {}, "iterations"),
             (store(site.pkcs12()[:-200]), {}, "PKCS #12"),
             (store(site.pem + authority.key_pem()), {}, "belongs to the private key"),
             (store(site.pem), {}, "no private key"),
             (store(site.pem + site.key_pem(b"closed")), {}, "is encrypted"),
-            (store(site.pem.strip() + site.key_pem()), {}, "line of its own"),
+            (store(site.pem + broken + site.key_pem()), {}, "certificate"),
             (None, {}, "needs default_tls_container_ref"),
             (good, {"client_ca_tls_container_ref": good}, "in PEM"),
             (good, {"client_authentication": "MANDATORY"}, "client_ca_tls_container_ref"),

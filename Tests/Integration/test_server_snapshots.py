@@ -217,6 +217,46 @@ class ProtectionTests(ComputeTestCase):
         self.command("schedule", "remove", "nightly")
         self.assertEqual(len(self.command("server", "snapshot", "list", "tagged")), 1)
 
+    def test_a_schedule_stays_with_its_target(self):
+        cloud, remote = ComputeCloud().start(), Store().start()
+        self.addCleanup(cloud.remove)
+        self.addCleanup(remote.remove)
+        remote.client()("PUT", "/backups")
+        secret, api = remote.scratch / "secret", ComputeAPI(cloud, cloud.cloud_port)
+        secret.write_text(remote.credentials()["ST_KEY"])
+        api.new_volume(name="ledger")
+        add = ("volume", "backup-target", "add", "offsite", "--data", cloud.data)
+        place = ("--s3", f"http://127.0.0.1:{remote.port}", "--bucket", "backups")
+        at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
+        self.command(
+            "schedule", "add", "s", "--backup", "--volume", "ledger", "--at", at, "--keep-last", 3, cloud=cloud
+        )
+        for options in ((*place, "--user", "admin:admin", "--secret-file", secret, "--default"), ["--no-default"]):
+            ringfort(*add, *options)
+            self.command("schedule", "run", "s", cloud=cloud)
+        backups = api("GET", "/volume/v3/backups/detail")["backups"]
+        self.assertEqual([backup["container"] for backup in backups], ["offsite"] * 2)
+
+    def test_a_restored_port_has_only_its_own_security_groups(self):
+        user = self.user
+        networks = [user.network(name, f"10.{number}.0.0/24") for number, name in enumerate(("front", "back", "new"))]
+        web, shared, admin = (user.neutron("security_group", name=name)["id"] for name in ("web", "shared", "admin"))
+        ports = [
+            {"port": user.neutron("port", network_id=network, security_groups=[shared, group])["id"]}
+            for network, group in zip(networks, (web, admin), strict=False)
+        ]
+        server = user.boot(self.image, networks=ports)
+        point = user("POST", f"servers/{server}/os-snapshots", {"snapshot": {}})["snapshot"]["id"]
+        user.settle(server)
+
+        def restore(**fields):
+            new = user("POST", f"os-server-snapshots/{point}/servers", {"server": fields})["server"]["id"]
+            user.settle(new)
+            return {port["network_id"]: set(port["security_groups"]) for port in user.ports(f"device_id={new}")}
+
+        self.assertEqual(restore(), {networks[0]: {shared, web}, networks[1]: {shared, admin}})
+        self.assertEqual(restore(networks=[{"uuid": networks[2]}]), {networks[2]: {shared}})
+
     def test_a_volume_backed_server_is_rescued_and_its_root_grows(self):
         root = mapping("image", self.image, boot_index=0, volume_size=1)
         server = self.user.boot("", block_device_mapping_v2=[root])

@@ -4,8 +4,10 @@ import json
 import random
 import subprocess
 
+import s3
 from ringfort import ringfort
 from test_identity import Cloud
+from test_s3_remote_faults import Relay
 from test_volumes import FIRST, SECOND, VolumeTestCase
 from volume_api import MIB, VolumeAPI
 
@@ -22,8 +24,8 @@ class BackupTests(VolumeTestCase):
         cls.secret = cls.other.scratch / "secret.txt"
         cls.secret.write_bytes(b"\xef\xbb\xbf" + cls.other.credentials()["ST_KEY"].encode() + b"\r\n")
 
-    def add_target(self, cloud, name, api, bucket, *more, **options):
-        url = f"http://127.0.0.1:{self.other.port}" + ("/auth/v1.0" if api == "swift" else "")
+    def add_target(self, cloud, name, api, bucket, *more, port=None, **options):
+        url = f"http://127.0.0.1:{port or self.other.port}" + ("/auth/v1.0" if api == "swift" else "")
         settings = (f"--{api}", url, "--bucket", bucket, "--user", "admin:admin", "--secret-file", self.secret)
         return ringfort("volume", "backup-target", "add", name, "--data", cloud.data, *settings, *more, **options)
 
@@ -113,8 +115,54 @@ class BackupTests(VolumeTestCase):
         self.api.act(volume, "os-reset_status", status="available")
         self.assert_holds(volume, SECOND)
 
+    def test_a_busy_target_with_object_lock_gets_each_chunk_once(self):
+        relay, failed = Relay(self.other.port), set()
+        self.addCleanup(relay.server_close)
+        self.addCleanup(relay.shutdown)
+        remote = s3.connect(self.other)
+        self.addCleanup(remote.close)
+        remote.create_bucket(Bucket="busy", ObjectLockEnabledForBucket=True)
+        rule = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}}}
+        remote.put_object_lock_configuration(Bucket="busy", ObjectLockConfiguration=rule)
+        self.add_target(self.store, "busy", "s3", "busy", port=relay.server_port)
+
+        def fail_first(*request):
+            if request not in failed:
+                failed.add(request)
+                return 500
+
+        relay.fault = fail_first
+        backup = self.api.make("backup", volume_id=self.filled(), container="busy")
+        relay.passed.clear()
+        self.assert_holds(self.api.make("volume", backup_id=backup), FIRST)
+        chunks = [request for request in relay.passed if "/chunks/" in request[1]]
+        self.assertEqual(sorted(chunks), sorted(set(chunks)))
+        self.assertGreater(len(chunks), 1)
+
+    def test_a_backup_replaces_chunks_that_have_vanished(self):
+        self.make_target("leaky", "s3")
+        request = {"volume_id": self.filled(), "container": "leaky"}
+        self.api.make("backup", **request)
+        for choose in (max, min):
+            chunks = {name: size for name, size in self.stored("leaky").items() if "/chunks/" in name}
+            self.remote("DELETE", f"/leaky/{choose(chunks, key=chunks.get)}")
+            backup = self.api.make("backup", incremental=True, **request)
+            self.assert_holds(self.api.make("volume", backup_id=backup), FIRST)
+
+    def test_a_change_of_a_target_leaves_what_it_does_not_name(self):
+        def change(*options):
+            ringfort("volume", "backup-target", "add", "usual", *options, "--data", self.store.data)
+            return self.api.show("backup", self.api.make("backup", volume_id=volume))["container"]
+
+        volume = self.api.make("volume", size=1)
+        self.make_target("usual", "s3")
+        changes = ["--default"], ["--secret-file", self.secret], ["--no-default"]
+        self.assertEqual([change(*options) == "usual" for options in changes], [True, True, False])
+
     def test_a_target_is_checked_when_it_is_added_and_keeps_its_secret(self):
-        self.assertIn("404", self.add_target(self.store, "wrong", "s3", "no-such-bucket", check=False).stderr)
+        self.assertIn(
+            "404 (NoSuchBucket)", self.add_target(self.store, "wrong", "s3", "no-such-bucket", check=False).stderr
+        )
         self.make_target("secret", "swift")
         listed = ringfort("volume", "backup-target", "list", "--data", self.store.data, "--json").stdout
         self.assertNotIn("wrong", listed)

@@ -292,7 +292,7 @@ class RuleTests(VolumeTestCase):
         urls = {service["type"]: {one["url"] for one in service["endpoints"]} for service in catalog}
         self.assertEqual(urls["volumev3"], urls["block-storage"])
 
-    def test_snapshots_follow_a_retype_and_a_type_in_use_keeps_its_specs(self):
+    def test_snapshots_follow_a_retype_and_the_specs_of_a_type_in_use_can_change(self):
         user, old, new = (
             self.api.make_user("retyper"),
             self.api.make_type("old", **{"a:b": "c"}),
@@ -305,14 +305,14 @@ class RuleTests(VolumeTestCase):
             ("PUT", f"types/{old}/extra_specs/a:b", {"a:b": "d"}),
             ("DELETE", f"types/{old}/extra_specs/a:b"),
         ]
-        self.assertEqual([self.api.status(*change) for change in changes], [400] * 3)
-        self.assertEqual(self.api("GET", f"types/{old}/extra_specs")["extra_specs"], {"a:b": "c"})
+        host = self.api.show("volume", volume)["os-vol-host-attr:host"]
+        self.assertEqual([self.api.status(*change) for change in changes], [200, 200, 202])
+        self.assertEqual(self.api.show("volume", volume)["os-vol-host-attr:host"], host)
         self.api("POST", f"types/{old}/extra_specs", {"extra_specs": {"provisioning:max_vol_size": "100"}})
         retype = ("POST", f"volumes/{volume}/action", {"os-retype": {"new_type": new}})
         for limit, status in ((0, 413), (1, 202)):
             self.api("PUT", f"os-quota-sets/{user.project}", {"quota_set": {"snapshots_new": limit}})
             self.assertEqual(user.status(*retype), status)
-        self.assertEqual([self.api.status(*change) for change in changes], [200, 200, 202])
         self.assertEqual(user.show("volume", user.make("volume", snapshot_id=snapshot))["volume_type"], "new")
         self.api("DELETE", f"types/{old}")
 
