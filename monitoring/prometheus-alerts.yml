@@ -57,6 +57,20 @@ groups:
         annotations:
           summary: "The clock of node {{ $labels.node }} differs from another node's by {{ $value }} s."
           description: "The newest timestamp wins a write. Run `timedatectl set-ntp true` on all nodes."
+      - alert: RingfortClockJumped
+        expr: ringfort_clock_jump_seconds != 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} has jumped, so nothing expires there."
+          description: "Correct the clock, or run `ringfort clock confirm` if the date is right."
+      - alert: RingfortReplicationGivenUp
+        expr: max by (remote) (ringfort_replication_failed_keys) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} keys could not be replicated to {{ $labels.remote }}."
+          description: "`ringfort replication status` names them and gives the reason."
       - alert: RingfortServerErrors
         expr: >
           sum by (instance, api) (rate(ringfort_api_requests_total{status="5xx"}[5m]))

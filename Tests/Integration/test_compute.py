@@ -276,8 +276,8 @@ class ServerTests(ComputeTestCase):
             self.refused(400, "POST", path, {"rescue": {"rescue_image_ref": image}}, says=name)
             patch(op="remove", path=f"/{name}")
         specs = {
-            "hw:cpu_policy": "dedicated", "hw:mem_page_size": "1GB", "pci_passthrough:alias": "gpu:1",
-            "quota:cpu_quota": "5000", "quota:vif_inbound_average": "1", "quota:disk_read_iops_sec": "-1",
+            "hw:cpu_policy": "mixed", "hw:mem_page_size": "3GB", "pci_passthrough:alias": "gpu:1",
+            "quota:cpu_quota": "5", "quota:vif_inbound_average": "x", "quota:disk_read_iops_sec": "-1",
             "resources:VCPU": "two", "resources1:VCPU": "1", "capabilities:cpu_info:arch": "x86_64",
         }  # fmt: skip
         for name, value in specs.items():

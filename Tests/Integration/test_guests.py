@@ -4,6 +4,7 @@ import base64
 import contextlib
 import json
 import os
+import pathlib
 import shlex
 import signal
 import socket
@@ -297,6 +298,53 @@ class BootSectorTests(GuestTestCase):
         server = openstack("server", "create", *options, "imported", "-f", "json")["id"]
         self.addCleanup(api.remove, server)
         api.wait_for_console(server, "from the OVA")
+
+    def test_a_flavor_pins_and_limits_its_guests(self):
+        processors = os.sched_getaffinity(0)
+        if len(processors) < 2 or not os.access("/sys/fs/cgroup", os.W_OK):
+            self.skipTest("needs two processors and writable control groups")
+
+        def affinity(server):
+            process = host_file(f"run/qemu/ringfort-{server}.pid").read_text()
+            threads = pathlib.Path(f"/proc/{process}/task").iterdir()
+            vcpu = next(thread for thread in threads if (thread / "comm").read_text().startswith("CPU 0"))
+            return os.sched_getaffinity(int(vcpu.name))
+
+        def limits():
+            [port] = api("GET", f"/networking/v2.0/ports?device_id={pinned}")["ports"]
+            node = json.loads((cloud.data / "member.json").read_text())["node"]
+            command = ["ovn-nbctl", f"--db=unix:/run/ringfort-ovn/{node[:12]}/ovnnb.sock", "--bare", "list", "QoS"]
+            rules = subprocess.check_output(command, text=True)
+            return rules.split() if port["id"] in rules else []
+
+        specs = {"hw:cpu_policy": "dedicated", "quota:cpu_quota": "40000", "quota:vif_outbound_average": "1000"}
+        sector = api.public_image(
+            boot_sector("booted"), hw_numa_nodes="1", hw_sound_model="ich9", os_shutdown_timeout="0"
+        )
+        plain = self.boot(sector, networks="none")
+        pinned = self.boot(sector, flavorRef=api.flavor(specs, ram=128), networks=[{"uuid": network}])
+        api.wait_for_console(pinned, "booted")
+        eventually(lambda: affinity(pinned) == {max(processors)}, "the vCPU is pinned")
+        eventually(lambda: affinity(plain) == processors - {max(processors)}, "the other guest gives way")
+        [group] = [*pathlib.Path("/sys/fs/cgroup").glob(f"ringfort-guests/{pinned}")] or [
+            *pathlib.Path("/sys/fs/cgroup").glob(f"cpu/ringfort-guests/{pinned}")
+        ]
+        quota = group / "cpu.max" if (group / "cpu.max").exists() else group / "cpu.cfs_quota_us"
+        self.assertEqual(quota.read_text().split()[0], "40000")
+        self.assertIn(host_file(f"run/qemu/ringfort-{pinned}.pid").read_text(), (group / "cgroup.procs").read_text())
+        eventually(lambda: "rate=8000" in limits(), "the port is limited")
+
+        # No test machine has pages of 1 GiB. The guest runs, and the operator is told.
+        starved = self.boot(sector, flavorRef=api.flavor({"hw:mem_page_size": "1GB"}, ram=1024), networks="none")
+        api.wait_for_console(starved, "booted")
+        report = f"{starved} (too few huge pages were free)"
+        eventually(
+            lambda: report in ringfort("doctor", "--data", cloud.data, check=False).stdout, "doctor names the server"
+        )
+
+        api.do(pinned, "resize", "VERIFY_RESIZE", flavorRef=small)
+        eventually(lambda: affinity(plain) == processors and not limits(), "the limits are lifted")
+        self.assertFalse(group.exists())
 
     @unittest.skipUnless(IS_FULL, "one guest for each kind of hardware")
     def test_other_hardware(self):

@@ -215,6 +215,7 @@ extension LibvirtDriver {
         }
         // A private libvirt that has died has taken its device along.
         if device == nil { try? setKVMAccess(false, for: record) }
+        if device == nil, record.defaults.share != nil { CPUGroup().remove(of: record.id) }
         try update(&record) { record in
             record.disks.removeAll { isChosen($0.volumeID) }
             record.interfaces.removeAll { isChosen($0.portID) }

@@ -27,7 +27,7 @@ extension LibvirtDriver {
         let exports = HealthCheck("exports", grace: .seconds(20)) { [self] outcome in
             outcome.findings = exportFindings()
         }
-        return [libvirt, exports]
+        return [libvirt, exports, HealthCheck("flavors") { [self] in $0.findings = shareFindings() }]
     }
 
     private func kvmNotes(_ isTypeChosen: Bool) -> [Finding] {

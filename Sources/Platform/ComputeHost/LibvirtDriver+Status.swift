@@ -153,6 +153,7 @@ extension LibvirtDriver {
             }
             if !isSettled { state.withLock { _ = $0.changed.insert(guest) } }
         }
+        if !changed.isEmpty { applyShares() }
         if let failure { throw failure }
     }
 

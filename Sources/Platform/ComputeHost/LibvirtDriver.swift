@@ -29,6 +29,9 @@ package final class LibvirtDriver: HypervisorDriver {
         var endedByHost: Set<String> = []
         /// When each guest that waits for space was last resumed.
         var resumedAt: [String: ContinuousClock.Instant] = [:]
+        /// Why each of these guests lacks a part of its `HostShare`.
+        var shortfalls: [String: String] = [:]
+        var hasPinnedGuests = false
         var receiver: (@Sendable (HypervisorEvent) -> Void)?
         var commandHandler: (@Sendable (JSONValue) -> JSONValue)?
         var hasReconnected = false
@@ -118,7 +121,8 @@ package final class LibvirtDriver: HypervisorDriver {
                 if saved == nil, !configuration.isSimulated { try directory(guest.id).prepareFiles(for: guest) }
                 try startExports(guest.disks, of: record)
                 try prepareProcess(guest.options, of: record)
-                let text = xml.text(interfaces: try guest.interfaces.map { try plug($0, into: record) })
+                let interfaces = try guest.interfaces.map { try plug($0, into: record) }
+                let text = xml.text(interfaces: interfaces, pageKiB: availablePageKiB(for: guest))
                 try (saved ?? connection().define(xml: text)).perform(.create)
             } catch {
                 // If libvirt has died, the guest may be running all the same.

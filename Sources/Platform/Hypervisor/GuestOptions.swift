@@ -85,6 +85,7 @@ package struct GuestOptions: Sendable {
     package var numaNodes: Int?
     /// One of `soundModels`, and one of `usbModels`.
     package var soundModel, usbModel: String?
+    package var share = HostShare()
     package var watchdog: WatchdogAction?
     package var hasRandomDevice = true
     /// How much the guest may read from it.

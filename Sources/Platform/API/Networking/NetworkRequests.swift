@@ -1,4 +1,4 @@
-import JSON
+package import JSON
 import PlatformKit
 
 /// The fields with which a resource of the networking service is created or changed. Those that are `nil` are left out.
@@ -29,11 +29,13 @@ package struct PortFields: NetworkFields {
         case portSecurityEnabled
         case fixedIPs = "fixed_ips"
         case host = "binding:host_id"
+        case profile = "binding:profile"
     }
 
     package var name, description, networkID, projectID, deviceID, deviceOwner, host, dnsName: String?
     package var portSecurityEnabled: Bool?
     package var fixedIPs: [FixedIP]?
+    package var profile: JSONValue?
     package var securityGroups: [String]?
 
     package init(

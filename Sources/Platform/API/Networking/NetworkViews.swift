@@ -77,6 +77,7 @@ package struct PortView: NetworkResource {
         case description, portSecurityEnabled, securityGroups, trunkDetails
         case fixedIPs = "fixed_ips"
         case host = "binding:host_id"
+        case profile = "binding:profile"
     }
 
     package static let name = "port"
@@ -88,6 +89,7 @@ package struct PortView: NetworkResource {
     package let securityGroups: [String]
     /// Only administrators and services see it. Empty while the port is unbound.
     package let host: String?
+    package let profile: JSONValue?
     package let trunkDetails: Trunk?
 
     package var addresses: [String] { fixedIPs.map(\.ipAddress) }

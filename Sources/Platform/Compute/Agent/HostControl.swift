@@ -138,7 +138,10 @@ struct HostControl: ControlPlane {
         let hasMoved = known.host != name
         guard hasMoved ? isRunning : hasSameDevices else { return }
         // Before the row, which is what makes this happen again.
-        if hasMoved { _ = try ServerResources(context: context, server: known).bind(known.portIDs, to: name) }
+        if hasMoved {
+            _ = try ServerResources(context: context, server: known).bind(
+                known.portIDs, to: name, limits: known.flavor.portLimits)
+        }
         try context.write(locking: [.server(seen.id)]) { change in
             guard var server = try Server.find(seen.id, in: change.rows), server.updatedAt == seen.generation else {
                 return

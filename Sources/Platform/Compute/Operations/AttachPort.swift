@@ -44,7 +44,11 @@ struct AttachPort: ServerOperation {
 
     private func bind(_ common: ServerSteps) -> ServerStep {
         ServerStep("bind port") { server in
-            guard let bound = try common.resources.bind([portID], to: server.host, as: server.hostname).first else {
+            guard
+                let bound = try common.resources.bind(
+                    [portID], to: server.host, limits: server.flavor.portLimits, as: server.hostname
+                ).first
+            else {
                 throw Fault.notFound("Port", portID)
             }
             return { server, _ in

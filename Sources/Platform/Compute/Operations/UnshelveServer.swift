@@ -14,7 +14,7 @@ struct UnshelveServer: ServerOperation {
         let schedule = common.schedule(on: host) { server in
             // The next host must not get the attachments of this one, which may only be cut off.
             try common.resources.dropStaleAttachments(of: server.disks)
-            _ = try common.resources.bind(server.portIDs, to: nil)
+            _ = try common.resources.bind(server.portIDs, to: nil, limits: nil)
             return { server, change in
                 server.host = nil
                 server.disks.update(where: \.isInGuest) { $0.staleAttachmentID = nil }

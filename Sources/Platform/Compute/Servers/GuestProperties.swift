@@ -35,7 +35,25 @@ struct GuestProperties {
         options.hasPackedRing = flag(flavor.specs["hw:virtio_packed_ring"] ?? image["hw_virtio_packed_ring"]) ?? false
         options.firmware = (try? firmware()) ?? .bios
         options.tpm = try? tpm()
+        options.share = share
         return options
+    }
+
+    private var share: HostShare {
+        func limit(_ name: String, in range: ClosedRange<Int>) -> Int? {
+            count(flavor.specs["quota:cpu_\(name)"]).flatMap { range.contains($0) ? $0 : nil }
+        }
+        var share = HostShare()
+        share.cpuShares = limit("shares", in: HostShare.shares)
+        share.cpuQuota = limit("quota", in: HostShare.quotas)
+        share.cpuPeriod = limit("period", in: HostShare.periods)
+        // Pinning and huge pages take from other guests, so a member's image alone cannot ask for them.
+        share.dedicatedCPUs = flavor.specs["hw:cpu_policy"] == "dedicated" ? flavor.vcpus : nil
+        if let size = flavor.specs["hw:mem_page_size"] {
+            let wanted = ["large", "any"].contains(size) ? image["hw_mem_page_size"] : nil
+            share.pageKiB = wanted.flatMap { HostShare.pageSizes[$0] } ?? HostShare.pageSizes[size]
+        }
+        return share
     }
 
     /// A new volume for the UEFI variables and the TPM's state, if the guest has either.
@@ -52,6 +70,16 @@ struct GuestProperties {
         _ = try tpm()
         _ = try numaNodes()
         for name in ["sound_model", "usb_model"] { _ = try agreed(name) }
+        if image["hw_cpu_policy"] == "dedicated", share.dedicatedCPUs == nil {
+            throw Fault.invalid("The image property hw_cpu_policy needs a flavor with hw:cpu_policy=dedicated.")
+        }
+        if let size = image["hw_mem_page_size"].flatMap({ HostShare.pageSizes[$0] }), share.pageKiB != size {
+            throw Fault.invalid(
+                "The image property hw_mem_page_size needs a flavor with hw:mem_page_size=large or any.")
+        }
+        if let size = share.pageKiB, (flavor.ram << 10) % size != 0 {
+            throw Fault.invalid("The flavor's memory is not a multiple of its mem_page_size.")
+        }
         if isQ35, image["hw_disk_bus"] == "ide" {
             throw Fault.invalid("The machine type q35 has no IDE bus. Set hw_disk_bus=sata or hw_machine_type=pc.")
         }

@@ -12,6 +12,8 @@ enum PropertyRules {
         /// A flag for something that no host does.
         case off
         case number(ClosedRange<Int>)
+        /// A number, where 0 and -1 mean no limit.
+        case limit(ClosedRange<Int>)
         case unsupported(advice: String = "")
     }
 
@@ -30,13 +32,15 @@ enum PropertyRules {
         "tpm_model": .oneOf(GuestOptions.TPM.Model.allCases.map(\.rawValue)),
         "numa_nodes": .number(1...GuestOptions.maxNUMANodes), "sound_model": .oneOf(GuestOptions.soundModels),
         "usb_model": .oneOf(GuestOptions.usbModels),
-        "cpu_policy": .oneOf(["shared"]), "mem_page_size": .oneOf(["small", "any"]),
+        "cpu_policy": .oneOf(["shared", "dedicated"]), "cpu_thread_policy": .oneOf(["prefer"]),
+        "emulator_threads_policy": .oneOf(["share"]),
+        "mem_page_size": .oneOf(["small", "any", "4", "4KB"] + HostShare.pageSizes.keys.sorted()),
         "serial_port_count": .oneOf(["1"]), "redirected_usb_ports": .oneOf(["0"]),
         "cpu_realtime": .off, "locked_memory": .off, "mem_encryption": .off, "ephemeral_encryption": .off,
     ]
     /// The beginnings of such names.
     private static let missingHardware = [
-        "cpu_thread_policy", "cpu_dedicated_mask", "cpu_realtime_mask", "emulator_threads_policy", "numa_", "tpm_",
+        "cpu_dedicated_mask", "cpu_realtime_mask", "numa_", "tpm_",
         "mem_encryption_model", "ephemeral_encryption_", "maxphysaddr_", "pmem", "viommu_model",
     ]
 
@@ -60,7 +64,8 @@ enum PropertyRules {
         "hw:hide_hypervisor_id": .flag, "hide_hypervisor_id": .flag, "hw_rng:allowed": .flag,
         "hw_rng:rate_bytes": amount, "hw_rng:rate_period": amount, "os:secure_boot": secureBoot,
         "pci_passthrough:alias": .unsupported(), "accel:device_profile": .unsupported(),
-        "quota:cpu_shares": .unsupported(), "quota:cpu_period": .unsupported(), "quota:cpu_quota": .unsupported(),
+        "quota:cpu_shares": .limit(HostShare.shares), "quota:cpu_period": .limit(HostShare.periods),
+        "quota:cpu_quota": .limit(HostShare.quotas),
     ]
 
     /// Throws 400 for a property that no host would act on.
@@ -111,7 +116,7 @@ enum PropertyRules {
         case "capabilities": return .unsupported(advice: " Use a trait or an aggregate.")
         case "quota" where name.hasPrefix("quota:disk_") && name.hasSuffix("_sec"): return .number(0...Int.max)
         case "quota" where name.hasPrefix("quota:vif_inbound_") || name.hasPrefix("quota:vif_outbound_"):
-            return .unsupported(advice: " Use a QoS policy on the network or port.")
+            return amount
         case let scope where scope.hasPrefix("resources") || scope.hasPrefix("trait"):
             return .unsupported(advice: " Leave out the name of the request group.")
         default: return nil
@@ -136,7 +141,8 @@ enum PropertyRules {
         case .off?:
             if ValueDecoder.boolean(value) == false { return }
             problem = "is not supported."
-        case .number(let range)?:
+        case .limit? where ["0", "-1"].contains(value): return
+        case .number(let range)?, .limit(let range)?:
             if let number = Int(value), range.contains(number) { return }
             problem = "must be a whole number from \(range.lowerBound) to \(range.upperBound)."
         case .unsupported(let advice)?: problem = "is not supported.\(advice)"

@@ -16,6 +16,8 @@ struct DeviceDefaults: StoredValue, Equatable {
     /// `nil` if its taps have a single queue.
     var interfaceQueues: Int?
     var hasPackedRing: Bool?
+    /// `nil` if it asks for nothing special.
+    var share: HostShare?
 
     static let maxQueues = 8
     /// The SCSI disks that a guest starts with have lower unit numbers.

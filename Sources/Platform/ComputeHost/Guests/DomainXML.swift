@@ -85,11 +85,12 @@ struct DomainXML {
             guest: guest.id, interfaceModel: property("hw_vif_model"),
             diskLimits: limits.isEmpty ? "" : "<iotune>\(limits.joined())</iotune>",
             user: GuestUser.id(ofServer: guest.number), diskQueues: queues,
-            interfaceQueues: isMultiqueue ? queues : nil, hasPackedRing: options.hasPackedRing)
+            interfaceQueues: isMultiqueue ? queues : nil, hasPackedRing: options.hasPackedRing,
+            share: options.share == HostShare() ? nil : options.share)
     }
 
     /// `interfaces` are the elements from `DeviceDefaults.interface`.
-    func text(interfaces: [String]) -> String {
+    func text(interfaces: [String], pageKiB: Int? = nil) -> String {
         let head = """
             <domain type='\(virtType.rawValue)'><name>ringfort-\(guest.id)</name><uuid>\(guest.id)</uuid>
             <title>\(Self.escaped(guest.name))</title>
@@ -99,8 +100,11 @@ struct DomainXML {
         // cloud-init recognizes OpenStack by the product name.
         let system = ["manufacturer": "Ringfort", "product": "OpenStack Compute", "serial": guest.id, "uuid": guest.id]
         let entries = system.sorted { $0.key < $1.key }.map { "<entry name='\($0)'>\($1)</entry>" }.joined()
+        let backing = pageKiB.map {
+            "<memoryBacking><hugepages><page size='\($0)' unit='KiB'/></hugepages><source type='memfd'/></memoryBacking>"
+        }
         return """
-            \(head)<iothreads>1</iothreads>
+            \(head)\(backing ?? "")<iothreads>1</iothreads>
             <sysinfo type='smbios'><system>\(entries)</system></sysinfo>
             <os><type arch='x86_64' machine='\(property("hw_machine_type"))'>hvm</type>\(loader)
             <smbios mode='sysinfo'/>\(kernel)\(options.hasBootMenu ? "<bootmenu enable='yes'/>" : "")</os>

@@ -68,6 +68,7 @@ struct LibvirtDaemon: Sendable {
         try FileError.check("chmod", path) { chmod(path, (status.st_mode & 0o7777) | S_IXOTH) }
     }
 
+    var runDirectory: String { kind == .system ? "/run/libvirt" : "\(directory)/run" }
     var socket: String { kind == .system ? "/run/libvirt/libvirt-sock" : sockets.path(of: "libvirt-sock") }
 
     private var logDaemon: DetachedProcess { DetachedProcess(base: "\(directory)/virtlogd") }

@@ -1,21 +1,28 @@
 import OVSDB
+import ServiceAPI
 
 /// A QoS policy as rows on a switch.
 enum QoSTranslation {
     private static let priority = 2002
 
-    /// For a port or floating IP. `egress` and `ingress` match its packets.
+    /// For a port or floating IP. `egress` and `ingress` match its packets. Of the policy's limit and the `flavor`'s,
+    /// the lower rate wins.
     static func rows(
-        of policy: String, for user: Entity, on network: String, egress: String, ingress: String, _ tx: Transaction
+        of policy: String?, for user: Entity, on network: String, egress: String, ingress: String,
+        flavor: PortLimits? = nil, _ tx: Transaction
     ) throws -> [DesiredRow] {
-        let limits = try tx.all(BandwidthLimitRules.self, "qos_policy_id = ?", policy)
-        let mark = try tx.first(DSCPMarkingRules.self, "qos_policy_id = ?", policy)
+        let limits = try policy.map { try tx.all(BandwidthLimitRules.self, "qos_policy_id = ?", $0) } ?? []
+        let mark = try policy.flatMap { try tx.first(DSCPMarkingRules.self, "qos_policy_id = ?", $0) }
         return [("egress", "from-lport", egress), ("ingress", "to-lport", ingress)].compactMap {
             name, direction, match in
             var columns: [String: Datum] = [:]
-            if let limit = limits.first(where: { $0.text("direction") == name }) {
-                let values = ["rate": limit.number("max_kbps"), "burst": limit.number("max_burst_kbps")]
-                columns["bandwidth"] = Datum(numbers: values.filter { $0.value > 0 })
+            let rules = limits.filter { $0.text("direction") == name }.map {
+                PortLimits.Limit(rate: $0.number("max_kbps"), burst: $0.number("max_burst_kbps"))
+            }
+            let all = rules + [name == "egress" ? flavor?.egress : flavor?.ingress].compactMap(\.self)
+            if let limit = all.filter({ $0.rate > 0 }).min(by: { $0.rate < $1.rate }) {
+                let values = ["rate": limit.rate, "burst": limit.burst ?? 0].filter { $0.value > 0 }
+                columns["bandwidth"] = Datum(numbers: values.mapValues { min($0, PortLimits.maxKilobits) })
             }
             if let mark, name == "egress" { columns["action"] = Datum(numbers: ["dscp": mark.number("dscp_mark")]) }
             guard !columns.isEmpty else { return nil }

@@ -2,6 +2,7 @@ import Addressing
 import HostNetwork
 import JSON
 import OVSDB
+import ServiceAPI
 
 /// Networks, subnets and ports as OVN's logical switches, DHCP options and switch ports.
 enum SwitchTranslation {
@@ -161,9 +162,9 @@ enum SwitchTranslation {
     }
 
     private static func qosRows(of port: Entity, on network: Entity, _ tx: Transaction) throws -> [DesiredRow] {
-        guard let policy = port["qos_policy_id"].string ?? network["qos_policy_id"].string else { return [] }
-        return try QoSTranslation.rows(
-            of: policy, for: port, on: network.id, egress: "inport == \"\(port.id)\"",
-            ingress: "outport == \"\(port.id)\"", tx)
+        try QoSTranslation.rows(
+            of: port["qos_policy_id"].string ?? network["qos_policy_id"].string, for: port, on: network.id,
+            egress: "inport == \"\(port.id)\"",
+            ingress: "outport == \"\(port.id)\"", flavor: PortLimits(profile: port["binding:profile"]), tx)
     }
 }

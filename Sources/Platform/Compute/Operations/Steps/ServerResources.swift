@@ -1,3 +1,4 @@
+import JSON
 import ServiceAPI
 import PlatformKit
 
@@ -128,7 +129,8 @@ struct ServerResources: Sendable {
             let request = NetworkPlan.port(for: interface, of: server, groups: Array(server.securityGroupIDs))
             interfaces[index].portID = try (found.map { spare.remove(at: $0) } ?? client.create(request)).id
         }
-        let bound = try bind(interfaces.compactMap(\.portID), to: server.host, as: server.hostname)
+        let bound = try bind(
+            interfaces.compactMap(\.portID), to: server.host, limits: server.flavor.portLimits, as: server.hostname)
         guard bound.count == interfaces.count else {
             throw Fault.conflict("One of the server's ports has been deleted.")
         }
@@ -139,7 +141,9 @@ struct ServerResources: Sendable {
     /// Binds those of the ports that still exist, in order. Without a host they stay the server's, but unbound.
     ///
     /// A port without a DNS name gets `hostname`, as in Nova.
-    func bind(_ ports: [String], to host: String?, as hostname: String? = nil) throws -> [(mac: String, mtu: Int)] {
+    func bind(_ ports: [String], to host: String?, limits: PortLimits?, as hostname: String? = nil) throws -> [(
+        mac: String, mtu: Int
+    )] {
         let client = context.networks(requestID)
         let zone = try context.read { try Zones(in: $0)[host ?? ""] }
         return try ports.compactMap { id in
@@ -147,8 +151,11 @@ struct ServerResources: Sendable {
             guard ["", serverID].contains(port.deviceID) else {
                 throw Fault.conflict("Port \(id) is in use.")
             }
-            let fields = PortFields(deviceID: serverID, deviceOwner: "compute:\(zone)", host: host ?? "")
-            if port.deviceID != fields.deviceID || port.deviceOwner != fields.deviceOwner || port.host != fields.host {
+            var fields = PortFields(deviceID: serverID, deviceOwner: "compute:\(zone)", host: host ?? "")
+            fields.profile = PortLimits.profile(port.profile, with: limits)
+            if port.deviceID != fields.deviceID || port.deviceOwner != fields.deviceOwner || port.host != fields.host
+                || fields.profile != nil
+            {
                 var named = fields
                 named.dnsName = port.dnsName.isEmpty ? hostname : nil
                 do {
@@ -171,6 +178,7 @@ struct ServerResources: Sendable {
             let outlivesServer = chosen == nil && port.trunkDetails != nil
             if outlivesServer || server.interfaces.contains(where: { $0.portID == id && $0.isPreexisting }) {
                 var fields = PortFields(deviceID: "", deviceOwner: "", host: "")
+                fields.profile = PortLimits.profile(port.profile, with: nil)
                 if port.dnsName == server.hostname { fields.dnsName = "" }
                 try client.update(id, fields)
             } else {

@@ -86,7 +86,7 @@ extension ServerSteps {
         try resources.attach(disks, to: server.host)
         try resources.dropStaleAttachments(of: disks)
         try resources.complete(disks)
-        _ = try resources.bind(server.portIDs, to: server.host, as: server.hostname)
+        _ = try resources.bind(server.portIDs, to: server.host, limits: server.flavor.portLimits, as: server.hostname)
         return { server, _ in server.disks.update(where: \.isInGuest) { $0.staleAttachmentID = nil } }
     }
 
