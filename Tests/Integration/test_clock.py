@@ -93,7 +93,10 @@ class OneNodeTests(unittest.TestCase):
         self.shift(YEAR)
         aging.put_object(Key="o", Body=b"from the future")
         names.append(backup())
+        token = self.node.token()
         self.shift(0)
+        headers = {"X-Auth-Token": token, "X-Subject-Token": token}
+        self.assertEqual(call(self.node.cloud_port, "GET", "/identity/v3/auth/tokens", headers=headers).status, 401)
         self.assertEqual(jumps(self.node), [0])
         for key in ("o", "other"):
             aging.put_object(Key=key, Body=b"today")

@@ -56,6 +56,8 @@ class VersionTests(ComputeTestCase):
         volume, body = self.user.new_volume(), {"os-reimage": {"image_id": self.image}}
         self.user("POST", f"/volume/v3/volumes/{volume}/action", body)
         eventually(lambda: self.user.volume(volume)["status"] == "available", "it has the image")
+        empty = {"os-reimage": {"image_id": self.admin.public_image(contents=b"")}}
+        self.refused(400, "POST", f"/volume/v3/volumes/{volume}/action", empty, says="no data")
         self.assertEqual((self.user.volume(volume)["bootable"], self.admin.read(volume, 4)), ("true", b"boot"))
         self.user.boot(self.image, block_device_mapping_v2=[mapping("volume", volume)])
         self.refused(400, "POST", f"/volume/v3/volumes/{volume}/action", body)

@@ -298,7 +298,9 @@ class ProxyTests(Balancing, HostTestCase):
         ]
         policies[:0] = [policy("REJECT", "FILE_TYPE", "EQUAL_TO", ending) for ending in (".php", "tar.gz")]
         inverted = [policy("REJECT", "PATH", "EQUAL_TO", "/", invert=True)]
+        only_pages = [policy("REJECT", "FILE_TYPE", "REGEX", "html", invert=True)]
         self.balance(
+            listener_of(pool_of(self.first), 82, l7policies=only_pages),
             listener_of(pool_of(self.first), l7policies=policies),
             listener_of(pool_of(self.first), 81, l7policies=inverted),
             pools=[pool_of(self.second, name="other")],
@@ -316,6 +318,7 @@ class ProxyTests(Balancing, HostTestCase):
         refused = [self.get(80, "/api/123"), self.get(headers={"X-Flag": "-f"}), self.get(81, "/x"), self.get(81)]
         self.assertEqual([response.status for response in refused], [403, 403, 403, 200])
         self.assertEqual([self.get(80, path).status for path in ("/a.php?b", "/a.tar.gz", "/php")], [403, 403, 200])
+        self.assertEqual([self.get(82, path).status for path in ("/a.html", "/html/a.php")], [200, 403])
         redirects = [(r.status, r.headers["Location"]) for r in (self.get(80, "/old"), self.get(80, "/secure?a=1"))]
         self.assertEqual(redirects, [(302, "https://a.test/%20%[src]#${HOME}"), (308, "https://a.test/secure?a=1")])
 
@@ -409,6 +412,25 @@ class ProxyTests(Balancing, HostTestCase):
         self.balance(listener_of(pool))
         eventually(lambda: self.states() == {member["address"]: "ONLINE"}, "the monitor has checked")
         self.assertEqual(self.get().seen["server"], self.a.name)
+
+    def test_a_chain_may_have_comments_but_no_damaged_block(self):
+        root = Identity("root")
+        middle = Identity("middle", root, is_authority=True)
+        site = Identity("site.test", middle)
+        whole = middle.pem.decode()
+
+        def listener(chain):
+            parts = {"certificate": site.pem, "private_key": site.key_pem(), "intermediates": chain.encode()}
+            secrets = [{"name": name, "secret_ref": self.api.store_secret(part)} for name, part in parts.items()]
+            container = self.api("POST", "/key-manager/v1/containers", {"type": "certificate", "secret_refs": secrets})
+            tls = {"protocol": "TERMINATED_HTTPS", "default_tls_container_ref": container["container_ref"]}
+            return listener_of(pool_of(self.first), 443, **tls)
+
+        for damaged in (whole.replace("-----", "\u2014\u2013"), "\n".join(whole.splitlines()[1:-1])):
+            with self.assertRaisesRegex(AssertionError, "damaged or cut off"):
+                self.balance(listener(root.pem.decode() + damaged))
+        self.balance(listener("# FRONT-END chain\n" + whole))
+        self.assertEqual(self.get(443, tls=root.trusting(), host="site.test").status, 200)
 
     def test_a_tcp_listener_moves_from_ovn_to_haproxy_and_keeps_its_connections(self):
         pool = pool_of(self.first, protocol="TCP", lb_algorithm="SOURCE_IP_PORT")

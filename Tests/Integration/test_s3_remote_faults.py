@@ -242,6 +242,7 @@ class FaultTests(KilledTests, RemoteTestCase):
         self.put("refused", ObjectLockLegalHoldStatus="ON")
         eventually(lambda: "replication-incomplete" in self.findings(), "doctor has it", pause=0.5)
         self.assertEqual(bodies(self.copy, "refused"), [b"x"])
+        self.assertIn("lock missing", [finding["difference"] for finding in self.verify()["findings"]])
 
         self.copy.put_object_lock_configuration(**lock)
         self.put("o", ObjectLockMode="COMPLIANCE", ObjectLockRetainUntilDate=until, ObjectLockLegalHoldStatus="ON")

@@ -257,6 +257,17 @@ class ProtectionTests(ComputeTestCase):
         self.assertEqual(restore(), {networks[0]: {shared, web}, networks[1]: {shared, admin}})
         self.assertEqual(restore(networks=[{"uuid": networks[2]}]), {networks[2]: {shared}})
 
+        unsecured = user.neutron("port", network_id=networks[0], port_security_enabled=False)["id"]
+        server = user.boot(self.image, networks=[{"port": unsecured}])
+        point = user("POST", f"servers/{server}/os-snapshots", {"snapshot": {}})["snapshot"]["id"]
+        user.settle(server)
+        self.assertEqual(restore(), {networks[0]: set()})
+
+    def test_a_schedule_counts_its_volumes_against_the_quota(self):
+        self.user.new_volume(name="large", size=400)
+        fields = {"name": "s", "kind": "snapshot", "resource": "volume", "names": ["large"], "times": ["03:00"]}
+        self.refused(403, "POST", "os-schedules", {"schedule": {**fields, "keep": {"last": 1}}}, says="1200 gigabytes")
+
     def test_a_volume_backed_server_is_rescued_and_its_root_grows(self):
         root = mapping("image", self.image, boot_index=0, volume_size=1)
         server = self.user.boot("", block_device_mapping_v2=[root])

@@ -135,14 +135,36 @@ char *certificate_identity_from_pkcs12(const unsigned char *bytes, int count, co
 
 static const char *const DAMAGED = "a part of its PEM is damaged or cut off";
 
+// A marker follows dashes, which a word processor may have made typographic. Within a word, as in "FRONT-END", it takes
+// several.
+static int count_markers(const char *pem, const char *word) {
+    int count = 0;
+    for (const char *found = pem; (found = strstr(found, word)) != NULL; found++) {
+        const char *start = found;
+        while (start > pem && (start[-1] == '-' || (unsigned char)start[-1] >= 0x80)) start--;
+        bool begins_line = start == pem || strchr("\r\n\t ", start[-1]) != NULL;
+        if (found - start >= (begins_line ? 1 : 4)) count++;
+    }
+    return count;
+}
+
+// Whether the base64 of a certificate or a key stands outside of any block.
+static bool has_bare_block(const char *pem) {
+    for (const char *line = pem; line != NULL; line = strchr(line, '\n')) {
+        line += strspn(line, "\r\n\t ");
+        if (strncmp(line, "-----BEGIN ", 11) == 0 && (line = strstr(line, "-----END ")) == NULL) return false;
+        if (strncmp(line, "MII", 3) == 0 && strcspn(line, " \r\n") >= 60) return true;
+    }
+    return false;
+}
+
 // Calls `take` with each block. Returns false if it refuses one, or if one cannot be read: OpenSSL's readers treat that
 // like the end of the text, or skip it.
 static bool read_blocks(const char *pem, bool (*take)(const char *, const unsigned char *, long, void *), void *context) {
     BIO *input = BIO_new_mem_buf(pem, -1);
     bool is_valid = input != NULL;
-    int begins = 0, ends = 0, blocks = 0;
-    for (const char *rest = pem; (rest = strstr(rest, "-BEGIN ")) != NULL; rest++) begins++;
-    for (const char *rest = pem; (rest = strstr(rest, "-END ")) != NULL; rest++) ends++;
+    int begins = count_markers(pem, "BEGIN "), ends = count_markers(pem, "END "), blocks = 0;
+    if (has_bare_block(pem)) is_valid = false;
     char *name, *header;
     unsigned char *bytes;
     for (long count; is_valid && PEM_read_bio(input, &name, &header, &bytes, &count) == 1; blocks++) {

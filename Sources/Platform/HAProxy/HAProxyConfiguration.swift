@@ -162,7 +162,10 @@ package struct HAProxyConfiguration: Sendable {
         // As in Octavia, the end of the path counts, so that `.php` and `tar.gz` match.
         case .fileType where rule.comparison == .equalTo:
             ["path -m end -- \(word(rule.value.hasPrefix(".") ? rule.value : "." + rule.value))"]
-        case .fileType: ["path,field(-1,/),field(2,.,0),field(-1,.) \(match)", "path \(match)"]
+        // No extension has a dot, so a value with one is meant for the file's name.
+        case .fileType where rule.value.contains(rule.comparison == .regex ? "\\." : "."):
+            ["path,field(-1,/),field(2,.,0),field(-1,.) \(match)", "path,field(-1,/) \(match)"]
+        case .fileType: ["path,field(-1,/),field(2,.,0),field(-1,.) \(match)"]
         case .header: ["req.hdr(\(key)) \(match)", "req.fhdr(\(key)) \(match)"]
         case .hostName: ["req.hdr(host) -i \(match)", "req.hdr(host),field(1,:) -i \(match)"]
         case .path: ["path \(match)"]

@@ -15,8 +15,12 @@ struct TokenFacts: Sendable {
     let end: Int64
 
     /// `nil` when it is not good any more: it was revoked, or somebody has taken away what it is for.
+    /// In seconds.
+    private static let maxLead: Int64 = 900
+
     init?(_ token: Token, _ rows: SQLConnection, now: Int64) throws {
-        guard now < token.expires,
+        // One from a clock that was ahead would outlast every change of the password until then.
+        guard now < token.expires, token.issued <= now + Self.maxLead,
             let user = try rows.row(
                 """
                 SELECT user.name, user.tokens_since, project.tokens_from, project.id AS domain_id, project.name AS domain FROM user

@@ -126,7 +126,8 @@ struct Rewinding: Sendable {
                     project, own in
                     let bytes = own.reduce(0) { $0 + $1.bytes }
                     let quota = try Quotas(of: project, builtIn: Usage.builtInLimits, in: rows)["gigabytes"]
-                    let isLimited = quota != Quotas.unlimited && project != VolumeClient.serverDiskProject
+                    // A quota of 0 freezes a project, and must not erase what it has.
+                    let isLimited = quota > 0 && project != VolumeClient.serverDiskProject
                     return (own, bytes, isLimited && (bytes - 1) >> 30 >= quota)
                 }
             }

@@ -25,6 +25,9 @@ struct Reimaging: Sendable {
         guard UUIDText.isOne(request.imageID), let image = try context.images(for: call).find(request.imageID) else {
             throw Fault.invalid("Invalid image identifier or unable to access requested image.")
         }
+        guard !image.isEmpty || image.bootSnapshotID != nil else {
+            throw Fault.invalid("Image \(image.id) has no data, so it would only erase the volume.")
+        }
         return try context.start { change in
             var volume = try call.find(Volume.self, in: change.rows)
             try volume.require(

@@ -87,14 +87,14 @@ struct ServerOrigin {
         guard try !call.object("server").has("security_groups") else { return }
         let ports = try pastPorts()
         let secured = ports.filter(\.isSecured)
-        guard !secured.isEmpty else { return }
-        let shared = secured[0].groups.filter { group in secured.allSatisfy { $0.groups.contains(group) } }
+        guard !ports.isEmpty else { return }
+        let shared = secured.first?.groups.filter { group in secured.allSatisfy { $0.groups.contains(group) } } ?? []
         var unused = ports
         var names: Set<String> = []
         for index in server.interfaces.indices where !server.interfaces[index].isPreexisting {
             let network = server.interfaces[index].networkID
             let old = unused.firstIndex { $0.networkID == network }.map { unused.remove(at: $0) }
-            guard old?.isSecured != false else { continue }
+            if old?.isSecured == false { server.interfaces[index].hasPortSecurity = false }
             let groups = try (old?.groups ?? shared).compactMap(counterpart)
             server.interfaces[index].securityGroupIDs = Set(groups.map(\.id)).sorted()
             names.formUnion(groups.map(\.name))
@@ -102,12 +102,13 @@ struct ServerOrigin {
         server.securityGroups = names.sorted().map { GroupName(name: $0) }
     }
 
-    /// An older description has only the groups of all ports together. With several ports, the old server has to tell.
+    /// An older description has only the groups of all ports together. With several ports or no group, the old
+    /// server has to tell.
     private func pastPorts() throws -> [ServerDescription.Port] {
         if let ports = past.ports { return ports }
         let groups = past.securityGroups.map { ServerDescription.Port.Group(id: "", name: $0) }
-        guard past.networks.count > 1 else {
-            return past.networks.map { .init(networkID: $0, isSecured: !groups.isEmpty, groups: groups) }
+        guard past.networks.count > 1 || groups.isEmpty else {
+            return past.networks.map { .init(networkID: $0, isSecured: true, groups: groups) }
         }
         let old = try context.read { try Server.find(point.serverID, in: $0) }
         let present = try old.flatMap { try context.describePorts(of: $0, call.id) } ?? []

@@ -12,6 +12,8 @@ struct ScheduleQuota {
         let rivals = others.filter { $0.kind == schedule.kind && ($0.resource == .database) == isDatabase }
         var subjects: [Schedule.Resource: [ScheduleSubject]] = [:]
         var (count, gibibytes) = (0, 0)
+        // Volumes count against the same quota as their snapshots.
+        var volumes: Set<String> = []
         for one in rivals + [schedule] {
             let all = try subjects[one.resource] ?? one.subjects(in: context).all()
             subjects[one.resource] = all
@@ -20,6 +22,8 @@ struct ScheduleQuota {
             let each = one.keep.count(under: one.timetable, at: context.world.clock.seconds) + 1
             count += each * max(1, found.count)
             gibibytes += each * found.reduce(0) { $0 + $1.size }
+            guard one.kind == .snapshot, one.resource == .volume else { continue }
+            for volume in found where volumes.insert(volume.id).inserted { gibibytes += volume.size }
         }
         let size = schedule.kind == .backup ? "backup_gigabytes" : "gigabytes"
         let needs = [("\(schedule.kind)s", count)] + (isDatabase ? [] : [(size, gibibytes)])

@@ -119,7 +119,14 @@ private struct ScheduleWork {
         let startedAt = run.startedAt ?? now
         run.startedAt = startedAt
         do {
-            run.productID = try withTarget().subjects(in: context).begin(run)
+            let settled = try withTarget()
+            run.productID = try settled.subjects(in: context).begin(run)
+            // Not before the target has taken a backup: the schedule would be stuck with one that cannot.
+            if settled.target != schedule.target, let target = settled.target {
+                try write {
+                    try $0.rows.run("UPDATE schedule SET target = ? WHERE id = ?", [.text(target), .text(schedule.id)])
+                }
+            }
             run.status = .running
         } catch let fault as Fault where fault != .ending {
             let isPassing = [422, 503].contains(fault.status) || fault.code == ServerFault.busy
@@ -130,7 +137,7 @@ private struct ScheduleWork {
         try postpone(run)
     }
 
-    /// Keeps the default target once it is another store, and throws if the schedule's own has been removed.
+    /// Takes the default target once it is another store, and throws if the schedule's own has been removed.
     private func withTarget() throws -> Schedule {
         guard schedule.kind == .backup else { return schedule }
         let targets = try context.volumes(as: .nova, "").backupTargets()
@@ -145,9 +152,6 @@ private struct ScheduleWork {
         }
         var settled = schedule
         settled.target = usual.name
-        try write {
-            try $0.rows.run("UPDATE schedule SET target = ? WHERE id = ?", [.text(usual.name), .text(schedule.id)])
-        }
         return settled
     }
 

@@ -111,7 +111,7 @@ struct NetworkPlan {
         fields.projectID = server.projectID
         fields.fixedIPs = interface.requestedAddress.map { [PortFields.FixedIP(ipAddress: $0)] }
         fields.securityGroups = interface.securityGroupIDs ?? (groups.isEmpty ? nil : groups)
-        if interface.securityGroupIDs != nil { fields.portSecurityEnabled = true }
+        if interface.securityGroupIDs != nil { fields.portSecurityEnabled = interface.hasPortSecurity ?? true }
         return fields
     }
 }

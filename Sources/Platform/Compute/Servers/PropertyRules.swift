@@ -116,7 +116,8 @@ enum PropertyRules {
         case "capabilities": return .unsupported(advice: " Use a trait or an aggregate.")
         case "quota" where name.hasPrefix("quota:disk_") && name.hasSuffix("_sec"): return .number(0...Int.max)
         case "quota" where name.hasPrefix("quota:vif_inbound_") || name.hasPrefix("quota:vif_outbound_"):
-            return amount
+            let isKnown = ["_average", "_peak", "_burst"].contains(where: name.hasSuffix)
+            return isKnown ? amount : .unsupported(advice: " The limits are average, peak and burst.")
         case let scope where scope.hasPrefix("resources") || scope.hasPrefix("trait"):
             return .unsupported(advice: " Leave out the name of the request group.")
         default: return nil

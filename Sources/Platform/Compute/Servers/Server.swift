@@ -242,8 +242,10 @@ struct ServerInterface: StoredValue {
     var requestedAddress, tag: String?
     /// Whether the user has made the port, which then outlives the server.
     var isPreexisting = false
-    /// For a restored port: exactly these groups, with port security. Otherwise it gets the server's.
+    /// For a restored port: exactly these groups. Otherwise it gets the server's.
     var securityGroupIDs: [String]?
+    /// False for a restored port whose original had none.
+    var hasPortSecurity: Bool?
     var macAddress = ""
     var mtu = 1500
     var isInGuest = true

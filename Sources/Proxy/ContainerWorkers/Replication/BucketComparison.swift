@@ -113,8 +113,12 @@ package final class BucketComparison {
     private func isClearlyEqual(_ history: KeyHistory, _ theirs: [RemoteVersion], _ scope: KeyHistory.Scope) -> Bool {
         let (claimed, etags) = (history.claimed, Set(history.receipts.map(\.receipt.etag)))
         let mayHaveDuplicate = theirs.contains { !$0.isMarker && !claimed.contains($0.id) && etags.contains($0.etag) }
-        guard possibleReplica(in: history, scope) == nil else { return false }
+        guard possibleReplica(in: history, scope) == nil, unlocked(in: history).isEmpty else { return false }
         return !mayHaveDuplicate && history.differences(from: theirs, scope, origin: link.origin).isEmpty
+    }
+
+    private func unlocked(in history: KeyHistory) -> [VersionID] {
+        history.versions.filter { $0.receipt?.lacksLock == true }.map(\.id)
     }
 
     /// The current version, if the rules cover it and yet it has not been sent.
@@ -200,6 +204,7 @@ package final class BucketComparison {
     ) {
         count(history, theirs, scope)
         var differences = history.differences(from: theirs, scope, origin: link.origin)
+        differences += unlocked(in: history).map { (id: $0, difference: .lockMissing) }
         if let replica, !replica.isCurrent(in: theirs) {
             differences.append((id: replica.id, difference: .replicaNotCurrent))
         }

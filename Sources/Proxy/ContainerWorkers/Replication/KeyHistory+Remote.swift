@@ -16,6 +16,8 @@ package enum ReplicationDifference: String, Sendable {
     /// Its tags or metadata have changed here.
     case outdated
     case outOfOrder = "out of order"
+    /// The remote has refused its retention or legal hold.
+    case lockMissing = "lock missing"
     /// The remote has another current version.
     case notCurrent = "not current"
     /// The remote has a second copy.
