@@ -94,7 +94,7 @@ let package = Package(
         // Floor 1
         target(
             "StorageWire", "StorageWire", ["Ring", "Daemon", "CCrypto", "CSSL", "CISAL", nioCore, nioPosix, logging]),
-        target("DeviceLog", "DeviceLog", ["Ring", "CISAL", "CKernel", "CLZ4", nioCore, logging]),
+        target("DeviceLog", "DeviceLog", ["Ring", "Daemon", "CISAL", "CKernel", "CLZ4", nioCore, logging]),
         target("HTTPServer", "HTTPServer", [nioCore, nioPosix, logging]),
         target("HTTPClient", "Base/HTTPClient", ["Access", "Daemon", "CCurl"]),
         target("S3Protocol", "S3Protocol", ["Access", "CCrypto", "CDigest", "CISAL", "CExpat", "CZlib", nioCore]),

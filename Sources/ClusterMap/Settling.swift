@@ -65,12 +65,12 @@ package struct Settling: Sendable {
         -> String?
     {
         let devices = Settling(map, statuses: statuses).devices
-        if statuses[device.node] != nil, devices.contains(where: { $0.device == device && $0.status == nil }) {
+        if statuses[device.node] != nil, devices.contains(where: { $0.device == device && $0.status?.isSick != false }) {
             return nil
         }
         for other in devices where other.device != device {
             let name = "device \(other.node.name)/\(other.device.name)"
-            guard let status = other.status else { return "\(name) does not answer" }
+            guard let status = other.status, !status.isSick else { return "\(name) does not answer" }
             guard statuses[other.node.id]?.ringsVersion == map.version, status.behindPartitions == 0 else {
                 return "\(name) is behind"
             }
@@ -79,6 +79,7 @@ package struct Settling: Sendable {
     }
 
     private static func obstacle(_ device: DeviceStatus, version: UInt64) -> String? {
+        if device.isSick { return "is \(device.state)" }
         if device.behindPartitions > 0 { return "is behind in \(device.behindPartitions) partitions" }
         let left = device.misplacedObjects + device.misplacedTables
         if left > 0 { return "has \(left) objects and tables that belong elsewhere" }

@@ -1,6 +1,6 @@
-package import Daemon
 package import DeviceLog
 package import Logging
+import NIOCore
 package import StorageWire
 import Synchronization
 
@@ -9,7 +9,6 @@ package final class ContainerServer: StorageHandler {
     private let open: Mutex<[UInt16: DeviceLog]>
     /// The open devices by their id in the rings.
     package var devices: [UInt16: DeviceLog] { open.withLock { $0 } }
-    let workers: WorkerPool
     let sinks: EventLoopSinks
     let logger: Logger
     /// Told of every container whose rows or head changed.
@@ -27,10 +26,9 @@ package final class ContainerServer: StorageHandler {
     static let rowsOnEventLoop = 1_000
 
     package init(
-        devices: [UInt16: DeviceLog], workers: WorkerPool, sinks: EventLoopSinks, logger: Logger
+        devices: [UInt16: DeviceLog], sinks: EventLoopSinks, logger: Logger
     ) {
         open = Mutex(devices)
-        self.workers = workers
         self.sinks = sinks
         self.logger = logger
     }
@@ -71,6 +69,10 @@ package final class ContainerServer: StorageHandler {
             call.reply(.failed(StorageFailure(.noDevice, "device \(address.device) is not on this node")))
             return nil
         }
+        guard !log.isAvoided else {
+            call.reply(.failed(Self.failure(.unresponsive)))
+            return nil
+        }
         return log
     }
 
@@ -91,6 +93,8 @@ package final class ContainerServer: StorageHandler {
         guard let log = device(address, call: call) else { return }
         do throws(DeviceLogError) {
             call.reply(.table(try Self.state(of: address, in: log)))
+        } catch .wouldBlock {
+            log.reply(to: call) { .table(try Self.state(of: address, in: log)) }
         } catch {
             call.reply(.failed(Self.failure(error)))
         }
@@ -114,6 +118,7 @@ package final class ContainerServer: StorageHandler {
         case .full: StorageFailure(.full, "the device is full")
         case .tooLarge: StorageFailure(.malformed, "larger than the format allows")
         case .io: StorageFailure(.io, "\(error)")
+        case .unresponsive: StorageFailure(.unreachable, "the disk does not respond")
         case .refused, .unknownFormat, .inUse, .closed: StorageFailure(.closing, "\(error)")
         }
     }
@@ -126,5 +131,13 @@ extension StorageWire.TableKind {
 extension TableAddress {
     var key: TableKey {
         TableKey(kind: kind == .container ? .container : .account, hash: hash)
+    }
+}
+
+extension DeviceLog {
+    /// Answers a call from one of the device's threads.
+    func reply(to call: ServerCall, inBackground: Bool = false, _ work: @escaping @Sendable () throws -> StorageReply) {
+        workers.run(on: call.eventLoop, inBackground: inBackground, work)
+            .recover { .failed(ContainerServer.failure($0 as? DeviceLogError ?? .closed)) }.whenSuccess { call.reply($0) }
     }
 }

@@ -1,3 +1,5 @@
+package import Daemon
+
 /// Whose device a directory is; `device.json` holds it and `DeviceLog.open` compares.
 package struct DeviceIdentity: Equatable, Sendable {
     package var clusterID: String
@@ -39,6 +41,10 @@ package struct Configuration: Sendable {
     }
 
     package var driver = Driver.threads
+    /// Runs the blocking work instead of threads of the device's own.
+    package var workers: WorkerPool?
+    /// Whether the disk has to seek.
+    package var isRotational = false
     /// A segment is rolled when a batch does not fit any more. At most 2 GiB; less on a small device (`fitted`).
     package var segmentSize = 256 << 20
     /// How far ahead of the write position a segment is filled with zeros in the background; 0 switches it off.

@@ -140,6 +140,7 @@ extension DeviceLog {
             return (state.threads, state.isClosed)
         }
         guard !wasClosed else { return }
+        workers.close()
         queue.close()
         maintenance.raise()
         compaction.raise()
@@ -162,7 +163,9 @@ extension DeviceLog {
         } catch {
             logger.error("The damaged index cannot be removed", metadata: ["error": "\(error)"])
         }
-        state.withLock { $0.lock = nil }
+        for _ in 0..<2 { blobs.recentlyRead.age() }
+        watch.closeFiles(isLast: true)
+        withExtendedLifetime(state.withLock { $0.lock.take() }) {}
     }
 
     // MARK: Watching
@@ -175,8 +178,36 @@ extension DeviceLog {
     /// Tombstones on the device.
     package var tombstones: Int64 { catalog.memory.withLock { $0.counters.tombstones } }
 
+    /// Blocks.
     package func statistics() -> DeviceStatistics {
-        var statistics = DeviceStatistics()
+        measure(withSegments: true)
+        return knownStatistics
+    }
+
+    /// Never waits for the disk. Space and pending updates may be a second old, and a large device's garbage ten.
+    package var recentStatistics: DeviceStatistics { configuration.driver == .manual ? statistics() : knownStatistics }
+
+    /// Whether listing the segments is cheap.
+    var hasFewSegments: Bool { catalog.memory.withLock { $0.liveBytes.count } <= 256 }
+
+    /// Reads the figures that only the disk has. Blocks.
+    func measure(withSegments: Bool) {
+        let sizes = withSegments ? try? segmentSizes() : nil
+        let live = catalog.memory.withLock { $0.liveBytes.values.reduce(0, +) }
+        let space = try? directory.fileSystem.space(at: directory.path)
+        let pending = try? catalog.pending(limit: 10_000).count
+        state.withLock { state in
+            if let sizes {
+                state.measured.segments = sizes.count
+                state.measured.garbageBytes = max(0, sizes.values.reduce(0, +) - live)
+            }
+            if let space { (state.measured.freeBytes, state.measured.totalBytes) = space }
+            if let pending { state.measured.pendingUpdates = pending }
+        }
+    }
+
+    private var knownStatistics: DeviceStatistics {
+        var statistics = state.withLock { $0.measured }
         catalog.memory.withLock { memory in
             statistics.objects = memory.counters.objects
             statistics.tombstones = memory.counters.tombstones
@@ -184,7 +215,6 @@ extension DeviceLog {
             statistics.quarantined = memory.counters.quarantined
             statistics.unidentifiedLosses = memory.counters.unidentifiedLosses
             statistics.liveBytes = memory.liveBytes.values.reduce(0, +)
-            statistics.segments = memory.liveBytes.count
         }
         stream.figures.withLock { figures in
             statistics.commits = figures.commits
@@ -198,14 +228,6 @@ extension DeviceLog {
             statistics.corruptRecords = state.corruptRecords
             statistics.indexFlushes = state.indexFlushes
             statistics.isIndexDamaged = state.isIndexDamaged || catalog.index.isDamaged
-        }
-        if let sizes = try? segmentSizes() {
-            statistics.segments = sizes.count
-            statistics.garbageBytes = max(0, sizes.values.reduce(0, +) - statistics.liveBytes)
-        }
-        if let (free, total) = try? directory.fileSystem.space(at: directory.path) {
-            statistics.freeBytes = free
-            statistics.totalBytes = total
         }
         statistics.queuedWrites = queue.count
         statistics.unconfirmedWrites = unconfirmed.count

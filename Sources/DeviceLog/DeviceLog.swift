@@ -22,6 +22,10 @@ package final class DeviceLog: Sendable {
     let space: SpaceGauge
     let unconfirmed: Unconfirmed
     let standing: Standing
+    /// For everything that may block.
+    package let workers: DeviceWorkers
+    let watched: WatchedFileSystem
+    package var watch: DiskWatch { watched.watch }
     let maintenance = Signal()
     let compaction = Signal()
     let state: Mutex<State>
@@ -54,6 +58,12 @@ package final class DeviceLog: Sendable {
         var confirmedHead = LogPosition.start
         /// Records were lost whose names nobody knows, and the tables have not been compared with their other replicas since.
         var mayLackRows: Bool
+        var audit: AuditCheckpoint?
+        var health = DeviceHealth()
+        var samplesSinceProbe = 0
+        var isProbing = false
+        /// The figures that have to be read from the disk, as last measured.
+        var measured = DeviceStatistics()
     }
 
     /// Opens or creates the device in a directory, and recovers it.
@@ -76,6 +86,7 @@ package final class DeviceLog: Sendable {
         directory: String, identity: DeviceIdentity, isNewcomer: Bool = false, fileSystem: any FileSystem,
         configuration: Configuration, logger: Logger, index: (any IndexStore)?
     ) throws(DeviceLogError) -> DeviceLog {
+        let fileSystem = WatchedFileSystem(base: fileSystem, watch: DiskWatch(), sentinel: "\(directory)/device.json")
         let directory = DeviceDirectory(path: directory, fileSystem: fileSystem)
         let lock = try directory.prepare()
         try directory.checkFormat()
@@ -87,20 +98,26 @@ package final class DeviceLog: Sendable {
         // Some file systems report no size.
         let capacity = (try? fileSystem.space(at: directory.path))?.total ?? 0
         let fitted = capacity > 0 ? configuration.fitted(toCapacity: capacity) : configuration
-        let log = try DeviceLog(directory, standing, fitted, logger, lock, store)
+        let log = try DeviceLog(directory, fileSystem, standing, fitted, logger, lock, store)
         // Spares of an earlier run may have the full size, and would pass it on to new segments.
         if fitted.segmentSize < configuration.segmentSize { log.removeSpares() }
         switch configuration.driver {
-        case .threads: log.startThreads()
-        case .manual: log.removeRetiredBlobs()
+        case .threads:
+            log.measure(withSegments: log.hasFewSegments)
+            log.startThreads()
+        case .manual:
+            log.sweepOrphans()
+            log.removeRetiredBlobs()
         }
         return log
     }
 
     private init(
-        _ directory: DeviceDirectory, _ standing: Standing, _ configuration: Configuration, _ logger: Logger,
-        _ lock: any File, _ index: any IndexStore
+        _ directory: DeviceDirectory, _ watched: WatchedFileSystem, _ standing: Standing,
+        _ configuration: Configuration, _ logger: Logger, _ lock: any File, _ index: any IndexStore
     ) throws(DeviceLogError) {
+        self.watched = watched
+        workers = DeviceWorkers(configuration.workers)
         self.directory = directory
         self.standing = standing
         self.configuration = configuration
@@ -139,7 +156,8 @@ package final class DeviceLog: Sendable {
         state = Mutex(
             State(
                 lock: lock, unconfirmedAfterRestart: recovered.unconfirmed,
-                restartFloor: recovered.oldestUnconfirmed, flushed: recovered.flushed, mayLackRows: hasLosses))
+                restartFloor: recovered.oldestUnconfirmed, flushed: recovered.flushed, mayLackRows: hasLosses,
+                audit: AuditCheckpoint(in: directory)))
     }
 
     private struct Found {
@@ -155,15 +173,10 @@ package final class DeviceLog: Sendable {
     ) throws(DeviceLogError) -> Found {
         let catalog = Catalog(index: index)
         let recovered = try Recovery(catalog: catalog, files: files, configuration: configuration, logger: logger).run()
+        let first = UInt64(recovered.nextSegment) << 32
         let blobs = BlobFiles(
-            directory: directory.blobs, fileSystem: directory.fileSystem, first: UInt64(recovered.nextSegment) << 32,
-            configuration: configuration)
-        let unused = try blobs.unused { (id) throws(DeviceLogError) in try catalog.hasBlob(id) }
-        if !unused.isEmpty {
-            logger.info("Blobs without a record are removed", metadata: ["blobs": "\(unused.count)"])
-            // By the maintenance: giving back the space of large files takes seconds, and a start waits for nothing.
-            catalog.memory.withLock { $0.retiredBlobs += unused }
-        }
+            directory: directory.blobs, fileSystem: directory.fileSystem,
+            first: try catalog.lastBlob(from: first).map { $0 + 1 } ?? first, configuration: configuration)
         return Found(catalog: catalog, blobs: blobs, recovered: recovered)
     }
 
@@ -185,7 +198,8 @@ package final class DeviceLog: Sendable {
             case .unknownFormat(let reason):
                 logger.notice("The index is rebuilt from the log", metadata: ["reason": "\(reason)"])
             // A full disk, say, is no damage.
-            case .wouldBlock, .quarantined, .full, .busy, .tooLarge, .io, .refused, .inUse, .closed: throw error
+            case .wouldBlock, .quarantined, .full, .busy, .tooLarge, .io, .refused, .inUse, .unresponsive, .closed:
+                throw error
             }
             do { try RunIndex.destroy(directory.index, directory.fileSystem) } catch { throw DeviceLogError(error) }
             return try open()
@@ -322,10 +336,10 @@ package final class DeviceLog: Sendable {
         guard let description, description.id == entry.blob else { throw .corrupt }
         do {
             return BlobReader(
-                length: Int64(clamping: header.bodyTotal), file: try blobs.open(description.id),
+                length: Int64(clamping: header.bodyTotal), file: try blobs.openForReading(description.id),
                 description: description, reportDamage: { [weak self] in self?.reportDamage(key, entry) })
         } catch {
-            throw error.errno == ENOENT ? .corrupt : .io(errno: error.errno)
+            throw error.errno == ENOENT ? .corrupt : DeviceLogError(error)
         }
     }
 
@@ -434,7 +448,9 @@ package final class DeviceLog: Sendable {
         expectedLength: Int64?, policy: UInt8? = nil, reserveAccess: ReserveAccess = .none
     ) throws(DeviceLogError) -> StagedBlob {
         guard !state.withLock({ $0.isClosed }) else { throw .closed }
-        guard space.room(with: reserveAccess, segmentSize: configuration.segmentSize) > 0 else { throw .full }
+        // A body that does not fit must not take the reserve from other deletes on its way to failing.
+        let needed = reserveAccess == .none ? 0 : expectedLength ?? 0
+        guard space.room(with: reserveAccess, segmentSize: configuration.segmentSize) > needed else { throw .full }
         let compresses = policy.map(stream.compressedSpaces.contains) ?? false
         do {
             return try StagedBlob(

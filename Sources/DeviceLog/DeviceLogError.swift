@@ -21,6 +21,8 @@ package enum DeviceLogError: Error, Equatable, Sendable {
     case unknownFormat(reason: String)
     /// Another process, or this one, has the directory open.
     case inUse
+    /// The disk hangs, crawls or fails, and is not asked until it has recovered. A write may still take effect.
+    case unresponsive
     case closed
 }
 

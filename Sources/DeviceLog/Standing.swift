@@ -71,6 +71,8 @@ final class Standing: Sendable {
     private let path: String
     private let directory: DeviceDirectory
     private let state: Mutex<State>
+    /// Held while the file is written. Event loops take only `state`.
+    private let writing = Mutex(())
     /// Known once the device was placed.
     private let members = Mutex<[Members]>([])
     /// Of most devices at most times; asked by every read.
@@ -127,6 +129,10 @@ final class Standing: Sendable {
         }
     }
 
+    func memberCount(_ space: PartitionSpace) -> Int {
+        members.withLock { $0.first { $0.space == space }?.bits.reduce(0) { $0 + $1.nonzeroBitCount } ?? 0 }
+    }
+
     var isBehind: Bool { isBehindAnywhere.load(ordering: .relaxed) }
 
     var behindCount: Int {
@@ -141,7 +147,8 @@ final class Standing: Sendable {
 
     /// Changes the state and makes it durable before anybody sees it.
     func change(_ body: (inout State) -> Void) throws(DeviceLogError) {
-        let result: Result<Void, FileError> = state.withLock { state in
+        let result: Result<Void, FileError> = writing.withLock { _ in
+            let state = self.state.withLock { $0 }
             var changed = state
             body(&changed)
             guard changed != state else { return .success(()) }
@@ -150,7 +157,7 @@ final class Standing: Sendable {
             } catch {
                 return .failure(error)
             }
-            state = changed
+            self.state.withLock { [changed] in $0 = changed }
             isBehindAnywhere.store(changed.isBehind, ordering: .relaxed)
             return .success(())
         }

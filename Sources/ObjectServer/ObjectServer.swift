@@ -1,4 +1,4 @@
-package import Daemon
+import Daemon
 package import DeviceLog
 package import Logging
 import NIOCore
@@ -11,7 +11,6 @@ package final class ObjectServer: StorageHandler {
     /// The open devices by their id in the rings.
     var devices: [UInt16: DeviceLog] { open.withLock { $0 } }
     let nodes: any NodeDirectory
-    let workers: WorkerPool
     let sinks: EventLoopSinks
     let rowsBeside: RowsBeside?
     let shares: FairShares
@@ -38,18 +37,16 @@ package final class ObjectServer: StorageHandler {
     /// - Parameters:
     ///   - devices: the open devices by their id in the rings.
     ///   - nodes: where the container replicas are.
-    ///   - workers: threads for what may block: cold reads and the bytes of large bodies.
     ///   - rowsBeside: of the container server with the same devices, if it is in this process.
     package init(
-        devices: [UInt16: DeviceLog], nodes: any NodeDirectory, workers: WorkerPool, sinks: EventLoopSinks,
-        rowsBeside: RowsBeside? = nil, shares: FairShares = FairShares(clock: .system), logger: Logger
+        devices: [UInt16: DeviceLog], nodes: any NodeDirectory, sinks: EventLoopSinks,
+        rowsBeside: RowsBeside? = nil, shares: FairShares? = nil, logger: Logger
     ) {
         open = Mutex(devices)
         self.nodes = nodes
-        self.workers = workers
         self.sinks = sinks
         self.rowsBeside = rowsBeside
-        self.shares = shares
+        self.shares = shares ?? FairShares(clock: .system)
         self.logger = logger
     }
 
@@ -72,6 +69,7 @@ package final class ObjectServer: StorageHandler {
         case .replication(.versions(let query)): versions(query, call: call)
         case .replication(.range(let query)): versions(query, call: call)
         case .replication(.objects(let query)): objects(query, call: call)
+        case .replication(.walk(let query)): walk(query, call: call)
         case .replication(.passes): passes(call)
         case .replication(.reclaim(let reclaim)): self.reclaim(reclaim, call: call)
         case .replication(.fetch(let fetch)): self.fetch(fetch, call: call)
@@ -97,6 +95,10 @@ package final class ObjectServer: StorageHandler {
             call.reply(.failed(StorageFailure(.noDevice, "device \(id) is not on this node")))
             return nil
         }
+        guard !log.isAvoided else {
+            call.reply(.failed(StorageFailure(.unresponsive)))
+            return nil
+        }
         return log
     }
 
@@ -119,7 +121,21 @@ extension StorageFailure {
         case .busy: self.init(.busy, "the commit queue is full")
         case .tooLarge: self.init(.malformed, "larger than the format allows")
         case .io: self.init(.io, "\(error)")
+        case .unresponsive: self.init(.unreachable, "the disk does not respond")
         case .refused, .unknownFormat, .inUse, .closed: self.init(.closing, "\(error)")
         }
+    }
+}
+
+extension StorageFailure {
+    /// The same for the error of a job on a device's threads.
+    init(ofJob error: any Error) { self = (error as? DeviceLogError).map(Self.init) ?? Self(.closing, "\(error)") }
+}
+
+extension DeviceLog {
+    /// Answers a call from one of the device's threads.
+    func reply(to call: ServerCall, inBackground: Bool = false, _ work: @escaping @Sendable () throws -> StorageReply) {
+        workers.run(on: call.eventLoop, inBackground: inBackground, work).recover { .failed(StorageFailure(ofJob: $0)) }
+            .whenSuccess { call.reply($0) }
     }
 }

@@ -31,6 +31,7 @@ package final class NodeHandler: StorageHandler {
     let replicators = Mutex<Replicators?>(nil)
     private let proxyRings = Mutex<(@Sendable () -> UInt64)?>(nil)
     private let ringsVersion: @Sendable () -> UInt64
+    private let clock: WallClock
     private let objects: ObjectServer
     private let containers: ContainerServer
     private let process: ProcessRequests
@@ -38,8 +39,10 @@ package final class NodeHandler: StorageHandler {
 
     init(
         objects: ObjectServer, containers: ContainerServer, process: @escaping ProcessRequests,
-        logs: [UInt16: DeviceLog], names: [UInt16: String], ringsVersion: @escaping @Sendable () -> UInt64
+        logs: [UInt16: DeviceLog], names: [UInt16: String], clock: WallClock,
+        ringsVersion: @escaping @Sendable () -> UInt64
     ) {
+        self.clock = clock
         self.ringsVersion = ringsVersion
         self.objects = objects
         self.containers = containers
@@ -65,7 +68,8 @@ package final class NodeHandler: StorageHandler {
             .verifyObject:
             objects.handle(request, call: call)
         case .replication(.digests), .replication(.versions), .replication(.fetch),
-            .replication(.objects), .replication(.range), .replication(.passes), .replication(.reclaim):
+            .replication(.objects), .replication(.range), .replication(.passes), .replication(.reclaim),
+            .replication(.walk):
             objects.handle(request, call: call)
         case .putRow, .updateTable, .restoreTable, .deleteTable, .deleteAccount, .readTable, .listTable,
             .replication(.tables),
@@ -81,6 +85,11 @@ package final class NodeHandler: StorageHandler {
             .users, .clock:
             process(request, call)
         }
+    }
+
+    /// In the order of their ids.
+    var served: [(name: String, log: DeviceLog)] {
+        devices.withLock { devices in devices.logs.sorted { $0.key < $1.key }.map { (devices.names[$0] ?? "", $1) } }
     }
 
     package func ended(_ call: ServerCall) { objects.ended(call) }
@@ -99,24 +108,31 @@ package final class NodeHandler: StorageHandler {
 
     package func deviceStatus(_ id: UInt16) -> DeviceStatus {
         let (log, name) = devices.withLock { ($0.logs[id], $0.names[id]) }
-        let statistics = log?.statistics() ?? DeviceStatistics()
+        let statistics = log?.recentStatistics ?? DeviceStatistics()
         let replicators = replicators.withLock { $0 }
         let left = replicators?.objects.remainder(of: id)
         return DeviceStatus(
             device: id, name: name ?? "",
-            state: statistics.isReadOnly
-                ? "read-only"
-                : statistics.isIndexDamaged
-                    ? "index damaged" : statistics.isFull ? "full" : log?.isBehind == true ? "behind" : "ok",
+            state: log.map { state(of: $0, statistics) } ?? "ok",
             totalBytes: statistics.totalBytes, freeBytes: statistics.freeBytes, objects: statistics.objects,
             tombstones: statistics.tombstones, rows: statistics.rows, liveBytes: statistics.liveBytes,
             garbageBytes: statistics.garbageBytes, queueDepth: Int64(statistics.queuedWrites),
-            pendingUpdates: Int64((try? log?.pendingUpdates(limit: 10_000).count) ?? 0),
+            pendingUpdates: Int64(statistics.pendingUpdates),
             quarantined: statistics.quarantined, commits: Int64(clamping: statistics.commits),
             committedRecords: Int64(clamping: statistics.committedRecords),
             behindPartitions: Int64(log?.behindCount ?? 0), misplacedObjects: left?.misplacedObjects ?? 0,
             misplacedBytes: left?.misplacedBytes ?? 0,
             misplacedTables: replicators?.tables.remainder(of: id).misplacedTables ?? 0,
-            settledVersion: replicators?.settledVersion(id).map { Int64(clamping: $0) } ?? -1)
+            settledVersion: log?.isAvoided == true ? -1 : replicators?.settledVersion(id).map { Int64(clamping: $0) } ?? -1)
+    }
+
+    private func state(of log: DeviceLog, _ statistics: DeviceStatistics) -> String {
+        let condition = log.health.condition
+        if statistics.isReadOnly, condition != .hung { return "read-only" }
+        if condition != .healthy { return condition.rawValue }
+        if statistics.isIndexDamaged { return "index damaged" }
+        if statistics.isFull { return "full" }
+        if log.isBehind { return "behind" }
+        return log.auditCheckpoint.map { clock.seconds - $0.since > Auditor.period } == true ? "audit overdue" : "ok"
     }
 }

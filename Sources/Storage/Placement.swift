@@ -8,28 +8,38 @@ extension ClusterRings {
     ///
     /// - Parameter before: the rings until now: in what is new to it a device is behind.
     package func place(_ logs: [UInt16: DeviceLog], after before: ClusterRings?) throws(DeviceLogError) {
+        for (device, placement) in placements(of: Set(logs.keys), after: before).sorted(by: { $0.key < $1.key }) {
+            if let log = logs[device] { try placement.apply(to: log) }
+        }
+    }
+
+    /// The same in two steps. This one does no I/O.
+    package func placements(of devices: Set<UInt16>, after before: ClusterRings?) -> [UInt16: DevicePlacement] {
         let earlier = self.before
+        var found = Dictionary(uniqueKeysWithValues: devices.map { ($0, DevicePlacement(compressed: compressedSpaces)) })
         for (space, ring) in allSpaces {
-            let all = ring.partitions(of: Set(logs.keys))
+            let all = ring.partitions(of: devices)
             let former = earlier?.ring(of: space)
             // Of the same version there is nothing new, and no walk over the ring to find that out.
             // Without a storage policy that has come since: of that, the rings before the last change have to do.
             let last = before.flatMap { $0.ring(of: space) ?? former }
             let old = last.flatMap { $0.version == ring.version ? nil : $0 }
-            let held = old.map { $0.partitions(of: Set(logs.keys)) } ?? [:]
-            for (device, log) in logs {
+            let held = old.map { $0.partitions(of: devices) } ?? [:]
+            for device in devices {
                 var new: [UInt32: UInt16?] = [:]
                 for partition in all[device] ?? [] where old != nil && !(held[device]?.contains(partition) ?? false) {
                     // In the rings before the changes whose data may still be under way each partition has moved once at most since.
                     new[partition] = .some(ring.formerHolder(of: device, Int(partition), in: former))
                 }
-                try log.place(space, partPower: ring.partPower, new: new, all: all[device] ?? [])
+                found[device]?.spaces.append((space, ring.partPower, new, all[device] ?? []))
             }
         }
-        for log in logs.values {
-            try log.placed()
-            log.compress(spaces: compressedSpaces)
-        }
+        return found
+    }
+
+    /// Whether a device that was placed in the other rings may have got new partitions.
+    package func differ(from other: ClusterRings?) -> Bool {
+        allSpaces.contains { other?.ring(of: $0.space)?.version != $0.ring.version }
     }
 
     /// Of the storage policies with compression: their objects and their fragments.
@@ -49,6 +59,19 @@ extension ClusterRings {
     }
 
     private func ring(of space: PartitionSpace) -> Ring? { allSpaces.first { $0.space == space }?.ring }
+}
+
+/// The partitions of one device.
+package struct DevicePlacement: Sendable {
+    fileprivate let compressed: Set<UInt8>
+    fileprivate var spaces: [(space: PartitionSpace, partPower: Int, new: [UInt32: UInt16?], all: Set<UInt32>)] = []
+
+    /// Blocks.
+    package func apply(to log: DeviceLog) throws(DeviceLogError) {
+        for (space, partPower, new, all) in spaces { try log.place(space, partPower: partPower, new: new, all: all) }
+        try log.placed()
+        log.compress(spaces: compressed)
+    }
 }
 
 extension Ring {

@@ -36,6 +36,7 @@ package struct ReplicationTimes: Sendable {
 package final class StorageServices: Sendable {
     package let handler: NodeHandler
     private let rings: CurrentRings
+    private let watcher: DeviceWatcher
     private let updater: Updater
     private let reporter: AccountReporter
     private let replicator: ObjectReplicator
@@ -91,22 +92,21 @@ package final class StorageServices: Sendable {
         self.rings = rings
         startsBehind = logs.values.contains { $0.isUncertain }
         eventLoop = surroundings.group.next()
-        let (nodes, group, workers, logger) = (
-            surroundings.nodes, surroundings.group, surroundings.workers, surroundings.logger
-        )
+        let (nodes, group, logger) = (surroundings.nodes, surroundings.group, surroundings.logger)
         let clock = surroundings.clock
         let sinks = EventLoopSinks()
-        let containers = ContainerServer(devices: logs, workers: workers, sinks: sinks, logger: logger)
+        let containers = ContainerServer(devices: logs, sinks: sinks, logger: logger)
         var pauses = BulkPauses.Limits()
         if let bytes = surroundings.largeTransferBytes { (pauses.busyBytes, pauses.smallReadBytes) = (bytes, bytes) }
         let objects = ObjectServer(
-            devices: logs, nodes: nodes, workers: workers, sinks: sinks,
+            devices: logs, nodes: nodes, sinks: sinks,
             rowsBeside: RowsBeside(
                 write: { containers.write($0, beside: $1, on: $2) }, stored: { containers.noteChange(of: $0) }),
             shares: FairShares(clock: clock, limits: pauses), logger: logger)
         handler = NodeHandler(
-            objects: objects, containers: containers, process: process, logs: logs, names: names,
+            objects: objects, containers: containers, process: process, logs: logs, names: names, clock: clock,
             ringsVersion: { rings.now.version })
+        watcher = DeviceWatcher(handler, logger: logger)
         updater = Updater(
             server: objects, eventLoop: group.next(), logger: logger,
             rowTarget: { rings.now.rowTarget(of: $0, policy: $1, onDevice: $2) },
@@ -301,6 +301,7 @@ package final class StorageServices: Sendable {
     /// - Returns: see `Updater.start`.
     @discardableResult
     package func start() -> EventLoopFuture<Void> {
+        watcher.start(on: eventLoop)
         reporter.start()
         replicator.start()
         tableReplicator.start()
@@ -321,7 +322,7 @@ package final class StorageServices: Sendable {
     }
 
     /// Where a device is behind, it answers only with the help of others: clients are waiting for that to end.
-    private func catchUp() {
+    package func catchUp() {
         replicator.runPass()
         tableReplicator.runPass()
     }
@@ -339,6 +340,7 @@ package final class StorageServices: Sendable {
         bucketReplication.stop()
         updater.stop()
         reporter.stop()
+        watcher.stop()
     }
 
     /// Has a damaged object fetched from another replica.

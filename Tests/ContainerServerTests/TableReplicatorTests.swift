@@ -240,10 +240,8 @@ private final class TableNodes: NodeDirectory {
     private(set) nonisolated(unsafe) var replicators: [TableReplicator] = []
     private let nodes = Mutex<[UInt16: LocalNode]>([:])
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-    private let workers = WorkerPool(threads: 2)
 
     init(devices: Int, reclaimAfter: TimeAmount = .hours(1)) throws {
-        try workers.start()
         var builder = try RingBuilder(partPower: 4, replicas: 3, minPartHours: 0)
         for device in 0..<devices {
             try builder.add(RingDevice(zone: device, ip: "10.0.0.1", port: 1, device: "d\(device)", weight: 1))
@@ -269,7 +267,7 @@ private final class TableNodes: NodeDirectory {
         self.logs = logs
         for device in 0..<UInt16(devices) {
             let server = ContainerServer(
-                devices: [device: logs[device]!], workers: workers, sinks: EventLoopSinks(), logger: Self.logger)
+                devices: [device: logs[device]!], sinks: EventLoopSinks(), logger: Self.logger)
             nodes.withLock { $0[device] = LocalNode(handler: server) }
             let replicator = TableReplicator(
                 server: server, nodes: self, eventLoop: group.next(), logger: Self.logger, interval: .hours(1),
@@ -322,7 +320,7 @@ private final class TableNodes: NodeDirectory {
     func reporter(of device: UInt16, account: TableAddress) -> AccountReporter {
         AccountReporter(
             server: ContainerServer(
-                devices: [device: logs[device]!], workers: workers, sinks: EventLoopSinks(), logger: Self.logger),
+                devices: [device: logs[device]!], sinks: EventLoopSinks(), logger: Self.logger),
             nodes: self, eventLoop: group.next(), logger: Self.logger
         ) { _, _ in account }
     }
@@ -334,7 +332,6 @@ private final class TableNodes: NodeDirectory {
     func close() async throws {
         for replicator in replicators { replicator.stop() }
         for log in logs.values { log.close() }
-        workers.close()
         try await group.shutdownGracefully()
     }
 }

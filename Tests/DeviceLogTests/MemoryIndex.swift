@@ -29,6 +29,8 @@ final class MemoryIndex: IndexStore {
     func pending(_ id: UInt64) -> PendingEntry? { contents.withLock { $0.pending[id] } }
     func hasBlob(_ id: UInt64) -> Bool { contents.withLock { $0.blobs.contains(id) } }
 
+    func lastBlob(from first: UInt64) -> UInt64? { contents.withLock { $0.blobs.filter { $0 >= first }.max() } }
+
     func row(_ table: TableKey, _ name: UnsafeRawBufferPointer) -> StoredRow? {
         let name = [UInt8](name)
         return contents.withLock { $0.rows[table]?[name] }

@@ -29,8 +29,6 @@ struct ColdReadTests {
             directory: "/device", identity: DeviceIdentity(clusterID: "test", deviceID: 0), fileSystem: files,
             configuration: configuration, logger: logger)
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let workers = WorkerPool(threads: 4)
-        try workers.start()
         let body = (0..<Self.length).map { UInt8(truncatingIfNeeded: $0 / Self.piece &* 37 &+ $0) }
         let key = ObjectKey(policy: 0, hash: PathHash(high: 1, low: 2))
         let small = ObjectKey(policy: 0, hash: PathHash(high: 3, low: 4))
@@ -43,7 +41,7 @@ struct ColdReadTests {
         else { throw Unexpected() }
 
         let server = ObjectServer(
-            devices: [0: log], nodes: NoNodes(), workers: workers, sinks: EventLoopSinks(), logger: logger)
+            devices: [0: log], nodes: NoNodes(), sinks: EventLoopSinks(), logger: logger)
         let found = try await read(key, LocalNode(handler: server), group.next())
         #expect(found == body, "seed \(seed)")
         #expect(files.coldReads > 0)
@@ -63,7 +61,6 @@ struct ColdReadTests {
             }
         }
         log.close()
-        workers.close()
         try await group.shutdownGracefully()
     }
 
@@ -86,11 +83,9 @@ struct ColdReadTests {
         try log.flushIndex()
         while log.statistics().indexFlushes == 0 { try await Task.sleep(for: .milliseconds(1)) }
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let workers = WorkerPool(threads: 2)
-        try workers.start()
         let node = LocalNode(
             handler: ObjectServer(
-                devices: [0: log], nodes: NoNodes(), workers: workers, sinks: EventLoopSinks(), logger: logger))
+                devices: [0: log], nodes: NoNodes(), sinks: EventLoopSinks(), logger: logger))
         let loop = group.next()
         for key in keys {
             for wanted in [ReadObject.Wanted.version, .body] {
@@ -108,7 +103,6 @@ struct ColdReadTests {
         #expect(files.coldReads > 0)
         #expect(files.waitsOnEventLoops == 0)
         log.close()
-        workers.close()
         try await group.shutdownGracefully()
     }
 

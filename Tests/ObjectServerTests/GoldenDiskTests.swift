@@ -167,19 +167,16 @@ private final class GoldenDisk {
         configuration.reserve = 0
         let log = try DeviceLog.open(
             directory: path + "/device", identity: identity, configuration: configuration, logger: logger)
-        let workers = WorkerPool(threads: 2)
-        try workers.start()
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         let sinks = EventLoopSinks()
         let objects = ObjectServer(
-            devices: [device: log], nodes: Nobody(), workers: workers, sinks: sinks, logger: logger)
-        let containers = ContainerServer(devices: [device: log], workers: workers, sinks: sinks, logger: logger)
+            devices: [device: log], nodes: Nobody(), sinks: sinks, logger: logger)
+        let containers = ContainerServer(devices: [device: log], sinks: sinks, logger: logger)
         try await body(
             GoldenNode(
                 objects: LocalNode(handler: objects), containers: LocalNode(handler: containers), loop: group.next()),
             log)
         log.close()
-        workers.close()
         try await group.shutdownGracefully()
     }
 

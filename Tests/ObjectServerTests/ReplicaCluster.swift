@@ -20,13 +20,11 @@ final class ReplicaCluster: Sendable {
     private let servers: [UInt16: ObjectServer]
     private let nodes = Nodes()
     private let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-    private let workers = WorkerPool(threads: 2)
 
     init(
         devices: Int, partPower: Int, newcomers: Set<UInt16> = [], policies: ClosedRange<UInt8> = 0...0,
         isEventual: Bool = false, reclaimAfter: TimeAmount = .milliseconds(60)
     ) throws {
-        try workers.start()
         let ring = try Self.ring(Array(0..<devices), partPower: partPower)
         nodes.ring.withLock { $0 = ring }
         var logs: [UInt16: DeviceLog] = [:]
@@ -42,7 +40,7 @@ final class ReplicaCluster: Sendable {
             }
             try log.placed()
             let server = ObjectServer(
-                devices: [device: log], nodes: nodes, workers: workers, sinks: EventLoopSinks(), logger: Self.logger)
+                devices: [device: log], nodes: nodes, sinks: EventLoopSinks(), logger: Self.logger)
             nodes.all.withLock { $0[device] = LocalNode(handler: server) }
             logs[device] = log
             servers[device] = server
@@ -107,7 +105,7 @@ final class ReplicaCluster: Sendable {
     ) -> PairComparison {
         PairComparison(
             own: own, other: other, policy: 0, partPower: today.partPower, isSuccessor: false, log: logs[own]!,
-            node: nodes.all.withLock { $0[other]! }, workers: workers, page: page, on: group.next(), bring: bring)
+            node: nodes.all.withLock { $0[other]! }, page: page, on: group.next(), bring: bring)
     }
 
     func run(_ comparison: PairComparison, _ partitions: [UInt32]) async throws {
@@ -206,7 +204,6 @@ final class ReplicaCluster: Sendable {
     func close() async throws {
         for replicator in replicators.values { replicator.stop() }
         for log in logs.values { log.close() }
-        workers.close()
         try await group.shutdownGracefully()
     }
 

@@ -40,11 +40,9 @@ struct RestartRepairTests {
 
         let logs = try Self.open(files)
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let workers = WorkerPool(threads: 1)
-        try workers.start()
         let nodes = OneNode()
         let server = ObjectServer(
-            devices: logs, nodes: nodes, workers: workers, sinks: EventLoopSinks(), logger: Self.logger)
+            devices: logs, nodes: nodes, sinks: EventLoopSinks(), logger: Self.logger)
         nodes.node.withLock { $0 = LocalNode(handler: server) }
         let replicator = ObjectReplicator(
             server: server, eventLoop: group.next(), logger: Self.logger, interval: .hours(1), reclaimAfter: .hours(1),
@@ -81,7 +79,6 @@ struct RestartRepairTests {
         replicator.stop()
         updater.stop()
         for log in logs.values { log.close() }
-        workers.close()
         try await group.shutdownGracefully()
     }
 

@@ -31,11 +31,9 @@ struct UpdaterTests {
             _ = log.perform(.pending(payload: PendingUpdate(PutRow(table: table, row: row)).encoded()))
         }
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let workers = WorkerPool(threads: 1)
-        try workers.start()
         let rows = Rows()
         let server = ObjectServer(
-            devices: [0: log], nodes: rows, workers: workers, sinks: EventLoopSinks(), logger: Self.logger)
+            devices: [0: log], nodes: rows, sinks: EventLoopSinks(), logger: Self.logger)
         let updater = Updater(
             server: server, eventLoop: group.next(), logger: Self.logger, rowTarget: { _, _, _ in nil },
             replicas: { _, _, _ in [] })
@@ -49,7 +47,6 @@ struct UpdaterTests {
         #expect(Set(taken).count == Self.count)
         updater.stop()
         log.close()
-        workers.close()
         try await group.shutdownGracefully()
     }
 
@@ -64,10 +61,9 @@ struct UpdaterTests {
             directory: "/0", identity: DeviceIdentity(clusterID: "test", deviceID: 0), fileSystem: files,
             configuration: configuration, logger: Self.logger)
         let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
-        let (loop, workers, rows) = (group.next(), WorkerPool(threads: 1), Rows())
-        try workers.start()
+        let (loop, rows) = (group.next(), Rows())
         let server = ObjectServer(
-            devices: [0: log], nodes: rows, workers: workers, sinks: EventLoopSinks(), logger: Self.logger)
+            devices: [0: log], nodes: rows, sinks: EventLoopSinks(), logger: Self.logger)
         let put = PutRow(
             table: TableAddress(device: 1, kind: .container, hash: PathHash(high: 9, low: 9)),
             row: TableRow(removed: [111], policy: 0, timestamp: Timestamp(rawValue: 1)))
@@ -89,7 +85,6 @@ struct UpdaterTests {
         #expect(rows.names.withLock { $0 } == [[111]])
         updater.stop()
         log.close()
-        workers.close()
         try await group.shutdownGracefully()
     }
 

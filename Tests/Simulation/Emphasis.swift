@@ -38,6 +38,8 @@ package enum Emphasis: String, CaseIterable, Sendable {
     case erasure
     /// Bodies are compressed, until every other change of the rings turns that off.
     case compression
+    /// Disks hang or crawl.
+    case hangs
 }
 
 extension Simulation.Shape {
@@ -62,6 +64,7 @@ extension Simulation.Shape {
         case .contention: (keys, clients) = (1, 5)
         case .erasure: addErasureCoding(using: &random)
         case .compression: compresses = true
+        case .hangs: sickDisks = true
         }
     }
 }

@@ -55,11 +55,15 @@ extension Simulation {
         var erasure: ErasureScheme?
         /// The storage policies begin with compression, and bodies are such that it matters.
         var compresses = false
+        /// Disks hang or crawl for a while.
+        var sickDisks = false
 
         /// One in three seeds from here on has compression. Lower ones keep the runs for which tests recorded them.
         private static let firstCompressionSeed: UInt64 = 17_985_000_000_000_000
 
         static func usesCompression(seed: UInt64) -> Bool { seed >= firstCompressionSeed && seed % 3 == 0 }
+
+        static func hasSickDisks(seed: UInt64) -> Bool { seed >= firstCompressionSeed && seed % 5 < 2 }
 
         /// As it is, with fewer nodes.
         mutating func reduce(to nodes: Int) {

@@ -77,6 +77,7 @@ final class SimulatedNode: @unchecked Sendable {
     /// Microseconds that a sync and a piece of work in a thread take.
     private static let sync: ClosedRange<UInt64> = 100...6_000
     private static let slowSync: ClosedRange<UInt64> = 50_000...900_000
+    private static let crawl: ClosedRange<UInt64> = 500_000...1_200_000
     private static let work: ClosedRange<UInt64> = 2...1_500
     private static let compaction: ClosedRange<UInt64> = 1_000_000...8_000_000
     private static let confirmation: ClosedRange<UInt64> = 900_000...1_100_000
@@ -85,6 +86,8 @@ final class SimulatedNode: @unchecked Sendable {
     static let epoch: UInt64 = 1_767_225_600 * WallClock.ticksPerSecond
 
     var hasSlowDisks = false
+    /// Until then, its disks hang or crawl.
+    var sickness: (until: UInt64, hangs: Bool)?
     /// Whether a crash is planned, or has come.
     private var mayCrash = false
     /// Whether its disks are nearly full.
@@ -132,7 +135,7 @@ final class SimulatedNode: @unchecked Sendable {
             world.after(world.microseconds(Self.work), in: life) { work(.active) }
         }
         var logs: [UInt16: DeviceLog] = [:]
-        for disk in disks { logs[disk.id] = try open(disk) }
+        for disk in disks { logs[disk.id] = try open(disk, life) }
         let last = noted
         let newest = newestRings(of: nodes)
         try newest.place(logs, after: hasStarted ? last : nil)
@@ -192,8 +195,24 @@ final class SimulatedNode: @unchecked Sendable {
         }
     }
 
-    private func open(_ disk: Disk) throws -> DeviceLog {
+    /// Does something that takes a disk so long, or longer while it is sick. Its health sees the delay.
+    private func onDisk(_ id: UInt16, takes time: UInt64, in life: Life, _ work: @escaping () -> Void) {
+        guard let sickness, world.now < sickness.until, let watch = running?.logs[id]?.watch else {
+            return _ = world.after(time, in: life, work)
+        }
+        let began = watch.begin()
+        world.after(time + (sickness.hangs ? sickness.until - world.now : world.microseconds(Self.crawl)), in: life) {
+            watch.end(began, reachesDisk: true)
+            work()
+        }
+    }
+
+    private func open(_ disk: Disk, _ life: Life) throws -> DeviceLog {
         var configuration = Configuration()
+        configuration.workers = WorkerPool { [unowned self, id = disk.id] work in
+            onDisk(id, takes: world.microseconds(Self.work), in: life) { work(.active) }
+        }
+        configuration.isRotational = number % 2 == 0
         configuration.driver = .manual
         configuration.segmentSize = segmentSize
         configuration.maximumBatchBytes = 64 << 10
@@ -256,7 +275,7 @@ final class SimulatedNode: @unchecked Sendable {
     /// Whether it serves clients, and has all that it should.
     var isWhole: Bool {
         guard let running, running.proxy != nil, isSettled else { return false }
-        return running.services.handler.status().devices.allSatisfy { $0.behindPartitions == 0 } && !hasLosses
+        return running.services.handler.status().devices.allSatisfy { $0.behindPartitions == 0 && !$0.isSick } && !hasLosses
     }
 
     /// What its workers have not done, if there is anything.
@@ -371,6 +390,7 @@ final class SimulatedNode: @unchecked Sendable {
     /// Its disks do what they should from now on.
     func mend() {
         hasSlowDisks = false
+        sickness = nil
         setFree(nil)
         for disk in disks {
             disk.files.plan.operationsUntilCrash = nil
@@ -397,7 +417,7 @@ final class SimulatedNode: @unchecked Sendable {
         if hasCrashed { return onCrash(self) }
         guard let running else { return }
         for (id, log) in running.order where log.hasQueuedWrites && running.committing.insert(id).inserted {
-            world.after(world.microseconds(hasSlowDisks ? Self.slowSync : Self.sync), in: running.life) {
+            onDisk(id, takes: world.microseconds(hasSlowDisks ? Self.slowSync : Self.sync), in: running.life) {
                 running.committing.remove(id)
                 _ = log.commitOnce()
             }

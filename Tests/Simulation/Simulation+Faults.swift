@@ -24,6 +24,7 @@ extension Simulation {
             (shape.partitions, { [self] in cut(node, other, for: time) }),
             (shape.partitions && !shape.isSparing, { [self] in split(for: time) }),
             (shape.slowDisks, { [self] in slowDown(node, for: time) }),
+            (shape.sickDisks, { [self] in sicken(node, for: time) }),
             (shape.fullDisks, { [self] in fill(node, for: time) }),
             (shape.failingSyncs, { node.planSyncFailure(within: 30) }),
             (shape.outages, { [self] in failDisk(of: node, for: time) }),
@@ -101,6 +102,14 @@ extension Simulation {
         timeline.add("the disks of node \(node.number) are slow")
         node.hasSlowDisks = true
         world.after(time, in: outside) { node.hasSlowDisks = false }
+    }
+
+    /// Often for long enough that a hung one is avoided.
+    private func sicken(_ node: SimulatedNode, for time: UInt64) {
+        let (time, hangs) = (2 * time, world.chance(0.7))
+        timeline.add("the disks of node \(node.number) \(hangs ? "hang" : "crawl") for \(time / 1_000_000) ms")
+        node.sickness = (world.now + time, hangs)
+        if shape.isSparing { quietFrom = world.now + time + 2 * Self.notice }
     }
 
     /// An empty disk without any room is none.

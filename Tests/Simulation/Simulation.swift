@@ -98,6 +98,7 @@ package final class Simulation {
         network = Network(world)
         var emphases = Self.usesErasureCoding(seed: seed) ? emphases.union([.erasure]) : emphases
         if Shape.usesCompression(seed: seed) { emphases.insert(.compression) }
+        if Shape.hasSickDisks(seed: seed) { emphases.insert(.hangs) }
         var shape = Shape(with: emphases, using: &world.random)
         if let nodes = excerpt?.nodes { shape.reduce(to: nodes) }
         self.shape = shape

@@ -1,4 +1,3 @@
-import Daemon
 import DeviceLog
 import NIOCore
 import StorageWire
@@ -9,47 +8,55 @@ extension ContainerServer {
         guard let log = device(list.table, call: call) else { return }
         guard list.limit >= 0, list.limit <= ListTable.maximumLimit, !list.includesDeleted || list.delimiter.isEmpty
         else { return call.reply(.failed(StorageFailure(.malformed, "listing out of bounds"))) }
-        if list.limit <= Self.rowsOnEventLoop { return call.reply(Self.page(list, log)) }
-        workers.submit { [self] _ in queue(Self.page(list, log), for: call) }
-    }
-
-    /// Hands a page to its event loop. Workers can build pages faster than a loop renders them.
-    private func queue(_ reply: StorageReply, for call: ServerCall) {
-        guard case .listing(let listing) = reply, listing.entries.readableBytes > 256 << 10 else {
-            return call.eventLoop.execute { call.reply(reply) }
-        }
-        let bytes = listing.entries.readableBytes
-        guard queuedPageBytes.wrappingAdd(bytes, ordering: .relaxed).oldValue < Self.maximumQueuedPageBytes else {
-            queuedPageBytes.wrappingSubtract(bytes, ordering: .relaxed)
-            return call.eventLoop.execute { call.reply(.failed(StorageFailure(.busy, "too many large listings"))) }
-        }
-        call.eventLoop.execute { [self] in
-            call.reply(reply)
-            queuedPageBytes.wrappingSubtract(bytes, ordering: .relaxed)
-        }
-    }
-
-    private static func page(_ list: ListTable, _ log: DeviceLog) -> StorageReply {
-        do throws(DeviceLogError) {
-            // State before rows and again after: a page is only said to be of one state when nothing was written meanwhile.
-            var state = try state(of: list.table, in: log)
-            for _ in 0..<4 {
-                var page = ListingPage(list)
-                if list.limit > 0 { try page.fill(from: log) }
-                let after = try Self.state(of: list.table, in: log)
-                if after == state {
-                    return .listing(ListingReply(table: after, count: page.count, entries: page.entries))
-                }
-                state = after
+        if list.limit <= Self.rowsOnEventLoop {
+            do throws(DeviceLogError) { return call.reply(try Self.page(list, log)) } catch {
+                guard error == .wouldBlock else { return call.reply(.failed(Self.failure(error))) }
             }
-            // Writes keep coming: the rows are right, but they are not those of the digest; 0 equals no digest of a table with rows.
-            var page = ListingPage(list)
-            try page.fill(from: log)
-            state.digest = ListingReply.unsettledDigest
-            return .listing(ListingReply(table: state, count: page.count, entries: page.entries))
-        } catch {
-            return .failed(failure(error))
         }
+        log.workers.run(on: call.eventLoop, inBackground: false) { [self] in QueuedPage(try Self.page(list, log), in: self) }
+            .whenComplete { result in
+                switch result {
+                case .success(let page): withExtendedLifetime(page) { call.reply(page.reply) }
+                case .failure(let error): call.reply(.failed(Self.failure(error as? DeviceLogError ?? .closed)))
+                }
+            }
+    }
+
+    /// A page on its way to its event loop. Workers can build pages faster than a loop renders them.
+    private final class QueuedPage: Sendable {
+        let reply: StorageReply
+        private let bytes: Int
+        private let server: ContainerServer
+
+        init(_ page: StorageReply, in server: ContainerServer) {
+            self.server = server
+            let size = if case .listing(let listing) = page { listing.entries.readableBytes } else { 0 }
+            bytes = size > 256 << 10 ? size : 0
+            let queued = server.queuedPageBytes.wrappingAdd(bytes, ordering: .relaxed).oldValue
+            let fits = bytes == 0 || queued < ContainerServer.maximumQueuedPageBytes
+            reply = fits ? page : .failed(StorageFailure(.busy, "too many large listings"))
+        }
+
+        deinit { server.queuedPageBytes.wrappingSubtract(bytes, ordering: .relaxed) }
+    }
+
+    private static func page(_ list: ListTable, _ log: DeviceLog) throws(DeviceLogError) -> StorageReply {
+        // State before rows and again after: a page is only said to be of one state when nothing was written meanwhile.
+        var state = try state(of: list.table, in: log)
+        for _ in 0..<4 {
+            var page = ListingPage(list)
+            if list.limit > 0 { try page.fill(from: log) }
+            let after = try Self.state(of: list.table, in: log)
+            if after == state {
+                return .listing(ListingReply(table: after, count: page.count, entries: page.entries))
+            }
+            state = after
+        }
+        // Writes keep coming: the rows are right, but they are not those of the digest; 0 equals no digest of a table with rows.
+        var page = ListingPage(list)
+        try page.fill(from: log)
+        state.digest = ListingReply.unsettledDigest
+        return .listing(ListingReply(table: state, count: page.count, entries: page.entries))
     }
 }
 

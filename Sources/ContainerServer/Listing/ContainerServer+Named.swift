@@ -13,7 +13,7 @@ extension ContainerServer {
         on device: UInt16, from first: PathHash, withNamesIn prefix: [UInt8], limit: Int, eventLoop: any EventLoop
     ) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)> {
         guard let log = devices[device] else { return eventLoop.makeSucceededFuture(([], nil)) }
-        return workers.run(on: eventLoop) { try log.containers(from: first, withNamesIn: prefix, limit: limit) }
+        return log.workers.run(on: eventLoop) { try log.containers(from: first, withNamesIn: prefix, limit: limit) }
     }
 }
 

@@ -18,26 +18,12 @@ extension ContainerServer {
         }
         // Clients wait for `hasLeft`, just when the background is busy giving partitions away.
         let isAwaited = !query.mustBeForeign.isEmpty && query.limit == 1
-        answer(call, inBackground: !isAwaited) { () throws(DeviceLogError) in .tables(try log.summaries(query)) }
+        log.reply(to: call, inBackground: !isAwaited) { .replication(.tables(try log.summaries(query))) }
     }
 
     func rows(_ query: RowDigestQuery, call: ServerCall) {
         guard let log = device(query.table, call: call) else { return }
-        answer(call) { () throws(DeviceLogError) in .rows(try log.rowDigests(query)) }
-    }
-
-    /// Answers from a worker: walks over the index may wait for the disk.
-    func answer(
-        _ call: ServerCall, inBackground: Bool = true,
-        _ body: @escaping @Sendable () throws(DeviceLogError) -> ReplicationReply
-    ) {
-        workers.submit(inBackground: inBackground) { _ in
-            let reply: StorageReply
-            do throws(DeviceLogError) { reply = .replication(try body()) } catch {
-                reply = .failed(ContainerServer.failure(error))
-            }
-            call.eventLoop.execute { call.reply(reply) }
-        }
+        log.reply(to: call, inBackground: true) { .replication(.rows(try log.rowDigests(query))) }
     }
 }
 

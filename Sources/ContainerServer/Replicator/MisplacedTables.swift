@@ -49,7 +49,7 @@ final class MisplacedTables: @unchecked Sendable {
     ) -> EventLoopFuture<Remainder> {
         var remainder = Remainder()
         let query = TableQuery(device: device, kind: kind, range: .all, limit: .max)
-        let found = server.workers.run(on: eventLoop) {
+        let found = log.workers.run(on: eventLoop) {
             try log.summaries(query).tables.filter { !ring.primaries(of: $0.hash).contains(Int(device)) }
         }
         return found.assumeIsolated().flatMap { [self] tables in
@@ -121,7 +121,7 @@ final class MisplacedTables: @unchecked Sendable {
         // Nothing more is let in, and this ends behind all that was.
         let end = Write.evictRow(table.key, name: [0], timestamp: 0)
         return server.perform([end], on: log, eventLoop).flatMap { [self] _ in
-            server.workers.run(on: eventLoop) {
+            log.workers.run(on: eventLoop) {
                 let range = HashRange(first: table.hash, last: table.hash)
                 return try log.summaries(TableQuery(device: table.device, kind: table.kind, range: range)).tables
                     == [summary]
@@ -136,7 +136,7 @@ final class MisplacedTables: @unchecked Sendable {
         guard log.standing(table.kind.space, table.hash) == .foreign else {
             return eventLoop.makeSucceededFuture(false)
         }
-        return server.workers.run(on: eventLoop) {
+        return log.workers.run(on: eventLoop) {
             try log.rows(table, kind, after: name, limit: Self.page)
         }.flatMap { [self] rows in
             _ = control.step(Int64(rows.count))

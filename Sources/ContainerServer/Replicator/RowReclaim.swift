@@ -76,7 +76,7 @@ final class RowReclaim: @unchecked Sendable {
 
     private func reclaim(_ run: Run, from first: PathHash) -> EventLoopFuture<Void> {
         let now = now()
-        return server.workers.run(on: eventLoop) { try run.log.tables(run, from: first, limit: Self.page, now: now) }
+        return run.log.workers.run(on: eventLoop) { try run.log.tables(run, from: first, limit: Self.page, now: now) }
             .flatMap { [self] page in
                 BoundedTasks.run(page.tables.count, width: 1, on: eventLoop) { [self] in
                     var own = run
@@ -92,7 +92,7 @@ final class RowReclaim: @unchecked Sendable {
     private func reclaim(_ run: Run, _ table: PathHash, after name: [UInt8]?) -> EventLoopFuture<Void> {
         let own = TableAddress(device: run.device, kind: run.kind, hash: table)
         let limit = DeletedRows.maximumRows
-        return server.workers.run(on: eventLoop) {
+        return run.log.workers.run(on: eventLoop) {
             try run.log.rows(own, .deleted, after: name, limit: limit, before: run.before)
         }.flatMap { [self] rows in
             guard !rows.isEmpty else { return eventLoop.makeSucceededVoidFuture() }
@@ -189,13 +189,13 @@ extension ContainerServer {
 
     func deletedRows(_ asked: DeletedRows, call: ServerCall) {
         guard let log = device(asked.table, call: call) else { return }
-        answer(call) { () throws(DeviceLogError) in .fetched(try log.has(asked)) }
+        log.reply(to: call, inBackground: true) { .replication(.fetched(try log.has(asked))) }
     }
 
     func reclaimRows(_ asked: DeletedRows, call: ServerCall) {
         guard let log = device(asked.table, call: call) else { return }
         let eventLoop = call.eventLoop
-        workers.run(on: eventLoop) { try log.has(asked) }.flatMap { [self] flags in
+        log.workers.run(on: eventLoop) { try log.has(asked) }.flatMap { [self] flags in
             let rows = zip(asked.rows, flags).filter(\.1).map(\.0)
             return perform(
                 rows.map { .evictRow(asked.table.key, name: $0.name, timestamp: $0.timestamp.rawValue) }, on: log,

@@ -82,7 +82,7 @@ final class TableFetch: @unchecked Sendable {
             guard case .replication(.rows(let page)) = reply else { throw Self.failure(reply) }
             return page
         }.flatMap { [self] page in
-            server.workers.run(on: eventLoop) { [log, own] in
+            log.workers.run(on: eventLoop) { [log, own] in
                 try log.rowDigests(own, deleted: deleted, after: after, chunks: page.chunks)
             }.flatMap { [self] digests in
                 fetch(page.chunks, after: after, where: zip(page.chunks, digests).map { $0.0.digest != $0.1 })
@@ -122,7 +122,7 @@ final class TableFetch: @unchecked Sendable {
             guard case .listing(let listing) = reply else { throw Self.failure(reply) }
             return try Self.rows(listing)
         }.flatMap { [self] theirs in
-            server.workers.run(on: eventLoop) { [log, own] in
+            log.workers.run(on: eventLoop) { [log, own] in
                 try theirs.filter { row in
                     try log.row(own.key, name: row.name).map { Self.isBetter(row, than: $0) } ?? true
                 }

@@ -148,7 +148,9 @@ package final class TableReplicator: @unchecked Sendable {
     /// The last passes that left nothing to do for a device: the version of the rings, and when they began.
     private let settled = Mutex<[UInt16: (version: UInt64, began: NIODeadline)]>([:])
     private let updates: Updates
-    private let clients: ClientPace
+    private let clientRequests: @Sendable () -> Int64
+    private var paces: [UInt16: ClientPace] = [:]
+    private let lanes: DeviceLanes
 
     /// A table that was written so lately differs because writes are under way more often than not.
     private static let settling = UInt64(5 * 100_000)
@@ -178,7 +180,8 @@ package final class TableReplicator: @unchecked Sendable {
         self.ringsVersion = ringsVersion
         self.now = now
         self.updates = updates
-        clients = ClientPace(on: eventLoop, requests: clientRequests)
+        self.clientRequests = clientRequests
+        lanes = DeviceLanes(on: eventLoop)
         misplacedTables = MisplacedTables(server, nodes, control, on: eventLoop)
         reclaim = RowReclaim(server, nodes, settling: reclaimAfter, now: now, on: eventLoop)
     }
@@ -213,46 +216,46 @@ package final class TableReplicator: @unchecked Sendable {
     private func pass() -> EventLoopFuture<Void> {
         current.differingTables = 0
         current.isComplete = true
-        unfinished = []
-        misplaced = [:]
-        holding = []
-        control.beginPass(total: nil)
-        let began = eventLoop.now
-        let version = ringsVersion()
-        let rings = rings()
-        let devices = server.devices.keys.sorted()
-        let work = devices.flatMap { device in
-            [StorageWire.TableKind.account, StorageWire.TableKind.container].map { (device: device, kind: $0) }
-        }
-        return BoundedTasks.run(work.count, width: 1, on: eventLoop) { [self] index in
-            let (device, kind) = work[index]
-            guard let ring = rings[kind], let log = server.devices[device], !passes.isStopped else {
-                unfinished.insert(device)
-                return eventLoop.makeSucceededVoidFuture()
-            }
-            return compare(device, log, kind, ring).flatMap { [self] in giveAway(device, log, kind, ring) }
-                .flatMap { [self] in
-                    let devices = rings.values.reduce(into: updates.devices()) { $0.formUnion($1.deviceIDs) }
-                    return reclaim.run(device, log, kind, ring, devices: devices, ringsVersion: version)
-                }
-        }.map { [self] in
+        if lanes.isIdle { control.beginPass(total: nil) }
+        let devices = server.devices
+        remainders.withLock { $0 = $0.filter { devices[$0.key] != nil } }
+        settled.withLock { $0 = $0.filter { devices[$0.key] != nil } }
+        return lanes.run(devices) { pass($0, $1) }.map { [self] in
             current.passes += 1
-            noteEnd(of: devices, version, began)
-            control.endPass()
+            if lanes.isIdle { control.endPass() } else { current.isComplete = false }
             publish()
         }
     }
 
-    private func noteEnd(of devices: [UInt16], _ version: UInt64, _ began: NIODeadline) {
-        let remainders = devices.map { device in
-            Remainder(
-                misplacedTables: misplaced[device] ?? 0,
-                settledVersion: unfinished.contains(device) || misplaced[device] ?? 0 > 0 ? nil : version)
-        }
-        self.remainders.withLock { $0 = Dictionary(uniqueKeysWithValues: zip(devices, remainders)) }
-        for device in devices where !unfinished.contains(device) { server.devices[device]?.noteTablesCompared() }
-        let done = zip(devices, remainders).filter { $1.settledVersion != nil && !holding.contains($0) }.map(\.0)
-        settled.withLock { $0 = Dictionary(uniqueKeysWithValues: done.map { ($0, (version, began)) }) }
+    private func pass(_ device: UInt16, _ log: DeviceLog) -> EventLoopFuture<Void> {
+        unfinished.remove(device)
+        holding.remove(device)
+        misplaced[device] = nil
+        let began = eventLoop.now
+        let version = ringsVersion()
+        let rings = rings()
+        let kinds = [StorageWire.TableKind.account, .container]
+        return BoundedTasks.run(kinds.count, width: 1, on: eventLoop) { [self] index in
+            let kind = kinds[index]
+            guard let ring = rings[kind], server.devices[device] === log, !log.isAvoided, !passes.isStopped else {
+                unfinished.insert(device)
+                return eventLoop.makeSucceededVoidFuture()
+            }
+            return compare(device, log, kind, ring).flatMap { [self] in giveAway(device, log, kind, ring) }
+                .recover { [self] _ in unfinished.insert(device) }
+                .flatMap { [self] in
+                    let devices = rings.values.reduce(into: updates.devices()) { $0.formUnion($1.deviceIDs) }
+                    return reclaim.run(device, log, kind, ring, devices: devices, ringsVersion: version)
+                }
+        }.map { [self] in if server.devices[device] === log { noteEnd(of: device, log, version, began) } }
+    }
+
+    private func noteEnd(of device: UInt16, _ log: DeviceLog, _ version: UInt64, _ began: NIODeadline) {
+        let left = misplaced[device] ?? 0
+        let isSettled = !unfinished.contains(device) && left == 0
+        remainders.withLock { $0[device] = Remainder(misplacedTables: left, settledVersion: isSettled ? version : nil) }
+        if !unfinished.contains(device) { log.noteTablesCompared() }
+        settled.withLock { $0[device] = isSettled && !holding.contains(device) ? (version, began) : nil }
     }
 
     /// The last passes that have left nothing that could bring a deleted row back. From any thread.
@@ -278,7 +281,7 @@ package final class TableReplicator: @unchecked Sendable {
     private func compare(
         _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ ring: Ring
     ) -> EventLoopFuture<Void> {
-        server.workers.run(on: eventLoop) { ring.peers(of: device) }.flatMap { [self] peers in
+        log.workers.run(on: eventLoop) { ring.peers(of: device) }.flatMap { [self] peers in
             compare(device, log, kind, ring, with: peers)
         }
     }
@@ -322,7 +325,7 @@ package final class TableReplicator: @unchecked Sendable {
         }.assumeIsolated().flatMap { [self] in
             let caughtUp = Set(agreed.filter { $0.value >= needed }.keys)
             guard !caughtUp.isEmpty else { return eventLoop.makeSucceededVoidFuture() }
-            return server.workers.run(on: eventLoop) { try log.caughtUp(kind.space, caughtUp) }
+            return log.workers.run(on: eventLoop) { try log.caughtUp(kind.space, caughtUp) }
                 .flatMapErrorThrowing { [logger] error in
                     logger.error("Failed to record that a device has caught up", metadata: ["error": "\(error)"])
                 }
@@ -342,7 +345,7 @@ package final class TableReplicator: @unchecked Sendable {
             let last = page.isWhole ? range.last : page.tables.last?.hash ?? range.last
             let covered = HashRange(first: range.first, last: last)
             let own = TableQuery(device: pair.own, kind: pair.kind, range: covered, limit: .max)
-            return server.workers.run(on: eventLoop) { [log = pair.log] in try log.summaries(own) }
+            return pair.log.workers.run(on: eventLoop) { [log = pair.log] in try log.summaries(own) }
                 .flatMap { [self] own in merge(page.tables.filter { pair.shares($0.hash) }, over: own.tables, pair) }
                 .flatMapError { [self] _ in
                     pair.isComplete = false
@@ -394,6 +397,8 @@ package final class TableReplicator: @unchecked Sendable {
     private func fetch(
         _ table: TableAddress, from other: UInt16, log: DeviceLog, on node: any StorageNode
     ) -> EventLoopFuture<Bool> {
+        let clients = paces[table.device] ?? ClientPace(on: eventLoop, requests: clientRequests)
+        paces[table.device] = clients
         let fetch = TableFetch(
             own: table, other: other, log: log, node: node, server: server, clients: clients, on: eventLoop)
         return fetch.run().map { [self] isWhole in
@@ -426,6 +431,9 @@ package final class TableReplicator: @unchecked Sendable {
             guard let log = server.devices[request.device], let node = nodes.node(ofDevice: request.source) else {
                 let failure = StorageFailure(.noDevice, "device \(request.device) or \(request.source) is not known")
                 return call.eventLoop.execute { call.reply(.failed(failure)) }
+            }
+            guard !log.isAvoided else {
+                return call.eventLoop.execute { call.reply(.failed(ContainerServer.failure(.unresponsive))) }
             }
             let fetches = request.hashes.map { hash in
                 // Whoever asks has other rings; what came now could be given up unseen.

@@ -18,6 +18,7 @@ package final class AccountReporter: @unchecked Sendable {
     private let accountTarget: @Sendable (TableHead, TableAddress) -> TableAddress?
     private var task: RepeatedTask?
     private var underWay = 0
+    private var recalled: [UInt16: DeviceLog] = [:]
 
     private static let interval = TimeAmount.milliseconds(500)
     private static let timeout = TimeAmount.seconds(5)
@@ -36,8 +37,8 @@ package final class AccountReporter: @unchecked Sendable {
     }
 
     package func start() {
-        recall()
         eventLoop.execute { [self] in
+            recall()
             task = eventLoop.scheduleRepeatedTask(initialDelay: Self.interval, delay: Self.interval) { [self] _ in
                 report()
             }
@@ -53,8 +54,10 @@ package final class AccountReporter: @unchecked Sendable {
 
     /// Has the containers reported that changed shortly before the last change of all.
     private func recall() {
-        for (device, log) in server.devices {
-            server.workers.submit(inBackground: true) { [server] _ in
+        let devices = server.devices
+        defer { recalled = devices }
+        for (device, log) in devices.sorted(by: { $0.key < $1.key }) where recalled[device] !== log {
+            log.workers.submit(inBackground: true) { [server] in
                 guard let latest = try? log.latestContainers() else { return }
                 for hash in latest {
                     server.changes.insert(TableAddress(device: device, kind: .container, hash: hash))
@@ -64,11 +67,28 @@ package final class AccountReporter: @unchecked Sendable {
     }
 
     private func report() {
+        recall()
         for table in server.changes.take(limit: Self.maximumUnderWay - underWay) { report(table) }
     }
 
     private func report(_ table: TableAddress) {
-        guard let log = server.devices[table.device], let state = try? ContainerServer.state(of: table, in: log),
+        guard let log = server.devices[table.device] else { return }
+        guard !log.isAvoided else { return server.changes.insert(table) }
+        do throws(DeviceLogError) { report(table, try ContainerServer.state(of: table, in: log), in: log) } catch {
+            guard error == .wouldBlock else { return }
+            underWay += 1
+            log.workers.run(on: eventLoop, inBackground: false) { try? ContainerServer.state(of: table, in: log) }.whenComplete { [self] result in
+                underWay -= 1
+                switch result {
+                case .success(let state): if let state { report(table, state, in: log) }
+                case .failure: server.changes.insert(table)
+                }
+            }
+        }
+    }
+
+    private func report(_ table: TableAddress, _ state: TableReply, in log: DeviceLog) {
+        guard
             // One that the device has given away and emptied would report that nothing is in it.
             log.standing(table.kind.space, table.hash) != .foreign,
             let info = state.head, let head = try? TableHead(decoding: info), let target = accountTarget(head, table),

@@ -41,8 +41,8 @@ package final class DeviceAudit {
     var maximumReferences = 10_000
     private let mostAtOnce: () -> Int
     private let advance: (Int, Part) -> Bool
-    /// Where a pass that was broken off by an error goes on.
-    private var next: UInt32 = 0
+    /// Everything before it has been read in this pass. Set it to resume an earlier process's pass.
+    package var position = LogPosition.start
     /// Stretches without a record to which nothing refers: what a failed write left, or damaged garbage. They stay so.
     private var harmless: Set<Stretch> = []
     /// The head of the log when the pass began: all before it is durable.
@@ -79,6 +79,10 @@ package final class DeviceAudit {
 
     /// Bytes of log and index, which a pass reads wholly; bodies come to it.
     package func size() throws(DeviceLogError) -> Int64 {
+        guard log.hasFewSegments else {
+            let sizes = try log.segmentSizes()
+            return sizes.values.reduce(log.catalog.index.size, +)
+        }
         let current = log.stream.writer.headForOthers
         var size = log.catalog.index.size
         for segment in try listSegments() {
@@ -95,15 +99,15 @@ package final class DeviceAudit {
 
     /// One pass; false when `advance` ended it.
     package func run() throws(DeviceLogError) -> Bool {
-        guard try auditIndex() else { return false }
+        if position == .start, try !auditIndex() { return false }
         settleHead()
         try searchMissingSegments()
         let segments = try listSegments().filter { $0 <= head.segment }.sorted()
-        for segment in segments.filter({ $0 >= next }) + segments.filter({ $0 < next }) {
-            next = segment
+        for segment in segments where segment >= position.segment {
+            position = max(position, LogPosition(segment: segment, offset: UInt32(SegmentHeader.reserved)))
             guard try audit(segment) else { return false }
         }
-        next = 0
+        position = .start
         return true
     }
 
@@ -150,7 +154,7 @@ package final class DeviceAudit {
             var end = try SegmentSeal.read(segment, from: file)?.end
             if end == nil, segment == head.segment { end = UInt32(clamping: head.offset) }
             let scanner = try SegmentScanner(
-                segment: segment, file: file, from: UInt32(SegmentHeader.reserved), end: end, minimumBatch: 0,
+                segment: segment, file: file, from: position.offset, end: end, minimumBatch: 0,
                 isDirect: true, mostAtOnce: mostAtOnce, background: background.log)
             var stretches: [Stretch] = []
             guard try scan(scanner, &stretches) else { return false }
@@ -187,6 +191,8 @@ package final class DeviceAudit {
             case .end:
                 return advance(bytes, .log)
             }
+            // Damage is looked into at the end of the segment.
+            if stretches.isEmpty { position = LogPosition(segment: scanner.segment, offset: scanner.offset) }
             if bytes >= min(Self.step, mostAtOnce()) {
                 guard advance(bytes, .log) else { return false }
                 bytes = 0

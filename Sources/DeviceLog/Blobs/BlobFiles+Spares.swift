@@ -11,6 +11,7 @@ extension BlobFiles {
     /// Keeps the file of a blob that nobody needs any more, under a number that no record has ever named; false when it is to be removed. One
     /// thread does this.
     func keep(_ id: UInt64) -> Bool {
+        recentlyRead.remove(id)
         // Where nobody can tell whether a file is open elsewhere, none could ever be written again.
         guard !spares.withLock({ $0.isDistrusted(id) }), let file = try? fileSystem.open(path(id), .readWrite),
             file.isOpenElsewhere != nil, let length = try? file.length(), spares.withLock({ $0.isWelcome(length) })

@@ -6,16 +6,21 @@ final class BlobFiles: Sendable {
     let directory: String
     let fileSystem: any FileSystem
     let pieces = PieceBuffers()
-    private let next: Atomic<UInt64>
+    /// Only if a maintenance thread closes them again.
+    private let keepsFilesOpen: Bool
+    let recentlyRead = OpenBlobs()
+    /// This run has given out the numbers from `first` up to `next`, except those that it has `skipped`.
+    private let numbers: Mutex<(first: UInt64, next: UInt64, skipped: [Range<UInt64>])>
     private let retired = Mutex<[UInt64]>([])
     let spares: Mutex<SpareBlobs>
     let unsynced: Mutex<UnsyncedBytes>
 
-    /// Blobs get numbers from `first` on; none of them was ever given before.
+    /// Blobs get numbers from `first` on. No record names one of them, but a crash may have left its file.
     init(directory: String, fileSystem: any FileSystem, first: UInt64, configuration: Configuration = Configuration()) {
         self.directory = directory
         self.fileSystem = fileSystem
-        next = Atomic(first)
+        keepsFilesOpen = configuration.driver == .threads
+        numbers = Mutex((first, first, []))
         unsynced = Mutex(UnsyncedBytes(limit: configuration.unsyncedBlobBytes))
         let total = (try? fileSystem.space(at: directory).total) ?? 0
         spares = Mutex(
@@ -30,10 +35,29 @@ final class BlobFiles: Sendable {
     func create(length: Int64? = nil) throws(FileError) -> (id: UInt64, file: any File) {
         if let length, let spare = takeSpare(for: length) { return spare }
         let id = nextNumber()
-        return (id, try inFolder(of: id) { () throws(FileError) in try fileSystem.open(path(id), .create) })
+        let file = try inFolder(of: id) { () throws(FileError) in try fileSystem.open(path(id), .create) }
+        if try file.length() > 0 { try file.truncate(to: 0) }
+        return (id, file)
     }
 
-    func nextNumber() -> UInt64 { next.wrappingAdd(1, ordering: .relaxed).oldValue }
+    func nextNumber() -> UInt64 {
+        numbers.withLock { numbers in
+            numbers.next += 1
+            return numbers.next - 1
+        }
+    }
+
+    /// Whether this run has not given out the number of a file that exists. It then never will.
+    func isFromEarlierRun(_ id: UInt64) -> Bool {
+        numbers.withLock { numbers in
+            guard id >= numbers.next else { return id < numbers.first || numbers.skipped.contains { $0.contains(id) } }
+            // No run gets that far, so the file is not ours.
+            guard id - numbers.next < 1 << 48 else { return false }
+            numbers.skipped.append(numbers.next..<id + 1)
+            numbers.next = id + 1
+            return true
+        }
+    }
 
     /// Makes the folder if that is what was missing.
     func inFolder<Value>(of id: UInt64, _ body: () throws(FileError) -> Value) throws(FileError) -> Value {
@@ -42,6 +66,8 @@ final class BlobFiles: Sendable {
         } catch {
             guard error.errno == ENOENT else { throw error }
         }
+        // Fails if the disk is no longer mounted, where creating the path would succeed.
+        try fileSystem.syncDirectory(directory)
         try fileSystem.createDirectory(folder(id))
         try fileSystem.syncDirectory(directory)
         return try body()
@@ -51,8 +77,18 @@ final class BlobFiles: Sendable {
         try fileSystem.open(path(id), .read)
     }
 
+    /// For clients. On an event loop, EWOULDBLOCK unless it was read a moment ago.
+    func openForReading(_ id: UInt64) throws(FileError) -> any File {
+        if let file = recentlyRead[id] { return file }
+        guard !EventLoopThread.isCurrent else { throw FileError(errno: EWOULDBLOCK) }
+        let file = try open(id)
+        if keepsFilesOpen { recentlyRead.insert(file, for: id) }
+        return file
+    }
+
     /// A blob that is not there is removed already.
     func remove(_ id: UInt64) throws(FileError) {
+        recentlyRead.remove(id)
         do {
             try fileSystem.remove(path(id))
         } catch {
@@ -73,6 +109,7 @@ final class BlobFiles: Sendable {
 
     /// Removes the name of a blob, whose bytes go with the last reference to the file; nil when it is removed already.
     func detach(_ id: UInt64) throws(FileError) -> (any File)? {
+        recentlyRead.remove(id)
         let file: any File
         do {
             file = try fileSystem.open(path(id), .readWrite)
@@ -88,26 +125,15 @@ final class BlobFiles: Sendable {
         try fileSystem.syncDirectory(folder(id))
     }
 
-    /// The blobs that `isUsed` does not know; asked before any is created. None of their numbers is given again, so that they can be
-    /// removed later.
-    func unused(_ isUsed: (UInt64) throws(DeviceLogError) -> Bool) throws(DeviceLogError) -> [UInt64] {
-        var unused: [UInt64] = []
-        var highest: UInt64 = 0
-        do {
-            for folder in try fileSystem.list(directory) {
-                for name in try fileSystem.list("\(directory)/\(folder)") {
-                    guard let id = UInt64(name, radix: 16) else { continue }
-                    highest = max(highest, id)
-                    if try !isUsed(id) { unused.append(id) }
-                }
-            }
-        } catch let error as FileError {
-            throw .io(errno: error.errno)
-        } catch {
-            throw error as? DeviceLogError ?? .closed
+    func folders() throws(DeviceLogError) -> [String] {
+        do { return try fileSystem.list(directory).sorted() } catch { throw DeviceLogError(error) }
+    }
+
+    /// The numbers of the files in one of the `folders`, the highest first.
+    func ids(in folder: String) throws(DeviceLogError) -> [UInt64] {
+        do { return try fileSystem.list("\(directory)/\(folder)").compactMap { UInt64($0, radix: 16) }.sorted(by: >) } catch {
+            throw DeviceLogError(error)
         }
-        if highest >= next.load(ordering: .relaxed) { next.store(highest + 1, ordering: .relaxed) }
-        return unused
     }
 
     private func folder(_ id: UInt64) -> String {

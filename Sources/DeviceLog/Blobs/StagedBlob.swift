@@ -276,7 +276,8 @@ package final class StagedBlob: Sendable {
         guard let (length, isWhole) = end else { return }
         let size = max(length, allocated)
         // A file that stays is swept at the next start.
-        if size > Self.removedAtOnce { files.retire(id, isUsable: isWhole) } else { try? files.remove(id) }
+        guard size > Self.removedAtOnce || EventLoopThread.isCurrent else { return _ = try? files.remove(id) }
+        files.retire(id, isUsable: isWhole)
     }
 
     /// Nil unless sealed and not given to a record yet.
@@ -325,6 +326,10 @@ package final class StagedBlob: Sendable {
 
 extension DeviceLogError {
     init(_ error: FileError) {
-        self = error.errno == ENOSPC || error.errno == EDQUOT ? .full : .io(errno: error.errno)
+        switch error.errno {
+        case ENOSPC, EDQUOT: self = .full
+        case EWOULDBLOCK: self = .wouldBlock
+        default: self = .io(errno: error.errno)
+        }
     }
 }

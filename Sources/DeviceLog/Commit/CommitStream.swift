@@ -296,8 +296,10 @@ final class CommitStream: @unchecked Sendable {
     /// One call per sink: there are few, so a list is searched.
     private func deliver(_ operations: UnsafeBufferPointer<QueuedOperation>) {
         var groups: [(sink: any CompletionSink, finished: [FinishedWrite])] = []
+        let areRowsAnswered = queue.finish(upTo: next)
         for (index, outcome) in outcomes.enumerated() {
             guard let completion = operations[first + index].completion else { continue }
+            if areRowsAnswered, operations[first + index].isRow { continue }
             let sink = completion.sink
             let write = FinishedWrite(completion: completion, outcome: outcome)
             if let index = groups.firstIndex(where: { $0.sink === sink }) {

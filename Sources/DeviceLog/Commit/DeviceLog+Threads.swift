@@ -88,7 +88,12 @@ extension DeviceLog {
             // Under load the zeros would be a second copy of all that is written: there, batches are large and a sync that has
             // new blocks to record is shared by many. When little is written, each write waits for a sync of its own.
             if hasLooked, load.isQuiet { zeroAhead() }
-            if hasLooked { confirmLastBatch() }
+            if hasLooked {
+                confirmLastBatch()
+                measure(withSegments: hasFewSegments)
+                blobs.recentlyRead.age()
+            }
+            watch.closeFiles()
             if load.isIdle, catalog.waiting > 0 {
                 try? flushIndex()
                 wantsTrim = true
@@ -130,9 +135,11 @@ extension DeviceLog {
         let period = configuration.compactionPeriod.components
         let milliseconds = period.seconds * 1000 + period.attoseconds / 1_000_000_000_000_000
         var lastWalk = Monotonic.nanoseconds()
+        sweepOrphans()
         while !state.withLock({ $0.isClosed }) {
             compaction.wait(milliseconds: Int(max(1, milliseconds)))
             compactAll()
+            if !hasFewSegments { measure(withSegments: true) }
             let now = Monotonic.nanoseconds()
             guard now - lastWalk >= Self.evictionPeriod else { continue }
             lastWalk = now

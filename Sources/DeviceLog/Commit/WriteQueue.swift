@@ -34,6 +34,8 @@ struct QueuedOperation: Sendable {
     var isPatient = false
     var reserveAccess = ReserveAccess.none
 
+    var isRow: Bool { if case .write(.row) = operation { true } else { false } }
+
     /// Whether a client waits for it.
     var isUrgentWrite: Bool { if case .write = operation { !isPatient } else { false } }
 }
@@ -50,6 +52,10 @@ final class WriteQueue: Sendable {
         /// Bytes of writes since compaction last asked; `nil` unless it paces them.
         var pacedBytes: Int?
         var hasCopies = false
+        var refusesWrites = false
+        /// What the commit stream has taken and not answered yet, until `refuseWrites` answers its rows.
+        var taken: ArraySlice<QueuedOperation> = []
+        var areRowsAnswered = false
     }
 
     private let maximumWrites: Int
@@ -69,6 +75,7 @@ final class WriteQueue: Sendable {
         let queued = operation
         let (error, wake): (DeviceLogError?, Bool) = state.withLock { state in
             if state.isClosed { return (.closed, false) }
+            if limited, state.refusesWrites { return (.unresponsive, false) }
             if limited, state.operations.count >= maximumWrites || state.bytes + queued.size > maximumBytes {
                 // A single large write must get through when nothing else waits.
                 if !state.operations.isEmpty { return (.busy, false) }
@@ -89,10 +96,37 @@ final class WriteQueue: Sendable {
     func take(into spare: inout [QueuedOperation]) {
         state.withLock { state in
             swap(&state.operations, &spare)
+            (state.taken, state.areRowsAnswered) = (spare.isEmpty ? [] : spare[...], false)
             state.bytes = 0
             state.urgent = 0
             state.hasCopies = false
         }
+    }
+
+    /// The stream is about to answer what it has taken, up to `end`. Returns whether its rows have been answered.
+    func finish(upTo end: Int) -> Bool {
+        state.withLock { state in
+            state.taken = end < state.taken.endIndex ? state.taken[end...] : []
+            return state.areRowsAnswered
+        }
+    }
+
+    /// Refuses writes from now on, or takes them again. Returns who has to be told that a write has failed.
+    ///
+    /// Queued writes are dropped. Of those on their way to the disk, only rows are given up: writes on other devices
+    /// wait for them, while an object's outcome decides what becomes of its blob and its row.
+    func refuseWrites(_ refuses: Bool) -> [any WriteCompletion] {
+        let dropped: [QueuedOperation] = state.withLock { state in
+            state.refusesWrites = refuses
+            guard refuses else { return [] }
+            func isWrite(_ queued: QueuedOperation) -> Bool { if case .write = queued.operation { true } else { false } }
+            let dropped = state.operations.filter(isWrite) + (state.areRowsAnswered ? [] : state.taken.filter(\.isRow))
+            state.operations.removeAll(where: isWrite)
+            (state.bytes, state.urgent) = (0, state.operations.count { !$0.isPatient })
+            state.areRowsAnswered = true
+            return dropped
+        }
+        return dropped.compactMap(\.completion)
     }
 
     /// Makes the next commit wait for compaction's copies. Returns the bytes that were submitted since the last call.

@@ -198,7 +198,11 @@ extension DeviceLog {
     func segmentSizes() throws(DeviceLogError) -> [UInt32: Int64] {
         do {
             var sizes: [UInt32: Int64] = [:]
-            for segment in try files.segments() { sizes[segment] = try files.file(segment).length() }
+            let head = stream.writer.headForOthers.segment
+            for segment in try files.segments() {
+                // Zeros may still be on their way to the one before the head.
+                sizes[segment] = try files.length(of: segment, isFinal: segment < head && head - segment > 1)
+            }
             return sizes
         } catch {
             throw DeviceLogError(error)

@@ -113,7 +113,10 @@ private final class POSIXFile: File {
 
     init(_ path: String, _ flags: Int32) throws(FileError) {
         self.path = path
-        descriptor = Glibc.open(path, flags | O_CLOEXEC, 0o600)
+        // Updating the access time could make a read from the page cache wait for the journal. Only the owner may omit it.
+        let noAccessTime: Int32 = 0o1000000
+        let owned = Glibc.open(path, flags | O_CLOEXEC | noAccessTime, 0o600)
+        descriptor = owned < 0 && errno == EPERM ? Glibc.open(path, flags | O_CLOEXEC, 0o600) : owned
         guard descriptor >= 0 else { throw FileError(errno: errno) }
     }
 

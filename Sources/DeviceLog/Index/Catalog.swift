@@ -86,6 +86,11 @@ final class Catalog: Sendable {
         return try index.hasBlob(id)
     }
 
+    func lastBlob(from first: UInt64) throws(DeviceLogError) -> UInt64? {
+        let recent = memory.withLock { [$0.active.blobs.keys.max(), $0.flushing?.layer.blobs.keys.max()] }
+        return (recent + [try index.lastBlob(from: first)]).compactMap(\.self).filter { $0 >= first }.max()
+    }
+
     // MARK: Changes
 
     /// Makes a durable batch visible.

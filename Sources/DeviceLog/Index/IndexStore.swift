@@ -12,6 +12,8 @@ protocol IndexStore: AnyObject, Sendable {
     /// In ascending order of their numbers, from `first` on.
     func pending(from first: UInt64, limit: Int) throws(DeviceLogError) -> [(id: UInt64, entry: PendingEntry)]
     func hasBlob(_ id: UInt64) throws(DeviceLogError) -> Bool
+    /// The highest number of a blob in use, if it is `first` or above.
+    func lastBlob(from first: UInt64) throws(DeviceLogError) -> UInt64?
     func digestPages(_ visit: (DigestPage) -> Void) throws(DeviceLogError)
     /// Entries from `key` on in the order of policy and hash, until the visit says false.
     func scanObjects(from key: ObjectKey, _ visit: (ObjectKey, ObjectEntry) -> Bool) throws(DeviceLogError)

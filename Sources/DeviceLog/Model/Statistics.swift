@@ -29,6 +29,8 @@ package struct DeviceStatistics: Sendable, Equatable {
     package var totalBytes: Int64 = 0
     package var queuedWrites = 0
     package var unconfirmedWrites = 0
+    /// Counted up to 10,000.
+    package var pendingUpdates = 0
     /// Since the device was opened.
     package var commits: UInt64 = 0
     package var committedRecords: UInt64 = 0

@@ -9,6 +9,7 @@ internal import Ring
 struct Recovery {
     /// What is behind the last flush may lie in three.
     private static let ordinarySegments = 3
+    private static let checkedSegments = 8
 
     /// Where and how the log goes on.
     struct Result {
@@ -32,12 +33,16 @@ struct Recovery {
 
     func run() throws(DeviceLogError) -> Result {
         let segments = try list()
-        try requireKnownFormat(segments)
+        // A newer program would have written the newest ones. The others are checked when they have to be read.
+        try requireKnownFormat(segments.suffix(Self.checkedSegments))
         try requireLog(segments)
         let state = try usableState(segments)
+        // A flush covers only what has been synced and sealed.
+        let replayed = segments.filter { $0 >= min(state.covered, state.unconfirmed).segment }
+        try requireKnownFormat(replayed.dropLast(Self.checkedSegments))
         var replay = Replay(catalog: catalog, state: state, configuration: configuration)
-        let seals = try seals(of: segments)
-        try sync(segments.filter { seals[$0] == nil } + seals.keys.sorted().suffix(1))
+        let seals = try seals(of: replayed)
+        try sync(replayed.filter { seals[$0] == nil } + seals.keys.sorted().suffix(1))
         try replay.walk(segments, seals: seals, files: files) { done, all in
             // An ordinary start reads a few.
             guard all > Self.ordinarySegments else { return }

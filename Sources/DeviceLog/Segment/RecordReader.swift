@@ -53,7 +53,7 @@ struct RecordReader: Sendable {
             file = try files.file(location.segment)
         } catch {
             // A segment that is gone is damage too.
-            throw error.errno == ENOENT ? .corrupt : .io(errno: error.errno)
+            throw error.errno == ENOENT ? .corrupt : DeviceLogError(error)
         }
         let buffer = try file.readBuffer(at: Int64(location.offset), count: count, mayBlock: mayBlock)
         guard buffer.readableBytes == count else { throw .corrupt }

@@ -5,6 +5,7 @@ internal import Synchronization
 final class SegmentFiles: Sendable {
     private struct State {
         var open: [UInt32: any File] = [:]
+        var lengths: [UInt32: Int64] = [:]
         var spares: [String] = []
         var nextSpare = 0
         /// The segment that `create` last started on; a retry after a full disk may find its own file.
@@ -47,9 +48,10 @@ final class SegmentFiles: Sendable {
         }
     }
 
-    /// The open file of a segment, for reading.
+    /// The open file of a segment, for reading. On an event loop, EWOULDBLOCK if it is not open.
     func file(_ segment: UInt32) throws(FileError) -> any File {
         if let file = state.withLock({ $0.open[segment] }) { return file }
+        guard !EventLoopThread.isCurrent else { throw FileError(errno: EWOULDBLOCK) }
         let file = try fileSystem.open(path(segment), .readWrite)
         keep(file, for: segment)
         return file
@@ -122,8 +124,10 @@ final class SegmentFiles: Sendable {
 
     /// Gives up a segment: its file is kept for reuse or removed.
     func recycle(_ segment: UInt32, mayKeep: Bool) throws(FileError) {
+        // Closed outside the lock, which event loops take.
+        withExtendedLifetime(state.withLock { $0.open.removeValue(forKey: segment) }) {}
         let spare: String? = state.withLock { state in
-            state.open[segment] = nil
+            state.lengths[segment] = nil
             guard mayKeep, state.spares.count < maximumSpares else { return nil }
             state.nextSpare += 1
             return "spare-\(String(segment, radix: 16))-\(state.nextSpare)"
@@ -138,12 +142,20 @@ final class SegmentFiles: Sendable {
     }
 
     private func keep(_ file: any File, for segment: UInt32) {
-        state.withLock { state in
-            if state.open.count >= Self.maximumOpen, let victim = state.open.keys.first(where: { $0 != segment }) {
-                state.open[victim] = nil
-            }
-            state.open[segment] = file
+        let dropped = state.withLock { state in
+            let victim = state.open.count >= Self.maximumOpen ? state.open.keys.first { $0 != segment } : nil
+            return (victim.flatMap { state.open.removeValue(forKey: $0) }, state.open.updateValue(file, forKey: segment))
         }
+        withExtendedLifetime(dropped) {}
+    }
+
+    /// - Parameter isFinal: nothing is written to it any more, so the disk is asked only once.
+    func length(of segment: UInt32, isFinal: Bool) throws(FileError) -> Int64 {
+        if let known = state.withLock({ $0.lengths[segment] }) { return known }
+        let file = if let open = state.withLock({ $0.open[segment] }) { open } else { try openAnew(segment) }
+        let length = try file.length()
+        if isFinal { state.withLock { $0.lengths[segment] = length } }
+        return length
     }
 
     func path(_ segment: UInt32) -> String {

@@ -33,35 +33,37 @@ final class ClusterMetrics: Sendable {
                 usage.withLock { $0.mapValues { Double($0[keyPath: value]) } }
             }
         }
-        process.group.next().scheduleRepeatedTask(initialDelay: .zero, delay: max(interval, .seconds(1))) {
-            [self, workers = process.workers] _ in
+        let eventLoop = process.group.next()
+        eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: max(interval, .seconds(1))) { [self] _ in
             guard !isScanning.exchange(true, ordering: .acquiring) else { return }
-            workers.submit(inBackground: true) { [self] activity in
-                defer { isScanning.store(false, ordering: .releasing) }
-                guard case .active = activity else { return }
-                let found = Self.scan(storage.logs, ring: rings.now.account)
-                usage.withLock { $0 = found }
+            let ring = rings.now.account
+            // A device that cannot be read is reported by `ringfort_device_up`; the other replicas still count.
+            let scans = storage.logs.map { device, log in
+                log.workers.run(on: eventLoop) { try Self.scan(device, log, ring: ring) }.recover { _ in [:] }
+            }
+            EventLoopFuture.whenAllSucceed(scans, on: eventLoop).whenSuccess { [self] scans in
+                var found: [String: TableStats] = [:]
+                for (name, stats) in scans.joined()
+                where found[name].map({ $0.lastChange < stats.lastChange }) ?? (found.count < Self.maxAccounts) {
+                    found[name] = stats
+                }
+                usage.withLock { [found] in $0 = found.mapValues(\.total) }
+                isScanning.store(false, ordering: .releasing)
             }
         }
     }
 
-    /// Reads the accounts that have a replica on these devices, from the replica that changed last.
-    private static func scan(_ logs: [UInt16: DeviceLog], ring: Ring) -> [String: TableStats.Totals] {
+    /// Reads the accounts that have a replica on a device. Blocks.
+    private static func scan(_ device: UInt16, _ log: DeviceLog, ring: Ring) throws -> [String: TableStats] {
         var found: [String: TableStats] = [:]
-        for (device, log) in logs {
-            // A device that cannot be read is reported by `ringfort_device_up`; the other replicas still count.
-            try? log.tables(.account, from: HashRange.all.first, through: HashRange.all.last) { hash, info, stats in
-                guard ring.primaries(of: hash).contains(Int(device)), let info,
-                    let head = try? TableHead(decoding: info), !head.isDeletedAccount
-                else { return true }
-                let name = String(decoding: head.account, as: UTF8.self)
-                if found[name].map({ $0.lastChange < stats.lastChange }) ?? (found.count < maxAccounts) {
-                    found[name] = stats
-                }
-                return true
-            }
+        try log.tables(.account, from: HashRange.all.first, through: HashRange.all.last) { hash, info, stats in
+            guard ring.primaries(of: hash).contains(Int(device)), let info, let head = try? TableHead(decoding: info),
+                !head.isDeletedAccount
+            else { return true }
+            found[String(decoding: head.account, as: UTF8.self)] = stats
+            return found.count < maxAccounts
         }
-        return found.mapValues(\.total)
+        return found
     }
 
     private static func registerPeers(_ map: MapService, on registry: MetricsRegistry) throws {
@@ -87,8 +89,13 @@ final class ClusterMetrics: Sendable {
             }
             return Dictionary(pairs) { first, _ in first }
         }
-        try registry.gauges("ringfort_device_up", "0 if the device is missing, failed or damaged", by: "device") {
-            states().mapValues { [nil, "read-only", "index damaged"].contains($0) ? 0 : 1 }
+        try registry.gauges("ringfort_device_up", "0 if the device is missing, sick, failed or damaged", by: "device") {
+            states().mapValues { [nil, "read-only", "index damaged", "hung", "slow", "failing"].contains($0) ? 0 : 1 }
+        }
+        for (state, symptom) in [("hung", "does not respond"), ("slow", "is very slow"), ("failing", "returns errors")] {
+            try registry.gauges("ringfort_device_\(state)", "1 if the disk \(symptom)", by: "device") {
+                states().mapValues { $0 == state ? 1 : 0 }
+            }
         }
         try registry.gauges("ringfort_device_full", "1 if the device refuses writes for lack of space", by: "device") {
             states().mapValues { $0 == "full" ? 1 : 0 }

@@ -1,23 +1,27 @@
 import Daemon
 import DeviceLog
 import Ring
+import Setup
 
 /// Which disk each device of this node was on last: `DIR/disks.json`.
 ///
 /// A disk can't know what has happened while it was away. The rings may have given it partitions, or its empty mount point may have been filled in its place
 /// and have acknowledged writes. So each disk that takes the place of another gets the next number, in its file `generation`.
 struct DiskRegister: Equatable, Sendable {
-    private struct Entry: Equatable {
+    struct Entry: Equatable {
         var generation = 0
         /// Whether the node has gone on without it.
         var wasAway = false
+        /// Where its file system was mounted, unless that was the root.
+        var mount: String?
     }
 
     private static let maximumFile = 1 << 20
     private static let version = 1
 
     private let path: String
-    private var entries: [UInt16: Entry] = [:]
+    var entries: [UInt16: Entry] = [:]
+    private var written: [UInt16: Entry] = [:]
 
     init(_ directory: ClusterDirectory) throws {
         path = directory.file("disks.json")
@@ -30,14 +34,28 @@ struct DiskRegister: Equatable, Sendable {
             guard let id = disk["device"]?.integer.flatMap({ UInt16(exactly: $0) }),
                 let generation = disk["generation"]?.integer, case .bool(let wasAway)? = disk["was_away"]
             else { throw damaged }
-            entries[id] = Entry(generation: generation, wasAway: wasAway)
+            entries[id] = Entry(generation: generation, wasAway: wasAway, mount: disk["mount"]?.string)
         }
+        written = entries
     }
 
     /// Whether the device has had a disk.
     func knows(_ device: UInt16) -> Bool { entries[device]?.generation ?? 0 > 0 }
 
-    /// Looks at a disk that was just opened: unless the node has had it all the time, it is behind. `write` has to follow before it is served.
+    /// Throws if an empty device may only be the mount point of a disk that is missing. Blocks.
+    func checkMount(ofEmpty device: StorageAssembly.Device) throws {
+        if let mount = MountTable.missingMount(of: device.directory) {
+            throw CommandError("/etc/fstab has a disk for \(mount), but none is mounted there")
+        }
+        guard let mount = entries[device.id]?.mount, !MountTable.isMounted(mount),
+            (MountTable.resolved(device.directory) + "/").hasPrefix(mount + "/")
+        else { return }
+        throw CommandError(
+            "its disk was mounted at \(mount), but none is mounted there. Mount it or a new one, or move the device "
+                + "with `ringfort device replace`")
+    }
+
+    /// Looks at a disk that was just opened: unless the node has had it all the time, it is behind. `writeIfChanged` has to follow before it is served.
     ///
     /// - Throws: `CommandError` for one whose place another has had since: deletions that it has missed may be forgotten by now.
     mutating func admit(_ log: DeviceLog, as device: StorageAssembly.Device) throws {
@@ -52,20 +70,22 @@ struct DiskRegister: Equatable, Sendable {
         if known.wasAway || knows(device.id) && found != known.generation { try log.fallBehind() }
         let generation = found ?? known.generation + 1
         if found == nil { try AtomicFile.write(Array("\(generation)".utf8), to: file) }
-        entries[device.id] = Entry(generation: generation)
+        entries[device.id] = Entry(generation: generation, mount: MountTable.currentMount(of: device.directory))
     }
 
     /// The node goes on without a device.
     mutating func miss(_ device: UInt16) { entries[device, default: Entry()].wasAway = true }
 
-    func write() throws {
+    mutating func writeIfChanged() throws {
+        guard entries != written else { return }
         let disks = entries.sorted { $0.key < $1.key }.map { id, entry in
             JSONValue.object([
                 JSONMember("device", .integer(Int(id))), JSONMember("generation", .integer(entry.generation)),
                 JSONMember("was_away", .bool(entry.wasAway)),
-            ])
+            ] + (entry.mount.map { [JSONMember("mount", .string($0))] } ?? []))
         }
         let json = JSONValue.object([JSONMember("version", .integer(Self.version)), JSONMember("disks", .array(disks))])
         try AtomicFile.write(json.encoded, to: path)
+        written = entries
     }
 }

@@ -32,7 +32,6 @@ final class Member: Sendable {
     private struct Running {
         var rings: CurrentRings
         var storage: StorageAssembly
-        var metrics: DeviceMetrics
         var proxy: ProxyAssembly?
         var settler: Settler
         var users: UserService
@@ -137,6 +136,13 @@ final class Member: Sendable {
         let metrics = DeviceMetrics()
         try metrics.register(storage.handler, on: process.registry)
         try storage.register(on: process.registry)
+        storage.onLateDevice { [weak storage, logger, registry = process.registry] in
+            guard let storage else { return }
+            do {
+                try metrics.register(storage.handler, on: registry)
+                try storage.registerAudit(on: registry)
+            } catch { logger.error("Failed to add a device's metrics", metadata: ["error": "\(error)"]) }
+        }
         try LinkMetrics.register(listener, on: process.registry)
         if node.role.hasAPI {
             _ = try ClusterMetrics(
@@ -171,12 +177,11 @@ final class Member: Sendable {
         }
         let settler = Settler(self.map) { [handler = storage.handler] in handler.status() }
         running.withLock {
-            $0 = Running(rings: rings, storage: storage, metrics: metrics, proxy: proxy, settler: settler, users: users)
+            $0 = Running(rings: rings, storage: storage, proxy: proxy, settler: settler, users: users)
         }
-        let registry = process.registry
-        self.map.onChange { [weak self] in self?.follow(local: local, registry: registry) }
+        self.map.onChange { [weak self] in self?.follow(local: local) }
         // A change between the assembly and now was not heard.
-        follow(local: local, registry: registry)
+        follow(local: local)
         let apiPort = proxy.map { $0.listener.address.port ?? places.port } ?? 0
         settler.start()
         users.start()
@@ -184,25 +189,19 @@ final class Member: Sendable {
     }
 
     /// Takes over what the newest map says, unless that has been done.
-    private func follow(local: LocalNode, registry: MetricsRegistry) {
+    private func follow(local: LocalNode) {
         followed.withLock { version in
             guard let map = map.map, map.version > version, let running = running.withLock({ $0 }) else { return }
             version = map.version
-            follow(map, running, local: local, registry: registry)
+            follow(map, running, local: local)
         }
     }
 
-    private func follow(_ map: ClusterMap, _ running: Running, local: LocalNode, registry: MetricsRegistry) {
+    private func follow(_ map: ClusterMap, _ running: Running, local: LocalNode) {
         listener.require(encryption: map.encryptsLinks)
         certificates?.renew()
         let rings = ClusterRings(map: map, hasher: identity.hasher)
-        do {
-            try running.storage.serve(localDevices(map))
-            try running.metrics.register(running.storage.handler, on: registry)
-            try running.storage.registerAudit(on: registry)
-        } catch {
-            logger.error("Failed to open a device", metadata: ["error": "\(error)"])
-        }
+        running.storage.serve(localDevices(map))
         nodes.set(self.map.nodes(local: local))
         let retirement = Retirement(from: running.rings.now, to: rings)
         do { try running.storage.use(rings) } catch {

@@ -51,7 +51,7 @@ struct NodeReports: Sendable {
         case "unmounted":
             // One whose disk has failed takes no writes: that is what this is watched for.
             return .array(
-                devices.filter { $0.state == "read-only" }.map {
+                devices.filter { !$0.isWorking }.map {
                     .object([JSONMember("device", .string($0.name)), JSONMember("mounted", .bool(false))])
                 })
         case "async": return sum("async_pending") { $0.pendingUpdates }

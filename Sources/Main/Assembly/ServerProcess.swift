@@ -1,5 +1,6 @@
 import CKernel
 import Daemon
+import DeviceLog
 import Glibc
 import HTTPServer
 import Logging
@@ -23,7 +24,7 @@ final class ServerProcess {
     let clock: ClockKeeper
     private let lock: DirectoryLock
 
-    /// Threads for work that may block: cold reads, bytes of large bodies, hashes.
+    /// Threads for hashes and other work that takes the processor long. Each device has its own for its disk.
     private static let workerThreads = 8
 
     /// - Parameter directory: only one process at a time may serve from it.
@@ -38,6 +39,10 @@ final class ServerProcess {
         clock = try ClockKeeper(directory: directory, logger: logger)
         try clock.register(on: registry)
         group = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
+        for eventLoop in group.makeIterator() { eventLoop.execute { EventLoopThread.mark() } }
+        try registry.counter("ringfort_event_loop_disk_calls_total", "Calls that could have blocked an event loop; a bug") {
+            Double(EventLoopThread.blockingCalls)
+        }
         workers = WorkerPool(
             threads: Self.workerThreads, backgroundThreads: max(1, min(System.coreCount / 2, Self.workerThreads / 2)),
             idleSeconds: nil)
@@ -83,6 +88,8 @@ final class ServerProcess {
         workers.close()
         try? group.syncShutdownGracefully()
         log.drain()
+        // A thread that waits for a hung disk keeps the process, and so the lock, beyond its exit.
+        lock.release()
     }
 
     /// Buffers of requests come and go by the thousand: giving their pages back each time and faulting them in again costs more than

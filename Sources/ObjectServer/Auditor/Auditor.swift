@@ -7,10 +7,11 @@ package import Ring
 import StorageWire
 import Synchronization
 
-/// Reads the devices of a node from their disks, one after the other and again and again, so that damage is found before the last
+/// Reads the devices of a node from their disks, all at once and again and again, so that damage is found before the last
 /// sound copy is gone.
 ///
 /// It keeps to the pace of its `control`, in bytes per second over all devices, and to a quarter of it on a device that clients write to.
+/// At the default pace, a device that falls behind its `period` is read as fast as its clients allow.
 package final class Auditor: Sendable {
     /// Asks the other replicas for a copy in place of a damaged one: device, storage policy, object.
     package typealias Repair = @Sendable (UInt16, UInt8, PathHash) -> Void
@@ -28,6 +29,8 @@ package final class Auditor: Sendable {
         }
     }
 
+    /// Seconds within which every byte is read.
+    package static let period: Int64 = 30 * 86_400
     /// Per device. A disk of 10 TB takes two weeks.
     private static let defaultPace: Int64 = 8 << 20
     /// A start has other things to read.
@@ -47,6 +50,8 @@ package final class Auditor: Sendable {
     package let control: WorkerControl
     private let logger: Logger
     private let repair: Repair
+    private let clock: WallClock
+    private let usualPace: Int64
     private let state = Mutex(State())
 
     private struct State {
@@ -59,15 +64,16 @@ package final class Auditor: Sendable {
         var damaged: [UInt16: Int64] = [:]
     }
 
-    package init(devices: [Device], logger: Logger, repair: @escaping Repair) {
+    package init(devices: [Device], clock: WallClock = .system, logger: Logger, repair: @escaping Repair) {
+        self.clock = clock
+        usualPace = Self.defaultPace * Int64(max(1, devices.count))
         self.logger = logger
         self.repair = repair
-        control = WorkerControl(
-            name: "auditor", unit: .bytes, pace: Self.defaultPace * Int64(max(1, devices.count)))
+        control = WorkerControl(name: "auditor", unit: .bytes, pace: usualPace)
         use(devices)
     }
 
-    /// Other devices are read from the next pass on.
+    /// Other devices are read from now on.
     package func use(_ devices: [Device]) {
         state.withLock { $0.devices = devices.sorted { $0.id < $1.id } }
     }
@@ -76,7 +82,7 @@ package final class Auditor: Sendable {
     package func start() throws {
         let thread = try ServiceThread(named: "auditor", niceness: Self.niceness) { [self] in
             guard control.rest(seconds: Self.firstRest) else { return }
-            var pass = AuditPass(self)
+            let pass = AuditPass(self)
             while pass.run(), control.rest(seconds: Self.rest) {}
         }
         state.withLock { $0.thread = thread }
@@ -120,62 +126,101 @@ package final class Auditor: Sendable {
                 metadata: ["device": "\(device.name)", "position": "\(position.rawValue)"])
         case .index(let run):
             logger.error(
-                "The audit found damage in the index; the next start rebuilds it",
+                "The audit found damage in the index; it is rebuilt",
                 metadata: ["device": "\(device.name)", "run": "\(run)"])
         }
     }
 
-    /// The state of the thread: where each device is, how far the pass came.
-    private struct AuditPass {
-        let auditor: Auditor
-        let progress: AuditProgress
-        private var audits: [(device: Device, audit: DeviceAudit)] = []
+    /// Gives each device a thread of its own for a pass.
+    private final class AuditPass: Sendable {
+        private let auditor: Auditor
+        private let progress: AuditProgress
+        /// The devices whose threads run.
+        private let running = Mutex<Set<ObjectIdentifier>>([])
+        private let ended = Wakeup()
+
+        /// Seconds between two checkpoints.
+        private static let checkpointInterval: Int64 = 10
 
         init(_ auditor: Auditor) {
             self.auditor = auditor
             progress = AuditProgress(auditor.control)
         }
 
-        /// Takes in what has come and lets go of what has left; the others go on where they were.
-        private mutating func followDevices() {
-            audits = auditor.state.withLock { $0.devices }.map { device in
-                audits.first { $0.device.log === device.log } ?? (device, audit(of: device))
-            }
-        }
-
-        private func audit(of device: Device) -> DeviceAudit {
-            var pressure = AuditPressure()
-            var clients = ClientWatch(isBusy: false)
-            return DeviceAudit(
-                device.log,
-                mostAtOnce: { clients.isBusy ? Auditor.gentlePiece : .max },
-                advance: { [auditor, progress] count, part in
-                    Auditor.giveWay(to: device.log, &pressure, auditor.control)
-                    clients.note(requests: Int64(device.log.load.commits), now: .now())
-                    return progress.advance(count, part, slowness: clients.isBusy ? Auditor.slowness : 1)
-                },
-                found: { [auditor] in auditor.found($0, on: device) })
-        }
-
-        /// One pass over all devices; false when the process ends.
-        mutating func run() -> Bool {
+        /// One pass over all devices, also those that come meanwhile; false when the process ends. It does not wait for
+        /// a device that is avoided.
+        func run() -> Bool {
             let control = auditor.control
-            followDevices()
-            progress.begin(audits.reduce(0) { $0 + ((try? $1.audit.size()) ?? 0) })
-            for (device, audit) in audits {
-                control.note(activity: "device \(device.name)")
-                do {
-                    guard try audit.run() else { return false }
-                } catch {
-                    guard control.step(0) != .stop else { return false }
-                    control.note(error: "device \(device.name): \(error)")
+            progress.begin()
+            var begun: [DeviceLog] = []
+            while control.step(0) != .stop {
+                let seen = ended.changes
+                let devices = auditor.state.withLock { $0.devices }.filter { !$0.log.isAvoided }
+                for device in devices where !begun.contains(where: { $0 === device.log }) {
+                    begun.append(device.log)
+                    start(device)
+                }
+                let busy = running.withLock { running in devices.filter { running.contains(ObjectIdentifier($0.log)) } }
+                guard !busy.isEmpty else {
+                    if control.step(0) == .stop { return false }
+                    control.endPass()
+                    return true
+                }
+                control.note(activity: "device \(busy.map(\.name).joined(separator: ", "))")
+                ended.wait(after: seen, nanoseconds: 250_000_000)
+            }
+            return false
+        }
+
+        private func start(_ device: Device) {
+            let id = ObjectIdentifier(device.log)
+            guard running.withLock({ $0.insert(id).inserted }) else { return }
+            @Sendable func end(_ error: (any Error)?) {
+                if let error, auditor.control.step(0) != .stop {
+                    auditor.control.note(error: "device \(device.name): \(error)")
                     auditor.logger.error(
                         "The audit of a device was interrupted; the next pass resumes it",
                         metadata: ["device": "\(device.name)", "error": "\(error)"])
                 }
+                running.withLock { _ = $0.remove(id) }
+                ended.change()
             }
-            control.endPass()
-            return true
+            do {
+                try ServiceThread(named: "audit", niceness: Auditor.niceness) { [self] in
+                    do { try audit(device) } catch { return end(error) }
+                    end(nil)
+                }.detach()
+            } catch { end(error) }
+        }
+
+        private func audit(_ device: Device) throws {
+            let (log, clock) = (device.log, auditor.clock)
+            var checkpoint = log.auditCheckpoint ?? AuditCheckpoint(since: clock.seconds)
+            var savedAt: Int64?
+            var pressure = AuditPressure()
+            var clients = ClientWatch(isBusy: false)
+            weak var current: DeviceAudit?
+            let audit = DeviceAudit(
+                log, mostAtOnce: { clients.isBusy ? Auditor.gentlePiece : .max },
+                advance: { [auditor, progress] count, part in
+                    let now = clock.seconds
+                    checkpoint.bytes += Int64(count)
+                    checkpoint.position = current?.position ?? checkpoint.position
+                    if savedAt.map({ abs(now - $0) >= Self.checkpointInterval }) ?? true {
+                        log.save(checkpoint)
+                        savedAt = now
+                    }
+                    Auditor.giveWay(to: log, &pressure, auditor.control)
+                    clients.note(requests: Int64(log.load.commits), now: .now())
+                    let isHurried = auditor.control.settings.pace == auditor.usualPace && checkpoint.isLate(on: log, now: now)
+                    return progress.advance(count, part, isHurried: isHurried, slowness: clients.isBusy ? Auditor.slowness : 1)
+                },
+                found: { [auditor] in auditor.found($0, on: device) })
+            current = audit
+            audit.position = checkpoint.position
+            progress.add((try? audit.size()) ?? 0)
+            defer { log.save(checkpoint) }
+            if try audit.run() { checkpoint = AuditCheckpoint(since: clock.seconds) }
         }
     }
 
@@ -188,31 +233,51 @@ package final class Auditor: Sendable {
     }
 }
 
-/// How far a pass is. Log and index have a known size; bodies come to it as they are met, about as many as in the pass before. In the first one nobody knows. For one thread.
-private final class AuditProgress {
+extension AuditCheckpoint {
+    /// Whether less has been read than an even pace would have, with a tenth of the period to spare.
+    fileprivate func isLate(on log: DeviceLog, now: Int64) -> Bool {
+        let due = Double(now - since) / (Double(Auditor.period) * 0.9)
+        // Counting is not worth it while the pace is ample for any disk.
+        guard due > 0.001 else { return false }
+        let statistics = log.recentStatistics
+        return Double(bytes) < Double(statistics.totalBytes - statistics.freeBytes) * due
+    }
+}
+
+/// How far a pass is. Log and index have a known size; bodies come to it as they are met, about as many as in the pass before. In the first one nobody knows.
+private final class AuditProgress: Sendable {
+    private struct Counts {
+        var known: Int64 = 0
+        var readOfKnown: Int64 = 0
+        var bodies: Int64 = 0
+        var bodiesBefore: Int64?
+
+        var total: Int64? { bodiesBefore == nil && bodies > 0 ? nil : max(known, readOfKnown) + max(bodies, bodiesBefore ?? 0) }
+    }
+
     private let control: WorkerControl
-    private var known: Int64 = 0
-    private var readOfKnown: Int64 = 0
-    private var read: Int64 = 0
-    private var bodiesBefore: Int64?
+    private let counts = Mutex(Counts())
 
     init(_ control: WorkerControl) { self.control = control }
 
-    func begin(_ size: Int64) {
-        if readOfKnown > 0 { bodiesBefore = read - readOfKnown }
-        known = size
-        readOfKnown = 0
-        read = 0
-        control.beginPass(total: size + (bodiesBefore ?? 0))
+    func begin() {
+        counts.withLock { $0 = Counts(bodiesBefore: $0.readOfKnown > 0 ? $0.bodies : $0.bodiesBefore) }
+        control.beginPass(total: nil)
     }
 
-    func advance(_ count: Int, _ part: DeviceAudit.Part, slowness: Double) -> Bool {
-        read += Int64(count)
-        if part == .log { readOfKnown += Int64(count) }
-        let bodies = read - readOfKnown
-        if bodies > bodiesBefore ?? 0 {
-            control.note(total: bodiesBefore.map { _ in max(known, readOfKnown) + bodies })
+    /// The size of one more device's log and index.
+    func add(_ size: Int64) {
+        counts.withLock { counts in
+            counts.known += size
+            control.note(total: counts.total)
         }
-        return control.advance(Int64(count), slowness: slowness)
+    }
+
+    func advance(_ count: Int, _ part: DeviceAudit.Part, isHurried: Bool, slowness: Double) -> Bool {
+        counts.withLock { counts in
+            if part == .log { counts.readOfKnown += Int64(count) } else { counts.bodies += Int64(count) }
+            control.note(total: counts.total)
+        }
+        return control.advance(Int64(count), isHurried: isHurried, slowness: slowness)
     }
 }

@@ -105,7 +105,7 @@ package final class Expirer: @unchecked Sendable {
         let seconds = now() - interval.nanoseconds / 1_000_000_000
         let rings = places.rings()
         let step = max(1, Self.patience * interval.nanoseconds / 1_000_000_000)
-        return server.workers.run(on: eventLoop) {
+        return log.workers.run(on: eventLoop) {
             try Self.look(into: log, of: device, rings: rings, seconds: seconds, step: step, after: last)
         }.flatMap { [self] found in
             for entry in found.obsolete { ExpiryIndex.forget(entry, in: log, server, on: eventLoop) }

@@ -102,7 +102,7 @@ enum ExpiryIndex {
         }
 
         func completed(_ outcome: WriteOutcome) {
-            guard outcome == .failed(.busy), attempts < Self.maximumAttempts else { return }
+            guard outcome == .failed(.busy) || outcome == .failed(.unresponsive), attempts < Self.maximumAttempts else { return }
             eventLoop.scheduleTask(in: Self.pause) { [self] in submit() }
         }
     }

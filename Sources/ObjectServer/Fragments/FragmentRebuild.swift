@@ -134,7 +134,7 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
     }
 
     private func run<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value, then: @escaping (Value) -> Void) {
-        server.workers.run(on: eventLoop, inBackground: false, work).assumeIsolated().whenComplete { [self] result in
+        log.workers.run(on: eventLoop, inBackground: false, work).assumeIsolated().whenComplete { [self] result in
             switch result {
             case .success(let value): then(value)
             case .failure(let error):
@@ -156,7 +156,7 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
         guard !isOver else { return }
         isOver = true
         endCalls()
-        if let blob, case .failed = outcome { server.workers.submit { _ in blob.discard() } }
+        if let blob, case .failed = outcome { log.workers.submit { blob.discard() } }
         promise.succeed(outcome)
     }
 }

@@ -44,7 +44,7 @@ final class FragmentScan: @unchecked Sendable {
     func run(_ device: UInt16, _ log: DeviceLog, policy: UInt8, _ placement: FragmentPlacement) -> EventLoopFuture<Void>
     {
         let space = Space(device: device, policy: policy)
-        let listed = fetcher.server.workers.run(on: eventLoop) { try Self.partitions(space, log, placement) }
+        let listed = log.workers.run(on: eventLoop) { try Self.partitions(space, log, placement) }
         return listed.flatMap { [self] partitions in
             let known = clean[space]?.intersection(partitions) ?? []
             clean[space] = known
@@ -62,7 +62,7 @@ final class FragmentScan: @unchecked Sendable {
     private func scan(
         _ partition: Partition, of space: Space, _ log: DeviceLog, partPower: Int, from first: PathHash
     ) -> EventLoopFuture<Bool> {
-        let walk = fetcher.server.workers.run(on: eventLoop) {
+        let walk = log.workers.run(on: eventLoop) {
             try Self.suspects(in: partition, policy: space.policy, log, partPower: partPower, from: first)
         }
         return walk.flatMap { [self] suspects, next in

@@ -93,7 +93,7 @@ final class Reconstructor: @unchecked Sendable {
         else { return failed(.busy, "the storage policy is not known here yet") }
         let key = ObjectKey(policy: space, hash: version.hash)
         if version.kind == .tombstone { return write(.delete(key, timestamp: version.timestamp.rawValue), to: log) }
-        let read = server.workers.run(on: eventLoop, inBackground: false) { (try? log.version(of: key)) ?? .absent }
+        let read = log.workers.run(on: eventLoop, inBackground: false) { (try? log.version(of: key)) ?? .absent }
         return read.assumeIsolated().flatMap { [self] own -> EventLoopFuture<Outcome> in
             let subject = Subject(
                 key: key, device: device, log: log, policy: policy, records: whole.replicas, placement: placement,

@@ -124,30 +124,47 @@ extension ObjectServer {
             if let best, !VersionDifference.isBetter(version, than: best.version) { continue }
             best = (version, holding)
         }
-        guard let best, isBetter(best.version, thanOwn: key, in: log) else { return self.read(own, call: call) }
-        // Who asks counts this device among those that have it. As long as a majority has not, that must be true.
-        if read.wanted == .version, others.count(where: { $0.version == best.version }) >= majority {
-            return call.reply(best.holding.reply)
+        guard let best else { return self.read(own, call: call) }
+        isBetter(best.version, thanOwn: key, in: log, on: call.eventLoop).whenSuccess { [self] isBetter in
+            guard isBetter else { return self.read(own, call: call) }
+            let isCommon = others.count { $0.version == best.version } >= majority
+            bring(best.version, from: best.holding, isCommon: isCommon, for: own, to: log, desk, call: call)
         }
+    }
+
+    private func bring(
+        _ version: ReplicaVersion, from holding: Holding, isCommon: Bool, for read: ReadObject, to log: DeviceLog,
+        _ desk: FetchDesk, call: ServerCall
+    ) {
+        let key = ObjectKey(policy: read.address.policy, hash: read.address.hash)
+        // Who asks counts this device among those that have it. As long as a majority has not, that must be true.
+        if read.wanted == .version, isCommon { return call.reply(holding.reply) }
         let device = read.address.device
         desk.eventLoop.flatSubmit {
-            desk.fetcher.fetch(best.version, policy: key.policy, to: device, from: best.holding.device)
+            desk.fetcher.fetch(version, policy: key.policy, to: device, from: holding.device)
         }.hop(to: call.eventLoop).whenSuccess { [self] outcome in
             switch outcome {
             case .failed(let failure): call.reply(.failed(failure))
             case .stored, .nothing:
                 // What the other one had may be gone from there meanwhile: somebody else has it, or something newer.
-                guard !isBetter(best.version, thanOwn: key, in: log) else {
-                    return call.reply(.failed(StorageFailure(.busy, "the newest version has not come yet")))
+                isBetter(version, thanOwn: key, in: log, on: call.eventLoop).whenSuccess { [self] isBetter in
+                    guard isBetter else { return self.read(read, call: call) }
+                    call.reply(.failed(StorageFailure(.busy, "the newest version has not come yet")))
                 }
-                self.read(own, call: call)
             }
         }
     }
 
-    private func isBetter(_ version: ReplicaVersion, thanOwn key: ObjectKey, in log: DeviceLog) -> Bool {
-        guard let present = try? log.version(of: key), let kind = ReplicaVersion.Kind(present.kind) else { return true }
-        let own = ReplicaVersion(hash: key.hash, timestamp: Timestamp(rawValue: present.timestamp), kind: kind)
-        return VersionDifference.isBetter(version, than: own)
+    private func isBetter(
+        _ version: ReplicaVersion, thanOwn key: ObjectKey, in log: DeviceLog, on eventLoop: any EventLoop
+    ) -> EventLoopFuture<Bool> {
+        let present =
+            (try? log.version(of: key, mayBlock: false)).map { eventLoop.makeSucceededFuture($0) }
+            ?? log.workers.run(on: eventLoop, inBackground: false) { try log.version(of: key) }
+        return present.map { present in
+            guard let kind = ReplicaVersion.Kind(present.kind) else { return true }
+            let own = ReplicaVersion(hash: key.hash, timestamp: Timestamp(rawValue: present.timestamp), kind: kind)
+            return VersionDifference.isBetter(version, than: own)
+        }.recover { _ in true }
     }
 }

@@ -19,13 +19,7 @@ extension ObjectServer {
         do throws(DeviceLogError) {
             call.reply(try Self.response(to: read, from: log, mayBlock: false))
         } catch .wouldBlock {
-            workers.submit { _ in
-                let reply: StorageReply
-                do throws(DeviceLogError) { reply = try Self.response(to: read, from: log, mayBlock: true) } catch {
-                    reply = .failed(StorageFailure(error))
-                }
-                call.eventLoop.execute { call.reply(reply) }
-            }
+            log.reply(to: call) { try Self.response(to: read, from: log, mayBlock: true) }
         } catch {
             call.reply(.failed(StorageFailure(error)))
         }

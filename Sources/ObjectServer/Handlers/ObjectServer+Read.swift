@@ -18,7 +18,8 @@ extension ObjectServer {
         }
         do throws(DeviceLogError) {
             if read.wanted == .version { return call.reply(Self.reply(try log.version(of: key, mayBlock: false))) }
-            answer(try log.object(key, body: Self.body(read.wanted), mayBlock: false), wanted: read.wanted, call: call)
+            let state = try log.object(key, body: Self.body(read.wanted), mayBlock: false)
+            answer(state, from: log, wanted: read.wanted, call: call)
         } catch .wouldBlock {
             readOnWorker(log, key, read.wanted, call)
         } catch {
@@ -52,17 +53,14 @@ extension ObjectServer {
         do throws(DeviceLogError) {
             body.end(place, .body(try reader.read(offset: read.offset, length: read.length, mayBlock: false)), call)
         } catch .wouldBlock {
-            workers.submit { _ in
-                let result = Result { () throws(DeviceLogError) in
-                    try reader.read(offset: read.offset, length: read.length, mayBlock: true)
-                }
-                call.eventLoop.execute {
-                    // The call may have ended meanwhile, and have another session.
-                    guard let body = call.session as? OpenBody, body.reader === reader else { return }
-                    switch result {
-                    case .success(let bytes): body.end(place, .body(bytes), call)
-                    case .failure(let error): body.end(place, .failed(StorageFailure(error)), call)
-                    }
+            body.log.workers.run(on: call.eventLoop, inBackground: false) {
+                try reader.read(offset: read.offset, length: read.length, mayBlock: true)
+            }.whenComplete { result in
+                // The call may have ended meanwhile, and have another session.
+                guard let body = call.session as? OpenBody, body.reader === reader else { return }
+                switch result {
+                case .success(let bytes): body.end(place, .body(bytes), call)
+                case .failure(let error): body.end(place, .failed(StorageFailure(ofJob: error)), call)
                 }
             }
         } catch {
@@ -71,31 +69,18 @@ extension ObjectServer {
     }
 
     private func readOnWorker(_ log: DeviceLog, _ key: ObjectKey, _ wanted: ReadObject.Wanted, _ call: ServerCall) {
-        if wanted == .version { return versionOnWorker(log, key, call) }
-        workers.submit { [self] _ in
-            let result = Result { () throws(DeviceLogError) in
-                try log.object(key, body: Self.body(wanted), mayBlock: true)
-            }
-            call.eventLoop.execute { [self] in
-                switch result {
-                case .success(let state): answer(state, wanted: wanted, call: call)
-                case .failure(let error): call.reply(.failed(StorageFailure(error)))
-                }
+        if wanted == .version { return log.reply(to: call) { Self.reply(try log.version(of: key)) } }
+        log.workers.run(on: call.eventLoop, inBackground: false) {
+            try log.object(key, body: Self.body(wanted), mayBlock: true)
+        }.whenComplete { [self] result in
+            switch result {
+            case .success(let state): answer(state, from: log, wanted: wanted, call: call)
+            case .failure(let error): call.reply(.failed(StorageFailure(ofJob: error)))
             }
         }
     }
 
-    private func versionOnWorker(_ log: DeviceLog, _ key: ObjectKey, _ call: ServerCall) {
-        workers.submit { _ in
-            let reply: StorageReply
-            do throws(DeviceLogError) { reply = Self.reply(try log.version(of: key)) } catch {
-                reply = .failed(StorageFailure(error))
-            }
-            call.eventLoop.execute { call.reply(reply) }
-        }
-    }
-
-    private func answer(_ state: ObjectState, wanted: ReadObject.Wanted, call: ServerCall) {
+    private func answer(_ state: ObjectState, from log: DeviceLog, wanted: ReadObject.Wanted, call: ServerCall) {
         switch state {
         case .absent: call.reply(.absent)
         case .tombstone(let timestamp): call.reply(.tombstone(Timestamp(rawValue: timestamp)))
@@ -105,7 +90,7 @@ extension ObjectServer {
             case .inline(let bytes):
                 body = bytes
                 shares.noteSmallRead()
-            case .blob(let reader): if wanted == .body { call.session = OpenBody(reader: reader) }
+            case .blob(let reader): if wanted == .body { call.session = OpenBody(reader: reader, of: log) }
             }
             call.reply(
                 .object(
@@ -138,6 +123,7 @@ extension ObjectServer {
 /// Pieces are read side by side, and some come from memory while others wait for the disk: the answers go out in the order of the messages.
 final class OpenBody {
     let reader: BlobReader
+    let log: DeviceLog
     private var begun = 0
     private var answered = 0
     /// Answers that wait for one before them.
@@ -148,7 +134,7 @@ final class OpenBody {
 
     var outstanding: Int { begun - answered }
 
-    init(reader: BlobReader) { self.reader = reader }
+    init(reader: BlobReader, of log: DeviceLog) { (self.reader, self.log) = (reader, log) }
 
     /// The place of a message in the order.
     func begin() -> Int {

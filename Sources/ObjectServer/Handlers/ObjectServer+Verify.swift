@@ -16,16 +16,11 @@ extension ObjectServer {
             return call.reply(.failed(StorageFailure(.busy, "other copies are being verified")))
         }
         let key = ObjectKey(policy: address.policy, hash: address.hash)
-        workers.submit { [self] _ in
-            let result = Result { () throws(DeviceLogError) in try log.verify(key) }
-            verifications.wrappingSubtract(1, ordering: .relaxed)
-            call.eventLoop.execute {
-                switch result {
-                case .success(let state): call.reply(Self.verified(state))
-                case .failure(let error): call.reply(.failed(StorageFailure(error)))
-                }
+        log.workers.run(on: call.eventLoop, inBackground: false) { Self.verified(try log.verify(key)) }
+            .recover { .failed(StorageFailure(ofJob: $0)) }.whenSuccess { [self] reply in
+                verifications.wrappingSubtract(1, ordering: .relaxed)
+                call.reply(reply)
             }
-        }
     }
 
     private static func verified(_ state: ObjectState) -> StorageReply {

@@ -8,17 +8,10 @@ import Synchronization
 extension ObjectServer {
     func openUpload(_ open: OpenUpload, call: ServerCall) {
         guard let log = device(open.address.device, call: call) else { return }
-        do throws(DeviceLogError) {
-            let blob = try log.stageBlob(
-                expectedLength: open.expectedLength >= 0 ? open.expectedLength : nil, policy: open.address.policy,
-                reserveAccess: open.reserveAccess)
-            let upload = Upload(server: self, log: log, blob: blob, address: open.address, call: call)
-            upload.reserveAccess = open.reserveAccess
-            call.session = upload
-            call.reply(.accepted(bytes: 0))
-        } catch {
-            call.reply(.failed(StorageFailure(error)))
-        }
+        let upload = Upload(server: self, log: log, address: open.address, call: call)
+        upload.reserveAccess = open.reserveAccess
+        call.session = upload
+        upload.open(expectedLength: open.expectedLength >= 0 ? open.expectedLength : nil)
     }
 }
 
@@ -28,7 +21,8 @@ extension ObjectServer {
 final class Upload: @unchecked Sendable {
     private let server: ObjectServer
     private let log: DeviceLog
-    private var blob: StagedBlob
+    /// `nil` until its file has been created.
+    private var blob: StagedBlob?
     private let address: ObjectAddress
     private unowned let call: ServerCall
     private var waiting: [ByteBuffer] = []
@@ -50,10 +44,9 @@ final class Upload: @unchecked Sendable {
     /// Commits that may wait for each other: the proxy sends a further one when another replica holds something newer.
     private static let maximumCommits = 8
 
-    init(server: ObjectServer, log: DeviceLog, blob: StagedBlob, address: ObjectAddress, call: ServerCall) {
+    init(server: ObjectServer, log: DeviceLog, address: ObjectAddress, call: ServerCall) {
         self.server = server
         self.log = log
-        self.blob = blob
         self.address = address
         self.call = call
         server.uploads.add(1, ordering: .relaxed)
@@ -64,6 +57,17 @@ final class Upload: @unchecked Sendable {
         server.earlyBytes.subtract(countedEarly, ordering: .relaxed)
     }
 
+    /// Chunks may arrive before the reply to this, and are answered after it.
+    func open(expectedLength: Int64?) {
+        run({ [log, address, reserveAccess] in
+            try log.stageBlob(expectedLength: expectedLength, policy: address.policy, reserveAccess: reserveAccess)
+        }) { [self] staged in
+            blob = staged
+            call.reply(failure.map { .failed($0) } ?? .accepted(bytes: 0))
+            if staged != nil { answerChunks() }
+        }
+    }
+
     func append(_ bytes: ByteBuffer) {
         guard commits.isEmpty, !isSealed else {
             return call.reply(.failed(StorageFailure(.malformed, "a chunk after the commit")))
@@ -71,7 +75,7 @@ final class Upload: @unchecked Sendable {
         waiting.append(bytes)
         answers.receive(bytes.readableBytes)
         work()
-        answerChunks()
+        if blob != nil { answerChunks() }
     }
 
     private func answerChunks() {
@@ -100,9 +104,8 @@ final class Upload: @unchecked Sendable {
 
     /// A commit that the log has outlives its caller: its outcome decides whether the file is an object's.
     private func discardIfIdle() {
-        guard isAbandoned, !isWorking, !isCommitting, !isStored else { return }
-        let blob = blob
-        server.workers.submit { _ in blob.discard() }
+        guard isAbandoned, !isWorking, !isCommitting, !isStored, let blob else { return }
+        log.workers.submit { blob.discard() }
     }
 
     private func work() {
@@ -115,18 +118,19 @@ final class Upload: @unchecked Sendable {
             for _ in 0..<owed { call.reply(.failed(failure)) }
             return
         }
-        if !waiting.isEmpty { return appendWaiting() }
+        guard let blob else { return }
+        if !waiting.isEmpty { return appendWaiting(to: blob) }
         guard let commit = commits.first else { return }
         if isStored {
-            restage()
+            restage(blob)
         } else if isSealed {
-            submit(commit)
+            submit(commit, blob)
         } else {
-            seal()
+            seal(blob)
         }
     }
 
-    private func appendWaiting() {
+    private func appendWaiting(to blob: StagedBlob) {
         var (count, bytes) = (0, 0)
         let limit = server.shares.isContended ? FairShares.contendedJobBytes : .max
         while count < waiting.count, bytes < limit {
@@ -136,14 +140,13 @@ final class Upload: @unchecked Sendable {
         guard !pauses(before: bytes) else { return }
         let chunks = Array(waiting.prefix(count))
         waiting.removeFirst(count)
-        let workers = server.workers
-        run({ blob in
+        run({ [log] in
             for chunk in chunks {
                 try blob.append(chunk)
-                if blob.isSyncDue() { workers.submit { _ in blob.syncAhead() } }
+                if blob.isSyncDue() { log.workers.submit { blob.syncAhead() } }
             }
-        }) { [self] failure in
-            guard failure == nil else { return }
+        }) { [self] written in
+            guard written != nil else { return }
             answers.noteWritten(chunks.reduce(0) { $0 + $1.readableBytes })
             answerChunks()
         }
@@ -162,59 +165,39 @@ final class Upload: @unchecked Sendable {
         return true
     }
 
-    private func seal() {
+    private func seal(_ blob: StagedBlob) {
         guard !pauses(before: 0) else { return }
-        run({ blob in try blob.seal() }) { [self] failure in isSealed = failure == nil }
+        run({ try blob.seal() }) { [self] sealed in isSealed = sealed != nil }
     }
 
     /// The bytes are an object of an earlier time already, or were until another one replaced it: a later one needs a file of its own.
-    private func restage() {
-        let old = blob.reader()
-        do throws(DeviceLogError) {
-            blob = try log.stageBlob(expectedLength: blob.length, policy: address.policy, reserveAccess: reserveAccess)
-        } catch {
-            failure = StorageFailure(error)
-            return work()
-        }
-        isStored = false
-        isSealed = false
-        run({ blob in
-            guard let old else { throw DeviceLogError.closed }
-            var offset: Int64 = 0
-            while offset < old.length {
-                let piece = try old.read(offset: offset, length: UploadChunk.maximumChunk, mayBlock: true)
-                try blob.append(piece)
-                offset += Int64(piece.readableBytes)
+    private func restage(_ stored: StagedBlob) {
+        run({ [log, address, reserveAccess] in
+            guard let old = stored.reader() else { throw DeviceLogError.closed }
+            let blob = try log.stageBlob(expectedLength: old.length, policy: address.policy, reserveAccess: reserveAccess)
+            while blob.length < old.length {
+                try blob.append(try old.read(offset: blob.length, length: UploadChunk.maximumChunk, mayBlock: true))
             }
             try blob.seal()
-        }) { [self] failure in isSealed = failure == nil }
+            return blob
+        }) { [self] copy in if let copy { (blob, isStored) = (copy, false) } }
     }
 
-    private func run(
-        _ job: @escaping @Sendable (StagedBlob) throws -> Void, then finish: @escaping (StorageFailure?) -> Void
-    ) {
+    /// - Parameter finish: gets `nil` if the job has failed.
+    private func run<Value: Sendable>(_ job: @escaping @Sendable () throws -> Value, then finish: @escaping (Value?) -> Void) {
         isWorking = true
-        let blob = blob
-        let eventLoop = call.eventLoop
-        let bound = NIOLoopBound((self, call, finish), eventLoop: eventLoop)
-        server.workers.submit { _ in
-            var failure: StorageFailure?
-            do { try job(blob) } catch {
-                failure = (error as? DeviceLogError).map { StorageFailure($0) } ?? StorageFailure(.io, "\(error)")
-            }
-            let result = failure
-            eventLoop.execute {
-                let (upload, _, finish) = bound.value
-                upload.isWorking = false
-                if upload.isAbandoned { return upload.discardIfIdle() }
-                if let result { upload.failure = result }
-                finish(result)
-                upload.work()
+        log.workers.run(on: call.eventLoop, inBackground: false, job).assumeIsolated().whenComplete { [self, call] result in
+            withExtendedLifetime(call) {
+                isWorking = false
+                if isAbandoned { return discardIfIdle() }
+                if case .failure(let error) = result { failure = StorageFailure(ofJob: error) }
+                finish(try? result.get())
+                work()
             }
         }
     }
 
-    private func submit(_ commit: CommitUpload) {
+    private func submit(_ commit: CommitUpload, _ blob: StagedBlob) {
         guard
             let row = ContainerRow.make(
                 .head(commit.head, policy: address.policy), for: commit.row, timestamp: commit.timestamp)

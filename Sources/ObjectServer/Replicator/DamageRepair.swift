@@ -120,7 +120,7 @@ final class DamageRepair: @unchecked Sendable {
     /// What the device's index has, read by a worker: the event loop has clients too. Nil when it can't be read.
     private func version(of key: ObjectKey, on device: UInt16) -> EventLoopFuture<ObjectVersion?> {
         guard let log = server.devices[device] else { return eventLoop.makeSucceededFuture(nil) }
-        return server.workers.run(on: eventLoop) { try? log.version(of: key) }
+        return log.workers.run(on: eventLoop) { try? log.version(of: key) }.recover { _ in nil }
     }
 
     // MARK: What only a damaged copy tells of

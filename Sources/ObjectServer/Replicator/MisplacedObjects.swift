@@ -64,7 +64,7 @@ final class MisplacedObjects: @unchecked Sendable {
 
     /// On the event loop; never fails.
     func run() -> EventLoopFuture<Void> {
-        let found = server.workers.run(on: eventLoop) { [log, ring, device, policy] in
+        let found = log.workers.run(on: eventLoop) { [log, ring, device, policy] in
             let foreign = (0..<ring.partitionCount).filter { !ring.primaries(of: $0).contains(Int(device)) }
             let digests = try log.digests(
                 policy: policy, partPower: ring.partPower, partitions: foreign.map { UInt32($0) })
@@ -100,7 +100,7 @@ final class MisplacedObjects: @unchecked Sendable {
             device: device, policy: policy, partPower: ring.partPower, partitions: partitions, first: first,
             limit: clients.isBusy ? Self.smallPage : Self.page)
         return clients.step {
-            server.workers.run(on: eventLoop) { [log] in try log.versions(query) }.flatMap { [self] page in
+            log.workers.run(on: eventLoop) { [log] in try log.versions(query) }.flatMap { [self] page in
                 give(page.versions).map { page }
             }
         }.flatMap { [self] page in
@@ -217,7 +217,7 @@ final class MisplacedObjects: @unchecked Sendable {
             return node.ask(.readObject(question), within: Self.timeout, on: eventLoop).flatMap { [self] reply in
                 guard case .object(let theirs) = reply else { return eventLoop.makeSucceededFuture(hash) }
                 let key = ObjectKey(policy: policy, hash: hash)
-                return server.workers.run(on: eventLoop) { [log] in
+                return log.workers.run(on: eventLoop) { [log] in
                     try Self.isBodyNewer(key, than: theirs.dataTimestamp, in: log)
                 }.map { [self] isNewer in
                     if isNewer { fetcher.overrule(key, above: .void(theirs), on: device, log) }

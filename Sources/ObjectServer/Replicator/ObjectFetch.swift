@@ -27,7 +27,6 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     private let device: UInt16
     private let fetcher: ObjectFetcher
     private let server: ObjectServer
-    private let workers: WorkerPool
     private let eventLoop: any EventLoop
     private let promise: EventLoopPromise<Outcome>
     private let renewal: Renewal?
@@ -54,7 +53,6 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
         self.device = device
         self.fetcher = fetcher
         server = fetcher.server
-        workers = server.workers
         eventLoop = fetcher.eventLoop
         promise = eventLoop.makePromise()
     }
@@ -139,7 +137,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     private func run<Value: Sendable>(
         _ work: @escaping @Sendable () throws(DeviceLogError) -> Value, then next: @escaping (Value) -> Void
     ) {
-        workers.run(on: eventLoop, inBackground: false) { try work() }.assumeIsolated().whenComplete { [self] result in
+        log.workers.run(on: eventLoop, inBackground: false) { try work() }.assumeIsolated().whenComplete { [self] result in
             guard !isOver else { return }
             switch result {
             case .success(let value): next(value)
@@ -172,7 +170,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
         call?.end()
         call = nil
         if let blob, outcome != .stored(bytes: object?.bodyLength ?? 0) {
-            workers.submit { _ in blob.discard() }
+            log.workers.submit { blob.discard() }
         }
         promise.succeed(outcome)
     }

@@ -51,7 +51,7 @@ extension ObjectFetcher {
         }
         if endNothing { return eventLoop.makeSucceededFuture(deletions.map { _ in nil }) }
         // Many small reads: the one thread of the background would keep the questions of other nodes waiting.
-        return server.workers.run(on: eventLoop, inBackground: false) { [rowTarget] in
+        return log.workers.run(on: eventLoop, inBackground: false) { [rowTarget] in
             log.readAhead(deletions.map(\.key), atMost: Self.readAheadBytes)
             return deletions.map { deletion in
                 let policy = deletion.key.policy

@@ -85,7 +85,7 @@ extension ObjectFetcher {
     ///
     /// Whoever has the same writes it with the same time. What others have may be newer than either: then it is for them to do that.
     func overrule(_ key: ObjectKey, above obstacle: Obstacle, on device: UInt16, _ log: DeviceLog) {
-        let read = server.workers.run(on: eventLoop) { [rowTarget] in
+        let read = log.workers.run(on: eventLoop) { [rowTarget] in
             try Self.newer(key, above: obstacle, rowTarget: { rowTarget($0, key.policy, device) }, in: log)
         }.flatMap { [self] newer in
             guard let newer else { return eventLoop.makeSucceededFuture(Newer?.none) }
@@ -179,7 +179,7 @@ extension ObjectFetcher {
         _ key: ObjectKey, at timestamp: Timestamp, on device: UInt16, _ log: DeviceLog, by object: ObjectReply?,
         from source: UInt16
     ) -> EventLoopFuture<Void> {
-        let row = server.workers.run(on: eventLoop) { [rowTarget] () throws -> PendingUpdate? in
+        let row = log.workers.run(on: eventLoop) { [rowTarget] () throws -> PendingUpdate? in
             // Without a name nobody can tell its listing.
             guard let encoded = try object?.head ?? log.quarantinedMetadata(key),
                 let head = try? ObjectHead(decoding: encoded), let target = rowTarget(head, key.policy, device)

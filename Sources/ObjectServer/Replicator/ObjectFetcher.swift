@@ -4,7 +4,7 @@ import NIOCore
 import Ring
 import StorageWire
 
-/// The fetches of a node: so many at once and no more, and each object once at a time.
+/// The fetches of a node: so many at once for each device and no more, and each object once at a time.
 ///
 /// Unchecked: bound to its event loop.
 final class ObjectFetcher: @unchecked Sendable {
@@ -29,19 +29,17 @@ final class ObjectFetcher: @unchecked Sendable {
     let reconstructor: Reconstructor?
     /// What is on its way, and what becomes of it.
     private var underWay: [Place: Running] = [:]
-    private let singles: TaskGate
-    private let batches: TaskGate
-    /// Work on fragments reads records, which can wait for `singles`, and clients must not wait behind rebuilds.
-    private let fragments: TaskGate
+    /// Each device has its own, so that a slow one holds up no other.
+    private var gates: [UInt16: Gates] = [:]
     /// Since the start.
     private(set) var objects: Int64 = 0
     private(set) var bytes: Int64 = 0
 
     /// Bodies of this many objects are in memory: at most 256 KiB of each, or two pieces of a large one.
-    private static let singlesAtOnce = 64
+    private static let singlesAtOnce = 32
     /// And those of this many batches: of each one answer that is being written, and one that is on its way. They have a gate of their own, since they
     /// wait for fetches of single objects.
-    private static let batchesAtOnce = 8
+    private static let batchesAtOnce = 24
     /// Beyond this a fetch fails at once; whoever asks has a limit below it.
     private static let maximumSinglesWaiting = 65_536
     private static let maximumBatchesWaiting = 1024
@@ -57,9 +55,24 @@ final class ObjectFetcher: @unchecked Sendable {
         self.rings = rings
         self.isEventual = isEventual
         self.eventLoop = eventLoop
-        singles = TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop)
-        fragments = TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop)
-        batches = TaskGate(width: Self.batchesAtOnce, maximumWaiting: Self.maximumBatchesWaiting, on: eventLoop)
+    }
+
+    private struct Gates {
+        weak var log: DeviceLog?
+        let singles, batches: TaskGate
+        /// Work on fragments reads records, which can wait for `singles`, and clients must not wait behind rebuilds.
+        let fragments: TaskGate
+    }
+
+    private func gates(of device: UInt16, _ log: DeviceLog) -> Gates {
+        if let known = gates[device], known.log === log { return known }
+        let new = Gates(
+            log: log,
+            singles: TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop),
+            batches: TaskGate(width: Self.batchesAtOnce, maximumWaiting: Self.maximumBatchesWaiting, on: eventLoop),
+            fragments: TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop))
+        gates[device] = new
+        return new
     }
 
     /// Brings `version` or something newer of an object to a device of this node; at once when it is there. On the event loop; never fails.
@@ -80,7 +93,8 @@ final class ObjectFetcher: @unchecked Sendable {
         guard let log = server.devices[device] else {
             return failed(.noDevice, "device \(device) is not on this node")
         }
-        let fetch = (Fragment.isSpace(policy) ? fragments : singles).run { [self] in
+        let gates = gates(of: device, log)
+        let fetch = (Fragment.isSpace(policy) ? gates.fragments : gates.singles).run { [self] in
             start(version, place, log, source, reserveAccess)
         }
         guard let fetch else { return failed(.busy, "too many fetches wait") }
@@ -111,7 +125,7 @@ final class ObjectFetcher: @unchecked Sendable {
             let failure = StorageFailure(.unreachable, "no node has device \(source), or this one not \(device)")
             return eventLoop.makeSucceededFuture(Array(repeating: .failed(failure), count: versions.count))
         }
-        let fetch = batches.run { [self] in
+        let fetch = gates(of: device, log).batches.run { [self] in
             ObjectBatch(
                 versions, policy: policy, to: device, log, from: source, on: node, server: server, fetcher: self,
                 eventLoop: eventLoop

@@ -61,7 +61,8 @@ package final class ObjectReplicator: @unchecked Sendable {
     private let damage: DamageRepair
     private let fragments: FragmentSettings?
     private let fragmentScan: FragmentScan
-    private let clients: ClientPace
+    private var paces: [UInt16: ClientPace] = [:]
+    private let lanes: DeviceLanes
     private var current = Figures()
     private let shared = Mutex(Figures())
     private let remainders = Mutex<[UInt16: Remainder]>([:])
@@ -72,8 +73,8 @@ package final class ObjectReplicator: @unchecked Sendable {
     /// Key spaces of the pass under way whose rings name removed devices. They cannot settle until devices are added, and
     /// must not keep the other policies from settling.
     private var shortSpaces: Set<UInt8> = []
-    /// Copies of the device under way that were damaged when others were met.
-    private var damaged: Set<PathHash> = []
+    /// Copies of each device under way that were damaged when others were met.
+    private var damaged: [UInt16: Set<PathHash>] = [:]
 
     /// - Parameters:
     ///   - ringsVersion: never newer than what `rings` answers next.
@@ -94,7 +95,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         self.eventLoop = eventLoop
         self.logger = logger
         passes = PassSchedule(on: eventLoop, interval: interval)
-        clients = ClientPace(on: eventLoop) { [server] in server.clientRequestCount }
+        lanes = DeviceLanes(on: eventLoop)
         self.rings = rings
         self.ringsVersion = ringsVersion
         fetcher = ObjectFetcher(
@@ -143,26 +144,35 @@ package final class ObjectReplicator: @unchecked Sendable {
         current.differingPartitions = 0
         current.misplacedObjects = 0
         current.isComplete = true
-        unfinished = []
-        control.beginPass(total: nil)
+        if lanes.isIdle { control.beginPass(total: nil) }
+        shortSpaces = Set(rings().keys.filter(lacksDevices))
+        let devices = server.devices
+        remainders.withLock { $0 = $0.filter { devices[$0.key] != nil } }
+        settled.withLock { $0 = $0.filter { devices[$0.key] != nil } }
+        return lanes.run(devices) { pass($0, $1) }.map { [self] in
+            current.passes += 1
+            fetcher.reconstructor?.endPass()
+            if lanes.isIdle { control.endPass() } else { current.isComplete = false }
+            publish()
+        }
+    }
+
+    private func pass(_ device: UInt16, _ log: DeviceLog) -> EventLoopFuture<Void> {
+        unfinished.remove(device)
         let began = eventLoop.now
         let version = ringsVersion()
-        let rings = rings()
-        shortSpaces = Set(rings.keys.filter(lacksDevices))
-        let devices = server.devices.keys.sorted()
-        let work = devices.flatMap { device in
-            rings.keys.sorted().map { (device: device, policy: $0) }
-        }
-        return BoundedTasks.run(work.count, width: 1, on: eventLoop) { [self] index in
-            let (device, policy) = work[index]
-            guard let ring = rings[policy], let log = server.devices[device], !passes.isStopped else {
+        let rings = rings().sorted { $0.key < $1.key }
+        let wasShort = !shortSpaces.isEmpty
+        return BoundedTasks.run(rings.count, width: 1, on: eventLoop) { [self] index in
+            let (policy, ring) = rings[index]
+            guard server.devices[device] === log, !log.isAvoided, !passes.isStopped else {
                 unfinished.insert(device)
                 return eventLoop.makeSucceededVoidFuture()
             }
-            damaged = []
-            return compare(device, log, policy, ring).flatMap { [self] alike in
+            damaged[device] = nil
+            return backfill(device, log, policy, ring).flatMap { [self] in compare(device, log, policy, ring) }.flatMap { [self] alike in
                 giveAway(device, log, policy, ring).assumeIsolated().flatMap { [self] in
-                    damage.retry(damaged, policy: policy, on: device)
+                    damage.retry(damaged[device] ?? [], policy: policy, on: device)
                 }.nonisolated().flatMap { [self] in
                     scanFragments(device, log, space: policy)
                 }.flatMap { [self] in
@@ -171,15 +181,28 @@ package final class ObjectReplicator: @unchecked Sendable {
                         device, log, policy: policy, ring, ringsVersion: version,
                         partitions: ring.firstPlaces(of: device, in: alike))
                 }
-            }
+            }.recover { [self] _ in unfinished.insert(device) }
         }.map { [self] in
-            current.passes += 1
-            fetcher.reconstructor?.endPass()
-            noteEnd(of: devices, version, began)
-            if shortSpaces.isEmpty { forgetLosses(on: devices.filter { !unfinished.contains($0) }) }
-            control.endPass()
-            publish()
+            guard server.devices[device] === log else { return }
+            let isDone = !unfinished.contains(device)
+            remainders.withLock { $0[device, default: Remainder()].settledVersion = isDone ? version : nil }
+            settled.withLock { $0[device] = isDone ? (version, began) : nil }
+            if isDone, !wasShort, shortSpaces.isEmpty { forgetLosses(on: [device]) }
         }
+    }
+
+    private func backfill(_ device: UInt16, _ log: DeviceLog, _ policy: UInt8, _ ring: Ring) -> EventLoopFuture<Void> {
+        guard log.isBehind, !Fragment.isSpace(policy) else { return eventLoop.makeSucceededVoidFuture() }
+        control.note(activity: "backfills device \(device)")
+        return Backfill(device, log, policy: policy, ring, server: server, on: eventLoop) { [self] in
+            fetch($0, policy, to: device, from: $1, clients: $2)
+        }.run()
+    }
+
+    private func clients(of device: UInt16) -> ClientPace {
+        let pace = paces[device] ?? ClientPace(on: eventLoop) { [server] in server.clientRequestCount }
+        paces[device] = pace
+        return pace
     }
 
     private func lacksDevices(space: UInt8) -> Bool {
@@ -209,21 +232,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         // Of objects with one replica nobody else has anything.
         guard rings().values.allSatisfy({ $0.replicaCount > 1 }) else { return }
         for log in devices.compactMap({ server.devices[$0] }) {
-            server.workers.submit(inBackground: true) { _ in log.forgetLosses() }
-        }
-    }
-
-    private func noteEnd(of devices: [UInt16], _ version: UInt64, _ began: NIODeadline) {
-        remainders.withLock { remainders in
-            remainders = remainders.filter { devices.contains($0.key) }
-            for device in devices {
-                remainders[device, default: Remainder()].settledVersion =
-                    unfinished.contains(device) ? nil : version
-            }
-        }
-        settled.withLock { settled in
-            let done = devices.filter { !unfinished.contains($0) }
-            settled = Dictionary(uniqueKeysWithValues: done.map { ($0, (version, began)) })
+            log.workers.submit(inBackground: true) { log.forgetLosses() }
         }
     }
 
@@ -251,7 +260,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         _ device: UInt16, _ log: DeviceLog, _ policy: UInt8, _ ring: Ring
     ) -> EventLoopFuture<[UInt32: Int]> {
         let behind = log.behind(.objects(policy))
-        return server.workers.run(on: eventLoop) {
+        return log.workers.run(on: eventLoop) {
             // And with those whose place the device took, other partitions of which it may share.
             var left: [UInt16: [UInt32]] = [:]
             for case (let partition, let source?) in behind { left[source, default: []].append(partition) }
@@ -282,8 +291,8 @@ package final class ObjectReplicator: @unchecked Sendable {
             }
             let comparison = PairComparison(
                 own: device, other: other, policy: policy, partPower: ring.partPower, isSuccessor: isSuccessor,
-                log: log, node: node, workers: server.workers, on: eventLoop
-            ) { [self] versions in fetch(versions, policy, to: device, from: other) }
+                log: log, node: node, on: eventLoop
+            ) { [self] versions in fetch(versions, policy, to: device, from: other, clients: clients(of: device)) }
             return comparison.run(shared).assumeIsolated().map { [self] in
                 for partition in shared where !comparison.unsettled.contains(partition) {
                     guard let source = behind[partition] else { continue }
@@ -295,7 +304,7 @@ package final class ObjectReplicator: @unchecked Sendable {
                         agreed[partition, default: 0] += 1
                     }
                 }
-                damaged.formUnion(comparison.damaged)
+                damaged[device, default: []].formUnion(comparison.damaged)
                 if !isSuccessor { for partition in comparison.alike { alike[partition, default: 0] += 1 } }
                 current.differingPartitions += Int64(comparison.differingPartitions)
                 if !comparison.unsettled.isEmpty { noteUnfinished(device, in: policy) }
@@ -306,7 +315,7 @@ package final class ObjectReplicator: @unchecked Sendable {
             let caughtUp = Set(agreed.filter { $0.value >= needed }.keys)
             let found = alike
             guard !caughtUp.isEmpty else { return eventLoop.makeSucceededFuture(found) }
-            return server.workers.run(on: eventLoop) {
+            return log.workers.run(on: eventLoop) {
                 try log.caughtUp(.objects(policy), caughtUp)
             }.flatMapErrorThrowing { [logger] error in
                 logger.error("Failed to record that a device has caught up", metadata: ["error": "\(error)"])
@@ -316,7 +325,7 @@ package final class ObjectReplicator: @unchecked Sendable {
 
     /// What of it could not be brought.
     private func fetch(
-        _ versions: [ReplicaVersion], _ policy: UInt8, to device: UInt16, from source: UInt16
+        _ versions: [ReplicaVersion], _ policy: UInt8, to device: UInt16, from source: UInt16, clients: ClientPace
     ) -> EventLoopFuture<[PathHash]> {
         var missing: [PathHash] = []
         var rest = versions[...]
@@ -353,7 +362,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         let isExcused = shortSpaces.contains(policy) && ring.devices.contains { $0?.id == Int(device) && $0?.weight != 0 }
         let misplaced = MisplacedObjects(
             device: device, policy: policy, ring: ring, log: log, server: server, fetcher: fetcher, control: control,
-            clients: clients, on: eventLoop
+            clients: clients(of: device), on: eventLoop
         ) { [self] misplaced in
             guard !isExcused else { return }
             remainders.withLock {
@@ -364,7 +373,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         return misplaced.run().map { [self] in
             current.evictedObjects += Int64(misplaced.evicted)
             current.misplacedObjects += misplaced.left
-            damaged.formUnion(misplaced.irreplaceable)
+            damaged[device, default: []].formUnion(misplaced.irreplaceable)
             if misplaced.left > 0 || !misplaced.isComplete {
                 current.isComplete = false
                 if !isExcused { unfinished.insert(device) }

@@ -14,19 +14,19 @@ extension ObjectServer {
         }
         // Clients wait for `hasLeft`, just when the background is busy giving partitions away.
         let isAwaited = query.mustBeForeign && query.partitions.count == 1
-        answer(call, inBackground: !isAwaited) { () throws(DeviceLogError) in .digests(try log.digests(query)) }
+        log.reply(to: call, inBackground: !isAwaited) { .replication(.digests(try log.digests(query))) }
     }
 
     func versions(_ query: VersionQuery, call: ServerCall) {
         guard let log = device(query.device, call: call), areValid(query.partitions, query.partPower, call) else {
             return
         }
-        answer(call) { () throws(DeviceLogError) in .versions(try log.versions(query)) }
+        log.reply(to: call, inBackground: true) { .replication(.versions(try log.versions(query))) }
     }
 
     func versions(_ query: RangeQuery, call: ServerCall) {
         guard let log = device(query.device, call: call) else { return }
-        answer(call) { () throws(DeviceLogError) in .versions(try log.versions(query)) }
+        log.reply(to: call, inBackground: true) { .replication(.versions(try log.versions(query))) }
     }
 
     private func areValid(_ partitions: [UInt32], _ partPower: UInt8, _ call: ServerCall) -> Bool {
@@ -39,21 +39,7 @@ extension ObjectServer {
     func objects(_ query: ObjectsQuery, call: ServerCall) {
         guard let log = device(query.device, call: call) else { return }
         // Many small reads: one thread would make them wait for each other.
-        answer(call, inBackground: false) { .objects(log.replicaObjects(query)) }
-    }
-
-    /// Answers from a worker: walks over the index may wait for the disk.
-    private func answer(
-        _ call: ServerCall, inBackground: Bool = true,
-        _ body: @escaping @Sendable () throws(DeviceLogError) -> ReplicationReply
-    ) {
-        workers.submit(inBackground: inBackground) { _ in
-            let reply: StorageReply
-            do throws(DeviceLogError) { reply = .replication(try body()) } catch {
-                reply = .failed(StorageFailure(error))
-            }
-            call.eventLoop.execute { call.reply(reply) }
-        }
+        log.reply(to: call, inBackground: false) { .replication(.objects(log.replicaObjects(query))) }
     }
 }
 

@@ -16,7 +16,6 @@ final class PairComparison: @unchecked Sendable {
     private let isSuccessor: Bool
     private let log: DeviceLog
     private let node: any StorageNode
-    private let workers: WorkerPool
     private let eventLoop: any EventLoop
     /// Brings what is newer there; its future says what of it did not come.
     private let bring: ([ReplicaVersion]) -> EventLoopFuture<[PathHash]>
@@ -38,7 +37,7 @@ final class PairComparison: @unchecked Sendable {
 
     init(
         own: UInt16, other: UInt16, policy: UInt8, partPower: Int, isSuccessor: Bool, log: DeviceLog,
-        node: any StorageNode, workers: WorkerPool, page: Int = VersionQuery.maximumLimit,
+        node: any StorageNode, page: Int = VersionQuery.maximumLimit,
         on eventLoop: any EventLoop,
         bring: @escaping ([ReplicaVersion]) -> EventLoopFuture<[PathHash]>
     ) {
@@ -49,7 +48,6 @@ final class PairComparison: @unchecked Sendable {
         self.isSuccessor = isSuccessor
         self.log = log
         self.node = node
-        self.workers = workers
         self.page = page
         self.eventLoop = eventLoop
         self.bring = bring
@@ -67,7 +65,7 @@ final class PairComparison: @unchecked Sendable {
             mustBeForeign: isSuccessor)
         let asked = node.ask(.replication(.digests(query)), within: Self.timeout, on: eventLoop)
         query.device = own
-        let counted = workers.run(on: eventLoop) { [log, query] in try log.digests(query) }
+        let counted = log.workers.run(on: eventLoop) { [log, query] in try log.digests(query) }
         return asked.and(counted).flatMap { [self] reply, own in
             guard case .replication(.digests(let theirs)) = reply, theirs.count == own.count else {
                 unsettled.formUnion(partitions)
@@ -93,7 +91,7 @@ final class PairComparison: @unchecked Sendable {
             limit: page)
         let asked = node.versions(query, within: Self.timeout, on: eventLoop)
         query.device = own
-        let walked = workers.run(on: eventLoop) { [log, query] in try log.versions(query) }
+        let walked = log.workers.run(on: eventLoop) { [log, query] in try log.versions(query) }
         return asked.and(walked).flatMap { [self] reply, own in
             guard case .replication(.versions(let theirs)) = reply, theirs.isWhole || !theirs.versions.isEmpty else {
                 unsettled.formUnion(partitions)

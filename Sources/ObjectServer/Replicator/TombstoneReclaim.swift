@@ -69,7 +69,7 @@ final class TombstoneReclaim: @unchecked Sendable {
         _ device: UInt16, _ log: DeviceLog, policy: UInt8, _ ring: Ring, _ partitions: [UInt32], before: Timestamp,
         from first: PathHash
     ) -> EventLoopFuture<Void> {
-        let walk = server.workers.run(on: eventLoop) {
+        let walk = log.workers.run(on: eventLoop) {
             try log.tombstones(policy, ring.partPower, partitions, before: before, from: first)
         }
         return walk.flatMap { [self] page in
@@ -136,23 +136,19 @@ extension ObjectServer {
 
     func reclaim(_ reclaim: ReclaimTombstones, call: ServerCall) {
         guard let log = device(reclaim.device, call: call) else { return }
-        workers.submit { [self] _ in
+        log.workers.run(on: call.eventLoop, inBackground: false) {
             // The index is asked on a worker; what is no tombstone of that time any more stays.
-            let tombstones = reclaim.tombstones.filter { tombstone in
+            reclaim.tombstones.filter { tombstone in
                 let version = try? log.version(of: ObjectKey(policy: reclaim.policy, hash: tombstone.hash))
                 return version?.kind == .tombstone && version?.timestamp == tombstone.timestamp.rawValue
             }
-            call.eventLoop.execute { [self] in
-                let outcomes = tombstones.map { tombstone in
-                    evict(
-                        ObjectKey(policy: reclaim.policy, hash: tombstone.hash), tombstone.timestamp, log,
-                        on: call.eventLoop)
-                }
-                EventLoopFuture.whenAllSucceed(outcomes, on: call.eventLoop).whenSuccess { outcomes in
-                    call.reply(.replication(.reclaimed(outcomes.count { $0 })))
-                }
+        }.flatMap { [self] tombstones in
+            let outcomes = tombstones.map { tombstone in
+                evict(ObjectKey(policy: reclaim.policy, hash: tombstone.hash), tombstone.timestamp, log, on: call.eventLoop)
             }
-        }
+            return EventLoopFuture.whenAllSucceed(outcomes, on: call.eventLoop)
+        }.map { StorageReply.replication(.reclaimed($0.count { $0 })) }
+            .recover { .failed(StorageFailure(ofJob: $0)) }.whenSuccess { call.reply($0) }
     }
 
     /// Has a device give up what it has of a time; whether it did.

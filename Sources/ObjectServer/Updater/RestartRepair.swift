@@ -31,7 +31,9 @@ final class RestartRepair: @unchecked Sendable {
     private let server: ObjectServer
     private let eventLoop: any EventLoop
     private let places: Places
-    private var waiting: [(key: ObjectKey, device: UInt16, log: DeviceLog)]
+    private let device: UInt16
+    private let log: DeviceLog
+    private var waiting: [ObjectKey]
     private var next = 0
     private var underWay = 0
 
@@ -49,18 +51,18 @@ final class RestartRepair: @unchecked Sendable {
 
     private let onEnd: () -> Void
 
-    init(_ server: ObjectServer, _ eventLoop: any EventLoop, _ places: Places, onEnd: @escaping () -> Void) {
+    init(
+        _ server: ObjectServer, _ device: UInt16, _ log: DeviceLog, _ eventLoop: any EventLoop, _ places: Places,
+        onEnd: @escaping () -> Void
+    ) {
         self.onEnd = onEnd
         self.server = server
         self.eventLoop = eventLoop
         self.places = places
-        waiting = []
-        for (device, log) in server.devices {
-            var known: Set<ObjectKey> = []
-            for key in log.takeUnconfirmedAfterRestart() where known.insert(key).inserted {
-                waiting.append((key, device, log))
-            }
-        }
+        self.device = device
+        self.log = log
+        var known: Set<ObjectKey> = []
+        waiting = log.takeUnconfirmedAfterRestart().filter { known.insert($0).inserted }
     }
 
     func start() {
@@ -70,25 +72,36 @@ final class RestartRepair: @unchecked Sendable {
     private func goOn() {
         // Others have their turn on the loop between two objects.
         while underWay < Self.maximumUnderWay, next < waiting.count {
-            let (key, device, log) = waiting[next]
+            let key = waiting[next]
             next += 1
             underWay += 1
-            eventLoop.execute { [self] in repair(key, device, log) }
+            eventLoop.execute { [self] in repair(key) }
         }
         guard next == waiting.count, underWay == 0 else { return }
         waiting = []
         next = 0
-        for log in server.devices.values { log.confirmRestart() }
+        log.confirmRestart()
         onEnd()
     }
 
-    private func repair(_ key: ObjectKey, _ device: UInt16, _ log: DeviceLog) {
+    private func repair(_ key: ObjectKey) {
+        log.workers.run(on: eventLoop, inBackground: false) { [self] in newest(key, device, log) }.whenComplete { [self] result in
+            switch result {
+            case .success(let found): repair(key, found)
+            // The next start finds them again.
+            case .failure where server.devices[device] !== log: return
+            case .failure: eventLoop.scheduleTask(in: .seconds(1)) { [self] in repair(key) }
+            }
+        }
+    }
+
+    private func repair(_ key: ObjectKey, _ found: Newest?) {
         let calls = Calls { [self] in
             underWay -= 1
             goOn()
         }
         calls.begin()
-        if let found = newest(key, device, log) {
+        if let found {
             announce(found.row, log, calls)
             for replica in places.replicas(key.hash, key.policy, found.row.table.hash) where replica.device != device {
                 compare(replica, key, found, device, log, calls)
@@ -131,7 +144,7 @@ final class RestartRepair: @unchecked Sendable {
             }
             guard known < found.timestamp else { return }
             let row = RowTarget(device: replica.container, container: found.row.table.hash)
-            if let write = write(found, key, at: address, row, log) {
+            if let write = write(found, at: address, row) {
                 send(write, to: node, calls) { _ in }
             } else {
                 let fetch = FetchObjects(
@@ -166,19 +179,15 @@ final class RestartRepair: @unchecked Sendable {
         }
     }
 
-    private func write(
-        _ found: Newest, _ key: ObjectKey, at address: ObjectAddress, _ row: RowTarget, _ log: DeviceLog
-    ) -> StorageRequest? {
+    private func write(_ found: Newest, at address: ObjectAddress, _ row: RowTarget) -> StorageRequest? {
         if found.isDeleted {
             return .deleteObject(
                 DeleteObject(address: address, timestamp: found.timestamp, row: row, name: found.row.row.name))
         }
-        guard case .live(let object) = try? log.object(key, mayBlock: true), object.timestamp == object.dataTimestamp,
-            object.timestamp == found.timestamp.rawValue, case .inline(let body) = object.body
-        else { return nil }
+        guard let (head, body) = found.small else { return nil }
         return .putObject(
             PutObject(
-                address: address, timestamp: found.timestamp, condition: .none, row: row, head: object.metadata,
+                address: address, timestamp: found.timestamp, condition: .none, row: row, head: head,
                 body: body))
     }
 
@@ -187,12 +196,10 @@ final class RestartRepair: @unchecked Sendable {
         _ receive: @escaping (StorageReply) -> Void
     ) {
         calls.begin()
-        let receiver = SentRow { reply in
+        node.ask(request, within: ObjectServer.rowTimeout, on: eventLoop).assumeIsolated().whenSuccess { reply in
             receive(reply)
             calls.end()
         }
-        node.call(
-            request, deadline: eventLoop.now + ObjectServer.rowTimeout, on: eventLoop, receiver: receiver, tag: 0)
     }
 
     // MARK: What this device has
@@ -201,9 +208,11 @@ final class RestartRepair: @unchecked Sendable {
         var timestamp: Timestamp
         var isDeleted: Bool
         var row: PutRow
+        /// Set if the whole write fits into one message.
+        var small: (head: ByteBuffer, body: ByteBuffer)?
     }
 
-    /// The newest record of an object; nil when it is no business of a listing's.
+    /// The newest record of an object; nil when it is no business of a listing's. Blocks.
     private func newest(_ key: ObjectKey, _ device: UInt16, _ log: DeviceLog) -> Newest? {
         if let metadata = try? log.tombstoneMetadata(key) {
             guard metadata.readableBytes > 0, let update = try? PendingUpdate(decoding: metadata) else { return nil }
@@ -215,7 +224,13 @@ final class RestartRepair: @unchecked Sendable {
         else { return nil }
         let timestamp = Timestamp(rawValue: object.timestamp)
         let row = PutRow(TableRow(object: head, policy: key.policy, timestamp: timestamp), to: target)
-        return Newest(timestamp: timestamp, isDeleted: false, row: row)
+        var found = Newest(timestamp: timestamp, isDeleted: false, row: row)
+        if object.timestamp == object.dataTimestamp, case .live(let whole) = try? log.object(key, mayBlock: true),
+            whole.timestamp == object.timestamp, case .inline(let body) = whole.body
+        {
+            found.small = (whole.metadata, body)
+        }
+        return found
     }
 
     /// Calls back once when all that began has ended.

@@ -17,14 +17,13 @@ package final class Updater: @unchecked Sendable {
     private let places: RestartRepair.Places
     /// Counts the rows that are sent.
     package let control: WorkerControl
-    private let clients: ClientPace
     private var task: RepeatedTask?
-    private var isSending = false
     private var restart: EventLoopPromise<Void>?
-    /// Whether the writes that the last end cut off are seen to.
-    private var isRepaired = false
-    /// When the last pass began that has left no row waiting.
-    private let settled = Mutex<NIODeadline?>(nil)
+    private let lanes: DeviceLanes
+    /// The devices that have been seen, and whether the writes that their last end cut off are seen to.
+    private var repairs: [UInt16: (log: DeviceLog, isDone: Bool)] = [:]
+    /// For each device, when the last pass began that has left no row waiting.
+    private let settled = Mutex<[UInt16: NIODeadline]>([:])
 
     private struct Item {
         var log: DeviceLog
@@ -46,7 +45,7 @@ package final class Updater: @unchecked Sendable {
         self.eventLoop = eventLoop
         self.logger = logger
         control = WorkerControl(name: "updater", unit: .objects)
-        clients = ClientPace(on: eventLoop) { [server] in server.clientRequestCount }
+        lanes = DeviceLanes(on: eventLoop)
         places = RestartRepair.Places(rowTarget: rowTarget, replicas: replicas)
     }
 
@@ -57,10 +56,7 @@ package final class Updater: @unchecked Sendable {
         let promise = eventLoop.makePromise(of: Void.self)
         eventLoop.execute { [self] in
             restart = promise
-            RestartRepair(server, eventLoop, places) { [self] in
-                isRepaired = true
-                endRestart()
-            }.start()
+            repairNewDevices()
             eventLoop.scheduleTask(in: Self.restartPatience) { [self] in endRestart() }
             task = eventLoop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: Self.pause) { [self] _ in
                 sendPending()
@@ -70,7 +66,27 @@ package final class Updater: @unchecked Sendable {
     }
 
     /// Since when every row that this node's objects had to tell is told; nil while there is no such time. From any thread.
-    package var settledSince: NIODeadline? { settled.withLock { $0 } }
+    package var settledSince: NIODeadline? {
+        let devices = server.devices.keys
+        let times = settled.withLock { settled in devices.compactMap { settled[$0] } }
+        return times.count == devices.count ? times.min() : nil
+    }
+
+    private func repairNewDevices() {
+        let devices = server.devices
+        let new = devices.filter { repairs[$0.key]?.log !== $0.value }.sorted { $0.key < $1.key }
+        repairs = repairs.filter { devices[$0.key] != nil }
+        for (device, log) in new {
+            repairs[device] = (log, false)
+            settled.withLock { $0[device] = nil }
+        }
+        for (device, log) in new {
+            RestartRepair(server, device, log, eventLoop, places) { [self] in
+                if repairs[device]?.log === log { repairs[device]?.isDone = true }
+                if repairs.values.allSatisfy(\.isDone) { endRestart() }
+            }.start()
+        }
+    }
 
     private func endRestart() {
         restart?.succeed()
@@ -87,36 +103,38 @@ package final class Updater: @unchecked Sendable {
 
     /// What was not taken waits for the next round; when all was, and there may be more, that begins at once.
     private func sendPending() {
-        guard !isSending, task != nil else { return }
-        var items: [Item] = []
-        var hasMore = false
+        guard task != nil else { return }
+        repairNewDevices()
+        if lanes.isIdle { control.beginPass(total: nil) }
+        lanes.run(server.devices) { device, log in
+            let done = eventLoop.makePromise(of: Void.self)
+            sendPending(of: device, log, ClientPace(on: eventLoop) { [server] in server.clientRequestCount }, done)
+            return done.futureResult
+        }.whenSuccess { [self] in if lanes.isIdle { control.endPass() } }
+    }
+
+    private func sendPending(of device: UInt16, _ log: DeviceLog, _ clients: ClientPace, _ done: EventLoopPromise<Void>) {
+        let isRepaired = repairs[device]?.log === log && repairs[device]?.isDone == true
         let began = isRepaired && server.rowsWithoutRoom.load(ordering: .acquiring) == 0 ? eventLoop.now : nil
-        var isEverythingTaken = true
-        for (_, log) in server.devices.sorted(by: { $0.key < $1.key }) {
-            guard let pending = try? log.pendingUpdates(limit: Self.batch) else {
-                isEverythingTaken = false
-                continue
+        log.workers.run(on: eventLoop, inBackground: false) { try log.pendingUpdates(limit: Self.batch) }.assumeIsolated().whenComplete { [self] result in
+            guard let pending = try? result.get() else { return done.succeed() }
+            let steps = pending.map { Item(log: log, id: $0.id, payload: $0.payload) }.parts(of: Self.width)
+            var isEverythingTaken = true
+            BoundedTasks.run(
+                steps.count, width: 1, on: eventLoop,
+                pause: { [self] in control.timeToNextStep() ?? clients.timeToNextStep() }
+            ) { [self] index in
+                clients.step {
+                    EventLoopFuture.whenAllSucceed(steps[index].map { send($0) }, on: eventLoop).assumeIsolated().map {
+                        if $0.contains(false) { isEverythingTaken = false }
+                    }.nonisolated()
+                }
+            }.assumeIsolated().whenSuccess { [self] in
+                guard isEverythingTaken else { return done.succeed() }
+                guard pending.count < Self.batch else { return sendPending(of: device, log, clients, done) }
+                if let began, repairs[device]?.log === log { settled.withLock { $0[device] = began } }
+                done.succeed()
             }
-            items += pending.map { Item(log: log, id: $0.id, payload: $0.payload) }
-            if pending.count == Self.batch { hasMore = true }
-        }
-        control.beginPass(total: Int64(items.count))
-        isSending = true
-        let steps = items.parts(of: Self.width)
-        BoundedTasks.run(
-            steps.count, width: 1, on: eventLoop,
-            pause: { [self] in control.timeToNextStep() ?? clients.timeToNextStep() }
-        ) { [self] index in
-            clients.step {
-                EventLoopFuture.whenAllSucceed(steps[index].map { send($0) }, on: eventLoop).assumeIsolated().map {
-                    if $0.contains(false) { isEverythingTaken = false }
-                }.nonisolated()
-            }
-        }.assumeIsolated().whenSuccess { [self] in
-            isSending = false
-            control.endPass()
-            if isEverythingTaken, !hasMore, let began { settled.withLock { $0 = began } }
-            if hasMore, isEverythingTaken { sendPending() }
         }
     }
 
@@ -171,7 +189,7 @@ extension ObjectServer {
         submit(.pending(payload: row.encoded()), to: log, on: eventLoop) { [self] outcome in
             switch outcome {
             case .stored: if let position { log.confirm(position) }
-            case .failed(.full), .failed(.busy):
+            case .failed(.full), .failed(.busy), .failed(.unresponsive):
                 rowsWithoutRoom.add(1, ordering: .releasing)
                 eventLoop.assumeIsolated().scheduleTask(in: Self.roomPause) { [self] in
                     keep(row, of: position, in: log, on: eventLoop) { [self] _ in
@@ -196,15 +214,6 @@ extension ObjectServer {
             }
         }
     }
-}
-
-/// Hears of one reply.
-final class SentRow: CallReceiver {
-    private let onReply: (StorageReply) -> Void
-
-    init(onReply: @escaping (StorageReply) -> Void) { self.onReply = onReply }
-
-    func received(_ reply: StorageReply, tag: Int) { onReply(reply) }
 }
 
 /// A write whose failure only means that it is tried again at the next round.

@@ -34,8 +34,13 @@ package struct MountTable {
         return mounted.mountPoints.contains(wanted) ? nil : wanted
     }
 
+    /// The mount point that this directory is on now, unless that is the root.
+    package static func currentMount(of directory: String) -> String? { mounted.mountPoint(of: resolved(directory)) }
+
+    package static func isMounted(_ mountPoint: String) -> Bool { mounted.mountPoints.contains(mountPoint) }
+
     /// Follows the symbolic links in the part of the path that exists.
-    static func resolved(_ path: String) -> String {
+    package static func resolved(_ path: String) -> String {
         if let real = realpath(path, nil) {
             defer { free(real) }
             return String(cString: real)

@@ -18,6 +18,7 @@ extension ReplicationRequest {
         case tablePasses = 13
         case deletedRows = 14
         case reclaimRows = 15
+        case walk = 16
     }
 
     func encode(into buffer: inout ByteBuffer) {
@@ -42,6 +43,10 @@ extension ReplicationRequest {
         case .objects(let query):
             buffer.writeMultipleIntegers(Kind.objects.rawValue, query.device, query.policy)
             buffer.write(query.hashes)
+        case .walk(let query):
+            buffer.writeMultipleIntegers(Kind.walk.rawValue, query.device, query.policy, query.partPower)
+            buffer.write(query.partitions)
+            buffer.writeInteger(query.position)
         case .passes: buffer.writeInteger(Kind.passes.rawValue)
         case .reclaim(let reclaim):
             buffer.writeMultipleIntegers(Kind.reclaim.rawValue, reclaim.device, reclaim.policy)
@@ -114,6 +119,11 @@ extension ReplicationRequest {
                 ObjectsQuery(
                     device: try reader.integer(), policy: try reader.integer(),
                     hashes: try reader.hashes(atMost: ObjectsQuery.maximumHashes)))
+        case .walk:
+            self = .walk(
+                WalkQuery(
+                    device: try reader.integer(), policy: try reader.integer(), partPower: try reader.partPower(),
+                    partitions: try reader.partitions(), position: try reader.integer()))
         case .passes: self = .passes
         case .reclaim:
             var reclaim = ReclaimTombstones(
@@ -159,6 +169,7 @@ extension ReplicationReply {
         case objects = 6
         case passes = 7
         case reclaimed = 8
+        case walked = 9
     }
 
     func encode(into buffer: inout ByteBuffer) {
@@ -176,6 +187,9 @@ extension ReplicationReply {
                 buffer.write(version.timestamp)
                 buffer.writeInteger(version.kind.rawValue)
             }
+        case .walked(let versions, let next):
+            buffer.writeMultipleIntegers(Kind.walked.rawValue, next)
+            Self.versions(VersionPage(versions: versions, isWhole: true)).encode(into: &buffer)
         case .fetched(let flags):
             buffer.writeInteger(Kind.fetched.rawValue)
             buffer.writeInteger(UInt32(flags.count))
@@ -219,12 +233,11 @@ extension ReplicationReply {
             digests.reserveCapacity(count)
             for _ in 0..<count { digests.append(try reader.integer()) }
             self = .digests(digests)
-        case .versions:
-            var page = VersionPage(versions: [], isWhole: try reader.flag())
-            let count = try reader.elements(atMost: VersionQuery.maximumLimit, size: 25)
-            page.versions.reserveCapacity(count)
-            for _ in 0..<count { page.versions.append(try reader.replicaVersion()) }
-            self = .versions(page)
+        case .versions: self = .versions(try reader.versionPage())
+        case .walked:
+            let next = try reader.integer(UInt64.self)
+            guard try reader.integer(UInt8.self) == Kind.versions.rawValue else { throw .malformed("walk") }
+            self = .walked(try reader.versionPage().versions, next: next)
         case .fetched:
             let count = try reader.elements(atMost: FetchObjects.maximumHashes, size: 1)
             var flags: [Bool] = []
@@ -398,5 +411,15 @@ extension WireReader {
         let number = try integer(UInt8.self)
         guard let kind = ReplicaVersion.Kind(rawValue: number) else { throw .malformed("version kind \(number)") }
         return ReplicaVersion(hash: hash, timestamp: timestamp, kind: kind)
+    }
+}
+
+extension WireReader {
+    fileprivate mutating func versionPage() throws(WireError) -> VersionPage {
+        var page = VersionPage(versions: [], isWhole: try flag())
+        let count = try elements(atMost: VersionQuery.maximumLimit, size: 25)
+        page.versions.reserveCapacity(count)
+        for _ in 0..<count { page.versions.append(try replicaVersion()) }
+        return page
     }
 }

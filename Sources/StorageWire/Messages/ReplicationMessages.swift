@@ -23,6 +23,7 @@ package enum ReplicationRequest: Equatable, Sendable {
     /// As `readTable` and `listTable`, of what the device itself has, also while it is behind. Answered in the same way.
     case head(TableAddress)
     case list(ListTable)
+    case walk(WalkQuery)
 }
 
 /// The answers.
@@ -39,6 +40,27 @@ package enum ReplicationReply: Equatable, Sendable {
     case reclaimed(Int)
     case tables(TablePage)
     case rows(RowDigestPage)
+    /// Objects in the order of the log, and the position of the next page; 0 at the end.
+    case walked([ReplicaVersion], next: UInt64)
+}
+
+/// Asks for the objects of some partitions in the order in which a device has them on its disk.
+package struct WalkQuery: Equatable, Sendable {
+    package var device: UInt16
+    package var policy: UInt8
+    package var partPower: UInt8
+    /// At most `DigestQuery.maximumPartitions`.
+    package var partitions: [UInt32]
+    /// 0 for the first page, which is empty and the last if the device would rather seek.
+    package var position: UInt64
+
+    package init(device: UInt16, policy: UInt8, partPower: UInt8, partitions: [UInt32], position: UInt64 = 0) {
+        self.device = device
+        self.policy = policy
+        self.partPower = partPower
+        self.partitions = partitions
+        self.position = position
+    }
 }
 
 /// Asks for the digests of partitions: XOR over what a device has of them.

@@ -144,8 +144,8 @@ package struct StorageFailure: Error, Equatable, Sendable {
 package struct DeviceStatus: Equatable, Sendable {
     package var device: UInt16
     package var name: String
-    /// "ok", "read-only", "index damaged" until its node starts again, "full", or "behind" until it has everything of the partitions that it lately
-    /// belongs to.
+    /// The first that applies of "hung", "read-only", "failing", "slow", "index damaged", "full", "behind" (it lacks
+    /// some of its partitions), "audit overdue" and "ok".
     package var state: String
     package var totalBytes: Int64
     package var freeBytes: Int64

@@ -17,8 +17,9 @@ package struct WireVersion: RawRepresentable, Hashable, Comparable, Sendable, Cu
     package static let version8 = WireVersion(rawValue: 8)
     package static let version9 = WireVersion(rawValue: 9)
     package static let version10 = WireVersion(rawValue: 10)
+    package static let version11 = WireVersion(rawValue: 11)
     /// Those that this program speaks.
-    package static let spoken = version2...version10
+    package static let spoken = version2...version11
 
     package static func < (left: WireVersion, right: WireVersion) -> Bool { left.rawValue < right.rawValue }
 
@@ -76,6 +77,7 @@ extension ReplicationRequest {
         switch self {
         case .digests, .range, .fetch, .tables, .rows, .fetchTables, .head, .list: .version2
         case .versions, .objects, .passes, .reclaim, .tablePasses, .deletedRows, .reclaimRows: .version3
+        case .walk: .version11
         }
     }
 }

@@ -18,7 +18,12 @@ extension StorageNode {
         _ request: StorageRequest, within time: TimeAmount, on eventLoop: any EventLoop
     ) -> EventLoopFuture<StorageReply> {
         let promise = eventLoop.makePromise(of: StorageReply.self)
-        call(request, deadline: eventLoop.now + time, on: eventLoop, receiver: OneReply(promise), tag: 0)
+        let receiver = OneReply(promise)
+        call(request, deadline: eventLoop.now + time, on: eventLoop, receiver: receiver, tag: 0)
+        // Only links enforce deadlines, and a device of this process can hang too.
+        if self is LocalNode, !receiver.hasReply {
+            receiver.timeout = eventLoop.scheduleTask(in: time) { promise.succeed(.failed(StorageFailure(.deadline))) }
+        }
         return promise.futureResult
     }
 
@@ -40,7 +45,14 @@ private final class OneReply: CallReceiver {
 
     init(_ promise: EventLoopPromise<StorageReply>) { self.promise = promise }
 
-    func received(_ reply: StorageReply, tag: Int) { promise.succeed(reply) }
+    private(set) var hasReply = false
+    var timeout: Scheduled<Void>?
+
+    func received(_ reply: StorageReply, tag: Int) {
+        hasReply = true
+        timeout?.cancel()
+        promise.succeed(reply)
+    }
 }
 
 /// A call under way. To be used on its event loop only.

@@ -76,9 +76,9 @@ final class TestCluster: @unchecked Sendable {
             logs.append(log)
             let sinks = EventLoopSinks()
             let id = UInt16(device)
-            let containers = ContainerServer(devices: [id: log], workers: workers, sinks: sinks, logger: logger)
+            let containers = ContainerServer(devices: [id: log], sinks: sinks, logger: logger)
             let objects = ObjectServer(
-                devices: [id: log], nodes: directory, workers: workers, sinks: sinks,
+                devices: [id: log], nodes: directory, sinks: sinks,
                 rowsBeside: RowsBeside(
                     write: { containers.write($0, beside: $1, on: $2) }, stored: { containers.noteChange(of: $0) }),
                 logger: logger)
@@ -295,7 +295,8 @@ private final class BothServers: StorageHandler {
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
             .readRange,
             .reserveObject, .verifyObject, .replication(.digests), .replication(.versions), .replication(.fetch),
-            .replication(.objects), .replication(.range), .replication(.passes), .replication(.reclaim):
+            .replication(.objects), .replication(.range), .replication(.passes), .replication(.reclaim),
+            .replication(.walk):
             objects.handle(request, call: call)
         case .putRow, .updateTable, .restoreTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status,
             .workers, .setWorker,

@@ -46,6 +46,8 @@ package final class DirectoryLock: Sendable {
 
     deinit { close(descriptor) }
 
+    package func release() { flock(descriptor, LOCK_UN) }
+
     /// The process that holds the lock of a directory; nil when nobody does.
     ///
     /// This is how commands find out whether the store on a directory is running.

@@ -56,7 +56,8 @@ final class Run: Sendable {
         let count: Int?
         do {
             count =
-                mayBlock ? try file.read(into: buffer, at: offset) : try file.readIfCached(into: buffer, at: offset)
+                mayBlock && !EventLoopThread.isCurrent
+                ? try file.read(into: buffer, at: offset) : try file.readIfCached(into: buffer, at: offset)
         } catch {
             // A bad sector is as good as wrong bytes.
             throw error.errno == EIO ? .corrupt : DeviceLogError(error)

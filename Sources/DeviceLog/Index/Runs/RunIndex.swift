@@ -154,6 +154,16 @@ final class RunIndex: IndexStore, @unchecked Sendable {
         try find(IndexSpace.blobs.key(id)) { _ in true } ?? false
     }
 
+    func lastBlob(from first: UInt64) throws(DeviceLogError) -> UInt64? {
+        var last: UInt64?
+        try walk(.blobs, from: IndexSpace.blobs.key(first)) { (key, _) throws(DeviceLogError) in
+            guard key.count == 8 else { throw .corrupt }
+            last = UInt64(bigEndian: key.loadUnaligned(as: UInt64.self))
+            return true
+        }
+        return last
+    }
+
     private func find<Value>(
         _ key: [UInt8], _ decode: (UnsafeRawBufferPointer) -> Value?
     ) throws(DeviceLogError) -> Value? {
@@ -327,7 +337,8 @@ final class RunIndex: IndexStore, @unchecked Sendable {
             if let added { obsolete.append(added.number) }
             throw error
         }
-        current.withLock { $0 = version }
+        // The files of the old one are closed outside the lock, which event loops take.
+        withExtendedLifetime(current.withLock { $0 }) { current.withLock { $0 = version } }
         isDamageRecorded = isDamaged
         for number in obsolete + removed { remove(number) }
         obsolete.removeAll()

@@ -51,7 +51,7 @@ package struct ClusterHealth {
             "The clock of \(jumped.map(\.node.name).joined(separator: ", ")) has jumped "
             + "\(status.jump > 0 ? "forward" : "back") by \(Terminal.duration(abs(status.jump))), to "
             + "\(Moment.text(status.believed + status.jump)). "
-            + (status.jump > 0 ? "Nothing is deleted or unlocked by that date" : "New objects are not given that date")
+            + (status.jump > 0 ? "Nothing is deleted, unlocked or metered by that date" : "New objects are not given that date")
             + " until it has held for a day."
         let fix = "If the date is wrong, correct the clock. If it is right, run \(command("clock confirm"))."
         return [.problem("clock-jump", message, fix: fix)]
@@ -63,8 +63,11 @@ package struct ClusterHealth {
             let name = "\(view.node.name)/\(device.name)"
             let replace = command("device replace \(name) --with PATH")
             guard let report = status.devices.first(where: { Int($0.device) == device.id }) else {
-                let fix = "Mount its disk and run `systemctl restart ringfort` on \(view.node.name), or run \(replace)."
-                return [.problem("device-missing", "Device \(name) (\(device.path)) could not be opened.", fix: fix)]
+                let fix =
+                    "The log of \(view.node.name) has the reason. Mount its disk, and the node opens it by itself. If it is "
+                    + "lost, run \(replace)."
+                let message = "Device \(name) (\(device.path)) could not be opened, or is still being opened."
+                return [.problem("device-missing", message, fix: fix)]
             }
             let corrupt = Finding.note(
                 "quarantined", "Device \(name) has quarantined \(report.quarantined) corrupt records.",
@@ -78,14 +81,19 @@ package struct ClusterHealth {
         let grow = "Delete data, or add a disk on \(node): \(command("device add PATH"))."
         let free = "\(Terminal.size(device.freeBytes)) free of \(Terminal.size(device.totalBytes))"
         switch device.state {
+        case "hung", "slow", "failing":
+            let symptom = ["hung": "does not respond", "slow": "is very slow"][device.state] ?? "returns errors"
+            return .problem(
+                "device-\(device.state)", "Device \(name) \(symptom).",
+                fix: "Check `dmesg` and the mount on \(node). It is used again when it recovers; otherwise run \(replace).")
         case "read-only":
             return .problem(
                 "device-failed", "Device \(name) has had an I/O error and is read-only.",
-                fix: "Check `dmesg` on \(node), then run \(replace) there.")
+                fix: "Check `dmesg` on \(node). It is reopened when it can write again; otherwise run \(replace) there.")
         case "index damaged":
             return .problem(
                 "index-damaged", "The index of device \(name) is corrupt.",
-                fix: "Run `systemctl restart ringfort` on \(node); it rebuilds the index.")
+                fix: "\(node) rebuilds it as soon as its other devices are healthy.")
         case "full": return .problem("device-full", "Device \(name) is full (\(free)).", fix: grow)
         case _ where Double(device.freeBytes) < Double(device.totalBytes) * Self.minFreeShare:
             return .problem("device-nearly-full", "Device \(name) is nearly full (\(free)).", fix: grow)
@@ -93,6 +101,10 @@ package struct ClusterHealth {
             return .note(
                 "backfilling", "Device \(name) is backfilling \(device.behindPartitions) partitions.",
                 fix: "Wait for it: \(command("rebalance status --watch")).")
+        case "audit overdue":
+            return .problem(
+                "audit-overdue", "Device \(name) has not been checked completely for 30 days, so damage may go unnoticed.",
+                fix: "On \(node), resume the auditor or raise its pace: \(command("workers")).")
         default: return nil
         }
     }
@@ -100,7 +112,7 @@ package struct ClusterHealth {
     /// Partitions whose replicas are not all on working devices.
     private var replicaFindings: [Finding] {
         let reports = nodes.flatMap { $0.status?.devices ?? [] }
-        let working = Set(reports.filter { $0.state != "read-only" }.map { Int($0.device) })
+        let working = Set(reports.filter(\.isWorking).map { Int($0.device) })
         let names = ["accounts", "containers"] + map.policies.map { "policy \($0.name)" }
         let schemes = [nil, nil] + map.policies.map(\.erasure)
         return zip(zip(names, schemes), map.rings.all).compactMap { subject, ring in
