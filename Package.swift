@@ -311,7 +311,7 @@ let package = Package(
             name: "Benchmarks",
             dependencies: [
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "Proxy", "PlatformKit",
-                "Identity",
+                "Identity", "ClusterMap", "Storage",
                 "CCrypto", nioCore, nioPosix, logging, arguments,
             ],
             path: "benchmarks/Benchmarks", swiftSettings: settings),

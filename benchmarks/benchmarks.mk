@@ -1,7 +1,7 @@
 # The benchmarks, on the release build. See benchmarks/README.md.
 .PHONY: bench-network bench-compute bench-failover bench-databases bench-metering bench-orchestration bench
 .PHONY: bench-cluster bench-listings bench-s3 bench-compression bench-s3-peers bench-builds bench-images bench-volumes
-.PHONY: bench-dashboard bench-peers bench-identity
+.PHONY: bench-dashboard bench-peers bench-identity bench-scale
 
 # New ports on a real OVN, against ovn-nbctl and at two sizes; then load balancers. As root. `make bench-network ARGS="--ports 2000"`.
 bench-network: release
@@ -55,6 +55,13 @@ bench-cluster: release
 bench-listings: release
 	scripts/install-dependencies peers
 	/usr/bin/python3 benchmarks/Listings/bench.py $(ARGS)
+
+# A hung disk, a large bucket, modelled hard disks and a map of 10,000 devices. `make bench-scale ARGS="--only hung"`.
+bench-scale: release
+	scripts/install-dependencies test
+	scripts/install-dependencies peers
+	swift build $(RELEASE) --product ringfort-bench
+	.venv/bin/python benchmarks/Scale/bench.py $(ARGS)
 
 # What small requests cost the server through the S3 API, against the Swift API.
 bench-s3: release

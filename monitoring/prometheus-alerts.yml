@@ -21,7 +21,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "Device {{ $labels.device }} on {{ $labels.instance }} is missing, read-only or corrupt."
+          summary: "Device {{ $labels.device }} on {{ $labels.instance }} is missing, hung, slow, failing or corrupt."
           description: "`ringfort doctor` says which, and prints the command that fixes it."
       - alert: RingfortDeviceFull
         expr: ringfort_device_full == 1

@@ -15,6 +15,7 @@ extension ClusterMap {
         next.usedTokens.removeAll { $0.expiry < now - Limit.usedTokenGrace }
         next.recentChanges = Array((recentChanges + [id]).suffix(Limit.recentChanges))
         guard mustRebalance else { return .unmoved(next) }
+        try next.applyClasses(now: now)
         let mayRest = next.previous != nil
         let resting = next.builders.map { mayRest ? $0.restingPartitions(now: now) : 0 }
         try next.checkErasureCoding(before: self)
@@ -22,7 +23,13 @@ extension ClusterMap {
         do { moved = try next.rebalance(now: now) } catch { throw MapRefusal("\(error)") }
         // While partitions rest, each has moved once at most since the previous rings, which still tell where its data was.
         let mayForget = resting.all.allSatisfy { $0 == 0 }
-        if mayForget, moved.all.contains(where: { $0 > 0 }) { next.previous = rings }
+        let hasGrown = zip(builders.all, next.builders.all).contains { $0.partPower != $1.partPower }
+        if mayForget, hasGrown || moved.all.contains(where: { $0 > 0 }) {
+            var old = rings
+            // A policy that came with this change has no data anywhere else.
+            old.objects += next.builders.objects.dropFirst(old.objects.count).map { $0.ring() }
+            next.previous = old
+        }
         return ChangedMap(map: next, moved: moved, resting: resting)
     }
 
@@ -72,9 +79,19 @@ extension ClusterMap {
         case .addPolicy(let policy, let replicas):
             try add(policy, replicas: replicas, now: now)
             return false
-        case .changePolicy(let name, let policy):
-            try changePolicy(name, to: policy)
+        case .changePolicy(let name, let policy): return try changePolicy(name, to: policy)
+        case .removePolicy(let name):
+            try removePolicy(name, now: now)
             return false
+        case .setClass(let id, let deviceClass):
+            try requireUpgrade(for: "device classes")
+            devices[try indexOfDevice(id)].disk.deviceClass = deviceClass
+        case .describeNode(let id, let wireVersion, let classes):
+            nodes[try indexOfNode(named: id)].wireVersion = wireVersion
+            for index in devices.indices where devices[index].node == id && devices[index].deviceClass == nil {
+                devices[index].disk.deviceClass = classes[devices[index].id]
+            }
+            return isUpgraded && Set(devices.compactMap(\.deviceClass)).count > 1
         case .setCloudDatabase(let node, let database, let force):
             try setCloudDatabase(database, of: node, force: force)
             return false
@@ -115,6 +132,8 @@ extension ClusterMap {
         guard usedTokens.count < Limit.usedTokens else {
             throw MapRefusal("\(Limit.usedTokens) tokens were used lately: wait until a day after some have expired")
         }
+        let needsUpgrade = policies.contains { $0.deviceClass != nil || $0.isRemoved }
+        guard node.isUpgraded || !needsUpgrade else { throw MapRefusal("\(node.name) runs an older version: upgrade it first") }
         if nodes.count == 1 { try gather(nodes[0]) }
         var node = node
         // A node that does not say where it is, is somewhere else than the others.
@@ -173,10 +192,8 @@ extension ClusterMap {
 
     /// What each device of a new machine weighs when nobody says: all together they get as much as the other machines have on average.
     package func usualWeight(ofNewDevices count: Int) -> Double {
-        let others = nodes.map { node in
-            devices(of: node.id).filter { $0.state == .active }.reduce(0) { $0 + $1.weight }
-        }
-        .filter { $0 > 0 }
+        let byNode = Dictionary(grouping: usableDevices(), by: \.node)
+        let others = nodes.compactMap { byNode[$0.id]?.reduce(0) { $0 + $1.weight } }
         guard !others.isEmpty, count > 0 else { return Self.firstWeight }
         return others.reduce(0, +) / Double(others.count * count)
     }
@@ -203,6 +220,7 @@ extension ClusterMap {
         nextDevice += 1
         devices.append(
             MapDevice(id: id, node: node.id, name: device.name, path: device.path, weight: device.weight))
+        devices[devices.count - 1].disk = device.disk
         try changeBuilders { builder throws(RingBuilderError) in
             try builder.add(
                 RingDevice(
@@ -225,10 +243,15 @@ extension ClusterMap {
                     + "--force if it is lost")
         }
         devices.remove(at: index)
-        // The rings of erasure-coded policies let go of it when they are rebalanced.
-        let fragmentRings = policies.indices.filter { policies[$0].erasure != nil }.map { ($0, builders.objects[$0]) }
+        // Rings that may be left with too few devices let go of it when they are rebalanced.
+        let wide = policies.indices.filter(isWide).map { ($0, builders.objects[$0]) }
         try changeBuilders { builder throws(RingBuilderError) in try builder.remove(id) }
-        for (index, builder) in fragmentRings { builders.objects[index] = builder }
+        for (index, builder) in wide { builders.objects[index] = builder }
+    }
+
+    /// Whether a policy needs more devices than the listings do. That must not keep a lost device in the cluster.
+    private func isWide(_ policy: Int) -> Bool {
+        policies[policy].erasure != nil || builders.objects[policy].replicas > builders.container.replicas
     }
 
     private mutating func setWeight(_ weight: Double, of id: Int) throws(MapRefusal) {
@@ -264,9 +287,15 @@ extension ClusterMap {
     /// majority of their replicas could be empty. When nothing is under way, every partition may move.
     private mutating func rebalance(now: Int) throws(RingBuilderError) -> PerRing<Int> {
         let isSettled = previous == nil
-        let machines = Set(devices.filter { $0.state == .active && $0.weight > 0 }.map(\.node)).count
-        func rebalance(_ builder: inout RingBuilder, seed: UInt64) throws(RingBuilderError) -> Int {
+        let map = self
+        let present = Set(devices.map(\.id))
+        func rebalance(_ builder: inout RingBuilder, _ deviceClass: DeviceClass?, seed: UInt64) throws(RingBuilderError) -> Int {
             if isSettled { builder.pretendMinPartHoursPassed() }
+            let usable = map.usableDevices(deviceClass)
+            let lost = builder.devices.compactMap { $0?.id }.filter { !present.contains($0) && !builder.removedDevices.contains($0) }
+            guard lost.isEmpty || Double(usable.count) >= builder.replicas else { return 0 }
+            for id in lost { try builder.remove(id) }
+            let machines = Set(usable.map(\.node)).count
             // With a machine for each replica any of them may fail, whatever they weigh.
             if Double(machines) >= builder.replicas {
                 let needed = try builder.requiredOverload()
@@ -274,16 +303,19 @@ extension ClusterMap {
             }
             return try builder.rebalance(now: now, seed: seed).movedParts
         }
-        let account = try rebalance(&builders.account, seed: 1)
-        let container = try rebalance(&builders.container, seed: 2)
+        map.grow(&builders.account)
+        map.grow(&builders.container)
+        let account = try rebalance(&builders.account, listingsAreOnSSDs ? .ssd : nil, seed: 1)
+        let container = try rebalance(&builders.container, listingsAreOnSSDs ? .ssd : nil, seed: 2)
         var objects: [Int] = []
         for index in builders.objects.indices {
             var builder = builders.objects[index]
+            if !policies[index].isRemoved { grow(&builder) }
             if let scheme = policies[index].erasure {
                 if isSettled { builder.pretendMinPartHoursPassed() }
                 objects.append(try self.rebalance(&builder, for: scheme, now: now, seed: UInt64(3 + index)))
             } else {
-                objects.append(try rebalance(&builder, seed: UInt64(3 + index)))
+                objects.append(try rebalance(&builder, effectiveClass(ofPolicy: index), seed: UInt64(3 + index)))
             }
             builders.objects[index] = builder
         }
@@ -298,6 +330,7 @@ extension ClusterMap {
     /// - Throws: `MapRefusal` when the rings do not agree on their devices.
     package static func first(
         clusterID: String, node: MapNode, builders: PerRing<RingBuilder>, policies: [String] = [],
+        disks: [String: DiskFacts] = [:],
         encryptsLinks: Bool = false, now: Int = 0
     ) throws(MapRefusal) -> ClusterMap {
         var devices: [Int: MapDevice] = [:]
@@ -310,6 +343,7 @@ extension ClusterMap {
                 devices[device.id] = MapDevice(
                     id: device.id, node: node.id, name: device.device, path: "devices/\(device.device)",
                     weight: max(known?.weight ?? 0, device.weight))
+                devices[device.id]?.disk = disks[device.device] ?? DiskFacts()
             }
         }
         for builder in builders.all where Set(builder.devices.compactMap { $0?.id }) != Set(devices.keys) {
@@ -321,6 +355,12 @@ extension ClusterMap {
         try map.move(node.id, node.host, node.storagePort, node.apiPort)
         if let first = policies.first { map.policies = [MapPolicy(name: first, isDefault: true)] }
         for name in policies.dropFirst() { try map.add(MapPolicy(name: name), replicas: nil, now: now) }
+        try map.applyClasses(now: now)
+        guard map.listingsAreOnSSDs else { return map }
+        // There is no data yet, so all replicas can move at once.
+        for _ in 0..<Int(map.builders.container.replicas.rounded(.up)) {
+            do { _ = try map.rebalance(now: now) } catch { throw MapRefusal("\(error)") }
+        }
         return map
     }
 }

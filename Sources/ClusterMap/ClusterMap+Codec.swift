@@ -1,4 +1,5 @@
 package import Ring
+import StorageWire
 
 /// Why bytes are not a cluster map.
 package struct ClusterMapError: Error, Equatable, Sendable, CustomStringConvertible {
@@ -24,20 +25,37 @@ extension ClusterMap {
     private static let thirdFormat: UInt8 = 3
     /// What programs from before compression read: maps without such a policy.
     private static let fourthFormat: UInt8 = 4
-    private static let format: UInt8 = 5
+    /// What programs from before device classes read: maps without a policy that has a class or is removed.
+    private static let fifthFormat: UInt8 = 5
+    private static let format: UInt8 = 6
 
     /// The map as it travels and lies on disk: `Documentation/formats/cluster-map.md`.
     package func encoded() -> [UInt8] {
         let oldest = policies.count == 1 ? Self.firstFormat : Self.secondFormat
         let hasErasureCoding = policies.contains { $0.erasure != nil }
         let uncompressed = hasErasureCoding ? Self.fourthFormat : settings.isEmpty ? oldest : Self.thirdFormat
-        var bytes = Self.magic + [policies.contains { $0.compression != nil } ? Self.format : uncompressed]
+        let classless = policies.contains { $0.compression != nil } ? Self.fifthFormat : uncompressed
+        var bytes = Self.magic + [policies.contains { $0.deviceClass != nil || $0.isRemoved } ? Self.format : classless]
         bytes.append(block: metadata.encoded)
         for builder in builders.all { bytes.append(block: BuilderFile.encode(builder)) }
         if let previous {
             for ring in previous.all { bytes.append(block: RingFile.encode(ring)) }
         }
         return bytes
+    }
+
+    /// Refuses a map that cannot travel, or that leaves no room for the removal of a node.
+    ///
+    /// - Parameter bytes: of `encoded`.
+    package func checkSize(_ bytes: Int, isAddition: Bool) throws(MapRefusal) {
+        if bytes > DecidedMap.maximumInline { try requireUpgrade(for: "a cluster map of more than 1 MiB") }
+        // Rings and previous rings with two bytes for each replica, which no longer compress after many changes.
+        let worst = builders.all.reduce(0) { $0 + Int(Double($1.partitionCount) * (5 * $1.replicas + 2)) + 40 * devices.count }
+        let needed = isAddition ? max(bytes, worst + metadata.encoded.count) : bytes
+        guard needed <= DecidedMap.maximumValue else {
+            throw MapRefusal(
+                "the cluster map could grow to \(needed) bytes, but the maximum is \(DecidedMap.maximumValue): remove a storage policy")
+        }
     }
 
     /// Reads a map. Whatever the bytes are, the result is a sound map or an error.
@@ -88,9 +106,10 @@ extension ClusterMap {
         // Maps of before have no numbers.
         if Set(nodes.map(\.number)).count < nodes.count { for index in nodes.indices { nodes[index].number = index } }
         var devices: [MapDevice] = []
+        let nodeIDs = Set(nodes.map(\.id))
         for value in json["devices"]?.array ?? [] {
             guard let device = MapDevice(json: value), device.id < nextDevice,
-                nodes.contains(where: { $0.id == device.node })
+                nodeIDs.contains(device.node)
             else { throw ClusterMapError("the cluster map has a broken device") }
             devices.append(device)
         }
@@ -108,6 +127,7 @@ extension ClusterMap {
             policies: policies, builders: builders, previous: previous, usedTokens: used,
             recentChanges: (json["recent_changes"]?.array ?? []).compactMap(\.string),
             encryptsLinks: json["encryption"] == .bool(true), settings: try Self.settings(json))
+        listingsAreOnSSDs = json["listings_on_ssds"] == .bool(true)
     }
 
     private static func settings(_ json: JSONValue) throws(ClusterMapError) -> [String: String] {
@@ -136,7 +156,8 @@ extension ClusterMap {
                 JSONMember("recent_changes", .array(recentChanges.map { .string($0) })),
                 JSONMember("encryption", .bool(encryptsLinks)),
                 JSONMember("policies", .array(policies.map(\.json))),
-            ] + (settings.isEmpty ? [] : [JSONMember("settings", settings.json)]))
+            ] + (settings.isEmpty ? [] : [JSONMember("settings", settings.json)])
+                + (listingsAreOnSSDs ? [JSONMember("listings_on_ssds", .bool(true))] : []))
     }
 }
 
@@ -171,6 +192,7 @@ extension MapNode {
             cloudDatabase.map { JSONMember("cloud_database", .string($0.text)) },
             controlRole.map { JSONMember("control_role", .string($0.rawValue)) },
             isInMaintenance ? JSONMember("maintenance", .bool(true)) : nil,
+            wireVersion > 0 ? JSONMember("wire", .integer(wireVersion)) : nil,
         ].compactMap { $0 }
     }
 
@@ -192,6 +214,7 @@ extension MapNode {
         cloudDatabase = json["cloud_database"]?.string.flatMap { CloudDatabase(text: $0) }
         controlRole = json["control_role"]?.string.flatMap { ControlRole(rawValue: $0) }
         isInMaintenance = json["maintenance"] == .bool(true)
+        wireVersion = json["wire"]?.integer ?? 0
     }
 
     /// Whether a text can name a node or a device: 1 to 64 letters, digits, `.`, `-` and `_`.
@@ -214,7 +237,7 @@ extension MapDevice {
             JSONMember("id", .integer(id)), JSONMember("node", .string(node)), JSONMember("name", .string(name)),
             JSONMember("path", .string(path)), JSONMember("weight", .number(weight)),
             JSONMember("state", .string(state.rawValue)),
-        ])
+        ] + disk.members)
     }
 
     /// `nil` when a member is missing or out of range.
@@ -226,6 +249,7 @@ extension MapDevice {
             let state = json["state"]?.string.flatMap({ PlaceState(rawValue: $0) })
         else { return nil }
         self.init(id: id, node: node, name: name, path: path, weight: weight, state: state)
+        disk = DiskFacts(json: json)
     }
 }
 

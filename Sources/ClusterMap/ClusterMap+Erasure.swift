@@ -2,13 +2,11 @@ import Ring
 
 /// Whether a cluster is large enough for an erasure code.
 extension ClusterMap {
-    private var usableDevices: [MapDevice] { devices.filter { $0.state == .active && $0.weight > 0 } }
-
     func check(_ scheme: ErasureScheme, fewestReplicas: Int) throws(MapRefusal) {
-        guard usableDevices.count >= scheme.fragments else {
+        guard usableDevices().count >= scheme.fragments else {
             throw MapRefusal(
                 "erasure coding \(scheme) needs \(scheme.fragments) devices, and the cluster has "
-                    + "\(usableDevices.count): add devices, or choose a smaller code")
+                    + "\(usableDevices().count): add devices, or choose a smaller code")
         }
         guard scheme.replicas >= fewestReplicas else {
             throw MapRefusal(
@@ -19,12 +17,14 @@ extension ClusterMap {
 
     /// Refuses to drain devices that a policy needs. Lost ones can always be removed.
     func checkErasureCoding(before: ClusterMap) throws(MapRefusal) {
-        guard devices.count == before.devices.count, usableDevices.count < before.usableDevices.count else { return }
+        guard devices.count == before.devices.count, usableDevices().count < before.usableDevices().count else {
+            return
+        }
         for policy in policies {
-            guard let scheme = policy.erasure, usableDevices.count < scheme.fragments else { continue }
+            guard let scheme = policy.erasure, usableDevices().count < scheme.fragments else { continue }
             throw MapRefusal(
                 "the storage policy \(policy.name) (\(scheme)) needs \(scheme.fragments) devices, and "
-                    + "\(usableDevices.count) would be left: add devices first")
+                    + "\(usableDevices().count) would be left: add devices first")
         }
     }
 
@@ -35,7 +35,7 @@ extension ClusterMap {
     func rebalance(
         _ builder: inout RingBuilder, for scheme: ErasureScheme, now: Int, seed: UInt64
     ) throws(RingBuilderError) -> Int {
-        guard usableDevices.count >= scheme.fragments else { return 0 }
+        guard usableDevices().count >= scheme.fragments else { return 0 }
         let present = Set(devices.map(\.id))
         for case let device? in builder.devices where !present.contains(device.id) { try builder.remove(device.id) }
         // Surviving the loss of a region, zone or node goes before weights. Wider domains are ignored: equal shares
@@ -52,13 +52,13 @@ extension ClusterMap {
     package func weaknesses(ofPolicy index: Int) -> [String] {
         guard let scheme = policies[index].erasure else { return [] }
         var found: [String] = []
-        if usableDevices.count < scheme.fragments {
+        if usableDevices().count < scheme.fragments {
             found.append(
-                "It needs \(scheme.fragments) devices, and the cluster has \(usableDevices.count). "
+                "It needs \(scheme.fragments) devices, and the cluster has \(usableDevices().count). "
                     + "What the removed ones held is not rebuilt until you add some.")
         }
         let placement = PolicyPlacement(ring: builders.objects[index].ring(), erasure: scheme)
-        let perNode = max(mostOnOneNode(placement.ring), leastOnOneNode(scheme) ?? 0)
+        let perNode = max(mostOnOneNode(placement.ring), leastOnOneNode(scheme, effectiveClass(ofPolicy: index)) ?? 0)
         let spread = "One node holds up to \(perNode) of \(scheme.fragments) fragments."
         if dependsOnOneNode(policy: index) {
             let needed = (scheme.fragments + scheme.parity - 1) / scheme.parity
@@ -67,7 +67,7 @@ extension ClusterMap {
                     + "device(s) each to survive that.")
         } else if perNode > scheme.parity {
             found.append("\(spread) Objects are lost with that node until the rebalance ends.")
-        } else if Set(usableDevices.map(\.node)).count <= scheme.fragments, perNode > 1 || scheme.parity == 1 {
+        } else if Set(usableDevices().map(\.node)).count <= scheme.fragments, perNode > 1 || scheme.parity == 1 {
             found.append(
                 "\(spread) While a node is down, large writes may fail, and objects that are written while a device is "
                     + "down may not survive the loss of a node until they are repaired.")
@@ -91,19 +91,22 @@ extension ClusterMap {
     /// Whether the loss of one node can destroy objects of a policy with erasure coding, even after rebalancing.
     package func dependsOnOneNode(policy index: Int) -> Bool {
         guard let scheme = policies[index].erasure else { return false }
-        return (leastOnOneNode(scheme) ?? mostOnOneNode(builders.objects[index].ring(), countsRemoved: true))
+        return
+            (leastOnOneNode(scheme, effectiveClass(ofPolicy: index))
+            ?? mostOnOneNode(builders.objects[index].ring(), countsRemoved: true))
             > scheme.parity
     }
 
     /// The most fragments on one node in the best placement; `nil` if there are too few devices.
-    private func leastOnOneNode(_ scheme: ErasureScheme) -> Int? {
-        let counts = Dictionary(grouping: usableDevices, by: \.node).values.map(\.count)
+    private func leastOnOneNode(_ scheme: ErasureScheme, _ deviceClass: DeviceClass?) -> Int? {
+        let counts = Dictionary(grouping: usableDevices(deviceClass), by: \.node).values.map(\.count)
         return (1...scheme.fragments).first { limit in counts.reduce(0) { $0 + min($1, limit) } >= scheme.fragments }
     }
 
     /// The most replicas of one partition on one node, plus those on removed devices if they count.
     private func mostOnOneNode(_ ring: Ring, countsRemoved: Bool = false) -> Int {
-        let numbers = Dictionary(devices.map { ($0.id, node($0.node)?.number) }) { first, _ in first }
+        let byID = Dictionary(nodes.map { ($0.id, $0.number) }) { first, _ in first }
+        let numbers = Dictionary(devices.map { ($0.id, byID[$0.node]) }) { first, _ in first }
         var most = 0
         for partition in 0..<ring.partitionCount {
             let holders = ring.primaries(of: partition).compactMap { numbers[$0] ?? nil }

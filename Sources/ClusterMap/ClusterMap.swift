@@ -24,6 +24,8 @@ package struct ClusterMap: Sendable {
     package var encryptsLinks: Bool
     /// What operators have set for the proxies, by name; what is not here is as it is by default. The proxies know what it means.
     package var settings: [String: String]
+    /// Whether the rings of accounts and containers leave out the hard disks.
+    package var listingsAreOnSSDs = false
 
     package init(
         version: UInt64, clusterID: String, nodes: [MapNode], devices: [MapDevice], nextDevice: Int,
@@ -112,6 +114,8 @@ package struct MapNode: Equatable, Sendable {
     /// Set if those services use the PostgreSQL that the cluster runs itself.
     package var controlRole: ControlRole?
     package var isInMaintenance = false
+    /// The newest version of the storage protocol that it speaks; 0 before version 11.
+    package var wireVersion = 0
 
     package init(
         id: String, name: String, host: String, storagePort: Int, apiPort: Int, role: NodeRole, region: Int, zone: Int,
@@ -143,6 +147,10 @@ package struct MapDevice: Equatable, Sendable {
     /// What it holds compared with others when it is active.
     package var weight: Double
     package var state: PlaceState
+    package var disk = DiskFacts()
+
+    package var deviceClass: DeviceClass? { disk.deviceClass }
+    package var size: Int64? { disk.size }
 
     package init(id: Int, node: String, name: String, path: String, weight: Double, state: PlaceState = .active) {
         self.id = id

@@ -55,6 +55,14 @@ extension MapChange {
             return object("set-control-plane", [JSONMember("node", .string(node)), JSONMember("joins", .bool(joins))])
         case .setMaintenance(let name, let isOn):
             return object("set-maintenance", [JSONMember("name", .string(name)), JSONMember("on", .bool(isOn))])
+        case .describeNode(let id, let wireVersion, let classes):
+            let members = classes.sorted { $0.key < $1.key }.map { JSONMember("\($0.key)", .string($0.value.rawValue)) }
+            return object(
+                "describe-node",
+                [JSONMember("id", .string(id)), JSONMember("wire", .integer(wireVersion)), JSONMember("classes", .object(members))])
+        case .setClass(let id, let deviceClass):
+            return object("set-class", [JSONMember("id", .integer(id)), JSONMember("class", .string(deviceClass.rawValue))])
+        case .removePolicy(let name): return object("remove-policy", [JSONMember("name", .string(name))])
         case .changeSettings(let settings): return object("change-settings", [JSONMember("settings", settings.json)])
         }
     }
@@ -128,6 +136,21 @@ extension MapChange {
         case ("set-maintenance", _):
             guard let name = text("name"), case .bool(let isOn)? = json["on"] else { return nil }
             self = .setMaintenance(name: name, isOn)
+        case ("describe-node", _):
+            guard let id = text("id"), let wire = number("wire"), case .object(let members)? = json["classes"] else { return nil }
+            var classes: [Int: DeviceClass] = [:]
+            for member in members {
+                guard let device = Int(member.name), let found = member.value.string.flatMap({ DeviceClass(rawValue: $0) })
+                else { return nil }
+                classes[device] = found
+            }
+            self = .describeNode(id: id, wireVersion: wire, classes: classes)
+        case ("set-class", let id?):
+            guard let deviceClass = DiskFacts(json: json).deviceClass else { return nil }
+            self = .setClass(id: id, deviceClass)
+        case ("remove-policy", _):
+            guard let name = text("name") else { return nil }
+            self = .removePolicy(name: name)
         case ("change-settings", _):
             guard let settings = json["settings"].flatMap({ [String: String](settings: $0) }) else { return nil }
             self = .changeSettings(settings)
@@ -141,7 +164,7 @@ extension NewDevice {
         .object([
             JSONMember("name", .string(name)), JSONMember("path", .string(path)),
             JSONMember("weight", .number(weight)),
-        ])
+        ] + disk.members)
     }
 
     init?(json: JSONValue) {
@@ -150,5 +173,6 @@ extension NewDevice {
             weight.isFinite
         else { return nil }
         self.init(name: name, path: path, weight: weight)
+        disk = DiskFacts(json: json)
     }
 }

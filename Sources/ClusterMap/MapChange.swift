@@ -38,6 +38,21 @@ package enum MapChange: Equatable, Sendable {
     /// The node gets a `ControlRole`, which is `member` while there are fewer than three, or gives its role up.
     case setControlPlane(node: String, joins: Bool)
     case setMaintenance(name: String, Bool)
+    /// A node tells what it speaks, and the classes of those of its devices that have none, by their ids.
+    case describeNode(id: String, wireVersion: Int, classes: [Int: DeviceClass])
+    case setClass(id: Int, DeviceClass)
+    /// Drops the policy's ring. The caller has made sure that nothing uses it.
+    case removePolicy(name: String)
+}
+
+extension MapChange {
+    /// Whether it makes the map larger for good.
+    package var isAddition: Bool {
+        switch self {
+        case .addNode, .addDevice, .addPolicy: true
+        default: false
+        }
+    }
 }
 
 /// A device that has no id yet.
@@ -45,6 +60,7 @@ package struct NewDevice: Equatable, Sendable {
     package var name: String
     package var path: String
     package var weight: Double
+    package var disk = DiskFacts()
 
     package init(name: String, path: String, weight: Double) {
         self.name = name

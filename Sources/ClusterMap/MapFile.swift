@@ -15,7 +15,7 @@ package final class MapFile: Sendable {
     private static let magic = Array("RFACCEPT".utf8)
     private static let format: UInt8 = 1
     /// Two maps and a little.
-    private static let maximumFile = 4 << 20
+    private static let maximumFile = 2 * DecidedMap.maximumValue + (1 << 20)
 
     /// Reads the file; without one nothing has been decided yet.
     ///

@@ -1,6 +1,6 @@
 package import Ring
 
-/// One way to keep objects, with a ring of its own. A container has one from its first day to its last, by index: policies are never removed.
+/// One way to keep objects, with a ring of its own. A container has one from its first day to its last, by index: a removed policy keeps its place.
 package struct MapPolicy: Equatable, Sendable {
     /// As clients name it, in any case.
     package var name: String
@@ -17,14 +17,21 @@ package struct MapPolicy: Equatable, Sendable {
     /// Set if devices compress new bodies. What is stored stays readable when it changes.
     package var compression: Compression?
 
+    /// Set if its ring uses only the devices of this class.
+    package var deviceClass: DeviceClass?
+    /// Nothing can use it, and its ring has one partition.
+    package var isRemoved = false
+
     package enum Compression: String, Sendable {
         case lz4
     }
 
     package init(
         name: String, aliases: [String] = [], isDefault: Bool = false, isDeprecated: Bool = false,
-        isEventual: Bool = false, erasure: ErasureScheme? = nil, compression: Compression? = nil
+        isEventual: Bool = false, erasure: ErasureScheme? = nil, compression: Compression? = nil,
+        deviceClass: DeviceClass? = nil
     ) {
+        self.deviceClass = deviceClass
         self.name = name
         self.aliases = aliases
         self.isDefault = isDefault
@@ -47,8 +54,16 @@ package struct MapPolicy: Equatable, Sendable {
             JSONMember("name", .string(name)), JSONMember("aliases", .array(aliases.map { .string($0) })),
             JSONMember("default", .bool(isDefault)), JSONMember("deprecated", .bool(isDeprecated)),
             JSONMember("consistency", .string(isEventual ? Self.eventual : Self.strong)),
-        ] + (erasure.map { [JSONMember("erasure", .string($0.description))] } ?? [])
-            + (compression.map { [JSONMember("compression", .string($0.rawValue))] } ?? []))
+        ] + optionalMembers.compactMap { $0 })
+    }
+
+    private var optionalMembers: [JSONMember?] {
+        [
+            erasure.map { JSONMember("erasure", .string($0.description)) },
+            compression.map { JSONMember("compression", .string($0.rawValue)) },
+            deviceClass.map { JSONMember("class", .string($0.rawValue)) },
+            isRemoved ? JSONMember("removed", .bool(true)) : nil,
+        ]
     }
 
     /// `nil` when a member is missing or no name.
@@ -64,12 +79,14 @@ package struct MapPolicy: Equatable, Sendable {
         self.init(
             name: name, aliases: aliases, isDefault: json["default"] == .bool(true),
             isDeprecated: json["deprecated"] == .bool(true), isEventual: consistency == Self.eventual, erasure: erasure,
-            compression: compression)
+            compression: compression, deviceClass: DiskFacts(json: json).deviceClass)
+        guard json["class"] == nil || deviceClass != nil else { return nil }
+        isRemoved = json["removed"] == .bool(true)
     }
 }
 
 extension ClusterMap {
-    /// Adds a policy with a ring of its own over all devices. Nothing moves: it has no data yet.
+    /// Adds a policy with a ring of its own over the devices of its class, or all. Nothing moves: it has no data yet.
     ///
     /// - Parameter replicas: `nil` for as many as the first policy has.
     mutating func add(_ policy: MapPolicy, replicas: Int?, now: Int) throws(MapRefusal) {
@@ -84,6 +101,7 @@ extension ClusterMap {
         // Each replica of an object writes a row. Those of a majority have to meet every majority of the container's replicas.
         let containers = Int(builders.container.replicas.rounded(.up))
         let fewest = max(1, 2 * (Quorum(replicas: containers).witnesses - 1))
+        try checkClass(of: policy, replicas: replicas)
         if let scheme = policy.erasure { try check(scheme, fewestReplicas: fewest) }
         guard replicas >= Double(fewest) else {
             throw MapRefusal(
@@ -91,8 +109,12 @@ extension ClusterMap {
         }
         do {
             var builder = try RingBuilder(
-                partPower: first.partPower, replicas: replicas, minPartHours: first.minPartHours)
-            for device in first.devices.compactMap({ $0 }) { _ = try builder.add(device, id: device.id) }
+                partPower: min(first.partPower, Self.firstPartPower), replicas: replicas, minPartHours: first.minPartHours)
+            try addDevices(to: &builder)
+            if policy.deviceClass != nil || policies[0].deviceClass != nil {
+                builder = try limiting(builder, to: policy.deviceClass)
+            }
+            grow(&builder)
             let seed = UInt64(3 + policies.count)
             if let scheme = policy.erasure {
                 _ = try rebalance(&builder, for: scheme, now: now, seed: seed)
@@ -108,10 +130,59 @@ extension ClusterMap {
         try admit(policy, at: policies.count - 1)
     }
 
-    /// Gives a policy other names, makes it the default, or closes it for new containers.
-    mutating func changePolicy(_ name: String, to policy: MapPolicy) throws(MapRefusal) {
+    /// What a new cluster's rings have.
+    package static let firstPartPower = 14
+
+    private func addDevices(to builder: inout RingBuilder) throws(RingBuilderError) {
+        for device in devices {
+            if let known = builders.objects[0].devices[device.id] { try builder.add(known, id: device.id) }
+        }
+    }
+
+    private func checkClass(of policy: MapPolicy, replicas: Double) throws(MapRefusal) {
+        guard !policy.isRemoved else { throw MapRefusal("\(policy.name) cannot be removed this way") }
+        guard let deviceClass = policy.deviceClass else { return }
+        try requireUpgrade(for: "device classes")
+        let count = usableDevices(deviceClass).count
+        guard Double(count) >= replicas else {
+            throw MapRefusal(
+                "\(policy.name) needs \(Int(replicas.rounded(.up))) devices of the class \(deviceClass.rawValue), and the cluster has \(count)")
+        }
+    }
+
+    package func checkRemoval(ofPolicy index: Int) throws(MapRefusal) {
+        guard index > 0 else { throw MapRefusal("the first storage policy cannot be removed: deprecate it instead") }
+        guard !policies[index].isDefault else {
+            throw MapRefusal("\(policies[index].name) is the default: make another one that first")
+        }
+        try requireUpgrade(for: "the removal of a policy")
+    }
+
+    mutating func removePolicy(_ name: String, now: Int) throws(MapRefusal) {
         guard let index = policies.firstIndex(where: { $0.answers(to: name) }) else {
-            let known = policies.map(\.name).joined(separator: ", ")
+            throw MapRefusal("there is no storage policy \(name)")
+        }
+        try checkRemoval(ofPolicy: index)
+        do throws(RingBuilderError) {
+            var builder = try RingBuilder(partPower: 0, replicas: 1, minPartHours: 0)
+            builder.advanceVersion(past: builders.objects[index].version)
+            try addDevices(to: &builder)
+            try builder.rebalance(now: now)
+            builder.pretendMinPartHoursPassed()
+            builders.objects[index] = builder
+            previous?.objects[index] = builder.ring()
+        } catch { throw MapRefusal("\(error)") }
+        // Its class stays, so that the policy for guests' disks is not added again.
+        policies[index] = MapPolicy(name: "removed", isDeprecated: true, deviceClass: policies[index].deviceClass)
+        policies[index].isRemoved = true
+    }
+
+    /// Gives a policy other names, makes it the default, or closes it for new containers.
+    ///
+    /// - Returns: whether its class has changed.
+    mutating func changePolicy(_ name: String, to policy: MapPolicy) throws(MapRefusal) -> Bool {
+        guard let index = policies.firstIndex(where: { $0.answers(to: name) }) else {
+            let known = policies.filter { !$0.isRemoved }.map(\.name).joined(separator: ", ")
             throw MapRefusal("there is no storage policy \(name); there are \(known)")
         }
         guard policy.isDefault || !policies[index].isDefault else {
@@ -123,8 +194,16 @@ extension ClusterMap {
         guard policy.erasure == policies[index].erasure else {
             throw MapRefusal("the erasure coding of \(policies[index].name) cannot be changed")
         }
+        let movesData = policy.deviceClass != policies[index].deviceClass
+        if movesData || policy.isRemoved {
+            try checkClass(of: policy, replicas: builders.objects[index].replicas)
+            do { builders.objects[index] = try limiting(builders.objects[index], to: policy.deviceClass) } catch {
+                throw MapRefusal("\(error)")
+            }
+        }
         policies[index] = policy
         try admit(policy, at: index)
+        return movesData
     }
 
     /// There is one default, open for new containers, and each name means one policy.
@@ -147,5 +226,5 @@ extension ClusterMap {
 
 extension MapPolicy {
     /// Whether it is called this, in any case.
-    package func answers(to name: String) -> Bool { names.contains { $0.lowercased() == name.lowercased() } }
+    package func answers(to name: String) -> Bool { !isRemoved && names.contains { $0.lowercased() == name.lowercased() } }
 }

@@ -33,10 +33,11 @@ package struct Settling: Sendable {
     /// - Parameter statuses: what those nodes have answered that could be asked, by their ids.
     package init(_ map: ClusterMap, statuses: [String: NodeStatus]) {
         let parts = map.builders.all.map(\.partsByDevice)
+        let nodes = Dictionary(map.nodes.map { ($0.id, $0) }) { first, _ in first }
         devices = map.devices.map { device in
             let status = statuses[device.node]?.devices.first { Int($0.device) == device.id }
             return Device(
-                device: device, node: map.node(device.node) ?? map.nodes[0], status: status,
+                device: device, node: nodes[device.node] ?? map.nodes[0], status: status,
                 partitions: parts.reduce(0) { $0 + ($1.indices.contains(device.id) ? $1[device.id] : 0) },
                 isSettled: status.map { Self.obstacle($0, version: map.version) == nil } ?? false)
         }

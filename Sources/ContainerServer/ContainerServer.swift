@@ -17,6 +17,8 @@ package final class ContainerServer: StorageHandler {
     /// Set while one runs.
     let replicator = Mutex<TableReplicator?>(nil)
 
+    let forwarder = Mutex<Forwarder?>(nil)
+
     /// Bytes of pages that workers have built and event loops have not taken yet.
     let queuedPageBytes = Atomic<Int>(0)
     /// Past it a large page is dropped, and its caller is told that the server is busy.
@@ -50,13 +52,14 @@ package final class ContainerServer: StorageHandler {
         case .replication(.tables(let query)): tables(query, call: call)
         case .replication(.rows(let query)): rows(query, call: call)
         case .replication(.fetchTables(let fetch)): fetchTables(fetch, call: call)
+        case .replication(.shard(let request)): handle(request, call: call)
         case .replication(.tablePasses): tablePasses(call)
         case .replication(.deletedRows(let rows)): deletedRows(rows, call: call)
         case .replication(.reclaimRows(let rows)): reclaimRows(rows, call: call)
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
             .readRange,
             .reserveObject,
-            .status, .replication, .workers, .setWorker, .verifyObject, .prepareMap, .acceptMap, .learnMap, .readMap,
+            .status, .replication, .workers, .setWorker, .verifyObject, .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart,
             .changeMap, .program, .users, .identity, .savings, .clock:
             call.reply(.failed(StorageFailure(.malformed, "not for a container server")))
         }
@@ -77,7 +80,7 @@ package final class ContainerServer: StorageHandler {
     }
 
     /// Answers that the device has no say yet where it is behind: rows that it has not got must not count as absent.
-    private func isBehind(_ table: TableAddress, call: ServerCall) -> Bool {
+    func isBehind(_ table: TableAddress, call: ServerCall) -> Bool {
         guard let log = devices[table.device] else { return false }
         let isBehind = log.standing(table.kind.space, table.hash) != .full
         guard isBehind || log.mayLackRows else { return false }

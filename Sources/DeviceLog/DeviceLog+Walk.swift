@@ -24,13 +24,16 @@ extension DeviceLog {
     ) throws(DeviceLogError) -> (found: [(hash: PathHash, timestamp: UInt64)], next: LogPosition?) {
         let segments = catalog.memory.withLock { $0.liveBytes.filter { $0.value > 0 }.keys }
         guard let segment = segments.filter({ $0 >= start.segment }).min() else { return ([], nil) }
-        let first = segment == start.segment ? max(start.offset, UInt32(SegmentHeader.reserved)) : UInt32(SegmentHeader.reserved)
+        let first =
+            segment == start.segment
+            ? max(start.offset, UInt32(SegmentHeader.reserved)) : UInt32(SegmentHeader.reserved)
         let following = LogPosition(segment: segment &+ 1, offset: 0)
         var found: [(hash: PathHash, timestamp: UInt64)] = []
         do throws(FileError) {
             let file = try files.openAnew(segment)
             let head = stream.writer.headForOthers
-            let end = segment == head.segment ? UInt32(clamping: head.offset) : try SegmentSeal.read(segment, from: file)?.end
+            let end =
+                segment == head.segment ? UInt32(clamping: head.offset) : try SegmentSeal.read(segment, from: file)?.end
             guard let end, first < end else { return ([], following) }
             let scanner = try SegmentScanner(segment: segment, file: file, from: first, end: end, minimumBatch: 0)
             while found.count < limit, scanner.offset - first < Self.pageBytes {

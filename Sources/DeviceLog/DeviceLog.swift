@@ -25,6 +25,7 @@ package final class DeviceLog: Sendable {
     /// For everything that may block.
     package let workers: DeviceWorkers
     let watched: WatchedFileSystem
+    package var isRotational: Bool { configuration.isRotational }
     package var watch: DiskWatch { watched.watch }
     let maintenance = Signal()
     let compaction = Signal()
@@ -509,7 +510,7 @@ extension Configuration {
             return 0
         case .delete(_, _, let metadata), .updateMetadata(_, _, _, let metadata), .renew(_, _, _, let metadata, _):
             return metadata.readableBytes <= maximumMetadata ? metadata.readableBytes : nil
-        case .row(_, let row):
+        case .row(_, let row, _):
             return size(of: row)
         case .evictRow(_, let name, _):
             return !name.isEmpty && name.count <= maximumRowName ? name.count + RowContent.fixedSize : nil

@@ -114,9 +114,10 @@ final class Standing: Sendable {
     }
 
     /// Whether all of them are known not to be the device's own.
-    func areForeign(_ space: PartitionSpace, _ partitions: [UInt32]) -> Bool {
+    func areForeign(_ space: PartitionSpace, _ partitions: [UInt32], partPower: Int?) -> Bool {
         members.withLock { members in
-            guard let members = members.first(where: { $0.space == space }) else { return false }
+            guard let members = members.first(where: { $0.space == space }), partPower ?? members.partPower == members.partPower
+            else { return false }
             return partitions.allSatisfy { $0 < 1 << UInt32(members.partPower) && !members.contains(Int($0)) }
         }
     }
@@ -141,8 +142,8 @@ final class Standing: Sendable {
         return state.withLock { max(1, $0.spaces.values.reduce(0) { $0 + $1.partitions.count }) }
     }
 
-    func partitions(_ space: PartitionSpace) -> [UInt32: UInt16?] {
-        state.withLock { $0.spaces[space]?.partitions ?? [:] }
+    func partitions(_ space: PartitionSpace, partPower: Int?) -> [UInt32: UInt16?] {
+        state.withLock { $0.spaces[space].flatMap { partPower ?? $0.partPower == $0.partPower ? $0.partitions : nil } ?? [:] }
     }
 
     /// Changes the state and makes it durable before anybody sees it.
@@ -251,8 +252,8 @@ extension DeviceLog {
     }
 
     /// Whether none of them is the device's own any more, and it takes no writes of clients for them.
-    package func areForeign(_ space: PartitionSpace, _ partitions: [UInt32]) -> Bool {
-        standing.areForeign(space, partitions)
+    package func areForeign(_ space: PartitionSpace, _ partitions: [UInt32], partPower: Int? = nil) -> Bool {
+        standing.areForeign(space, partitions, partPower: partPower)
     }
 
     /// Whether there is any partition in which the device is behind.
@@ -265,7 +266,10 @@ extension DeviceLog {
     package var behindCount: Int { standing.behindCount }
 
     /// The partitions of a space in which the device is behind, with the devices whose places it took.
-    package func behind(_ space: PartitionSpace) -> [UInt32: UInt16?] { standing.partitions(space) }
+    /// None for a caller whose ring has another partition power.
+    package func behind(_ space: PartitionSpace, partPower: Int? = nil) -> [UInt32: UInt16?] {
+        standing.partitions(space, partPower: partPower)
+    }
 
     /// Says which partitions are the device's own from here on. It is behind in those that are new to it, and in no others that are not its own any
     /// more. What is noted is durable on return; blocks.
@@ -278,6 +282,10 @@ extension DeviceLog {
     ) throws(DeviceLogError) {
         try standing.change { state in
             var behind = state.spaces[space] ?? Standing.Behind()
+            while !behind.partitions.isEmpty, behind.partPower < partPower {
+                let halves = behind.partitions.flatMap { [($0.key * 2, $0.value), ($0.key * 2 + 1, $0.value)] }
+                behind = Standing.Behind(partPower: behind.partPower + 1, partitions: Dictionary(uniqueKeysWithValues: halves))
+            }
             behind.partPower = partPower
             behind.partitions.merge(new) { old, _ in old }
             if state.everywhere { for partition in all { behind.partitions[partition] = .some(new[partition] ?? nil) } }
@@ -298,9 +306,9 @@ extension DeviceLog {
     }
 
     /// The device has everything of these partitions that was acknowledged before it belonged to them. Durable on return; blocks.
-    package func caughtUp(_ space: PartitionSpace, _ partitions: Set<UInt32>) throws(DeviceLogError) {
+    package func caughtUp(_ space: PartitionSpace, _ partitions: Set<UInt32>, partPower: Int? = nil) throws(DeviceLogError) {
         try standing.change { state in
-            guard var behind = state.spaces[space] else { return }
+            guard var behind = state.spaces[space], partPower ?? behind.partPower == behind.partPower else { return }
             behind.partitions = behind.partitions.filter { !partitions.contains($0.key) }
             state.spaces[space] = behind.partitions.isEmpty ? nil : behind
         }

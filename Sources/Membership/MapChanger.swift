@@ -23,7 +23,7 @@ package struct MapChanger {
     package func change(_ change: MapChange) throws -> ChangeResult {
         let id = String(decoding: ByteText.hex(try surroundings.random.bytes(8)), as: UTF8.self)
         let began = surroundings.uptime.nanoseconds
-        let end = began + UInt64(Self.patience * 1e9)
+        var end = began + UInt64(Self.patience * 1e9)
         if case .addNode(let node, _, _) = change { try checkReachable(node) }
         try checkFolder(change)
         if case .forgetNodes(let names) = change { return try forget(names, id) }
@@ -41,10 +41,9 @@ package struct MapChanger {
             if case .changeSettings(let values) = change { try service.checks.settings(values, changed.map) }
             result = changed.result
             let value = changed.map.encoded()
-            guard value.count <= DecidedMap.maximumValue else {
-                throw MapRefusal(
-                    "the cluster map would be \(value.count) bytes, but the maximum is \(DecidedMap.maximumValue): its rings have too "
-                        + "many partitions")
+            try changed.map.checkSize(value.count, isAddition: change.isAddition)
+            if value.count > surroundings.inlineMapBytes {
+                end = began + UInt64(Self.patience * 1e9) + 2 * UInt64(MapTransfer.timeout.nanoseconds)
             }
             let attempt = try MapAttempt(service: service, base: map, value: value, above: above)
             switch try attempt.run() {
@@ -219,15 +218,16 @@ struct MapAttempt {
         let accepted = try service.decide { $0.accept(version: version, ballot, value) }
         action = proposal.receive(accepted, from: service.nodeID)
         guard action == .wait else { return action }
-        return try ask(
-            .acceptMap(AcceptMap(version: version, ballot: ballot, value: ByteBuffer(bytes: value))), &proposal)
+        let request = AcceptMap(version: version, ballot: ballot, value: service.message(for: value))
+        return try ask(.acceptMap(request), &proposal)
     }
 
     private var prepare: StorageRequest { .prepareMap(PrepareMap(version: version, ballot: ballot)) }
 
     /// Asks all other members and waits until the decision is there.
     private func ask(_ request: StorageRequest, _ proposal: inout MapProposal) throws -> MapProposal.Action {
-        let replies = Replies(service)
+        let isLarge = max(value.count, service.acceptor.value.count) > service.surroundings.inlineMapBytes
+        let replies = Replies(service, timeout: isLarge ? MapTransfer.timeout : MapService.answerTimeout)
         let peers = service.peers
         let others = base.nodes.map(\.id).filter { $0 != service.nodeID }
         for id in others { replies.ask(peers[id]?.remote, id, request) }
@@ -250,7 +250,7 @@ struct MapAttempt {
                     continue
                 }
                 let known = service.acceptor
-                let map = DecidedMap(version: known.version, value: ByteBuffer(bytes: known.value))
+                let map = DecidedMap(version: known.version, value: service.message(for: known.value))
                 replies.ask(peers[member]?.remote, member, .learnMap(map), then: request)
                 open += 1
                 continue
@@ -284,15 +284,18 @@ final class Replies: Sendable {
     private let waiting: any Signal
     private let replies = Mutex<[(String, StorageReply)]>([])
 
-    init(_ service: MapService) {
+    private let timeout: TimeAmount
+
+    init(_ service: MapService, timeout: TimeAmount = MapService.answerTimeout) {
         self.service = service
+        self.timeout = timeout
         waiting = service.surroundings.threads.makeSignal()
     }
 
     /// Asks; with `then`, asks that next and only its answer is heard.
     func ask(_ node: (any PeerLink)?, _ id: String, _ request: StorageRequest, then next: StorageRequest? = nil) {
         guard let node else { return add(id, .failed(StorageFailure(.unreachable, "not connected"))) }
-        service.ask(node, request, on: service.group.next()) { [self] reply in
+        service.ask(node, request, on: service.group.next(), timeout: timeout) { [self] reply in
             if let next { ask(node, id, next) } else { add(id, reply) }
         }
     }
@@ -305,7 +308,7 @@ final class Replies: Sendable {
     /// The next reply; `nil` when none comes in time, which calls with deadlines do not let happen.
     func next() throws -> (String, StorageReply)? {
         // A member that has to be taught is asked twice.
-        let seconds = Double(MapService.answerTimeout.nanoseconds) / 1e9 * 2 + 1
+        let seconds = Double(timeout.nanoseconds) / 1e9 * 2 + 1
         guard try waiting.wait(seconds: seconds) else { return nil }
         return replies.withLock { $0.removeFirst() }
     }

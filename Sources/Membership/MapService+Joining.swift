@@ -29,7 +29,11 @@ extension MapService {
                 node.name = node.name.prefix(57) + "-" + node.id.prefix(6)
             }
             let weight = map.usualWeight(ofNewDevices: devices.count)
-            let weighted = devices.map { NewDevice(name: $0.name, path: $0.path, weight: weight) }
+            var weighted = devices
+            for index in weighted.indices {
+                weighted[index].weight = map.weight(ofSize: devices[index].disk.size) ?? weight
+            }
+            node.wireVersion = Int(WireVersion.spoken.upperBound.rawValue)
             let change = MapChange.addNode(node, devices: node.role.hasDevices ? weighted : [], token: used)
             switch try ask(.changeMap(ByteBuffer(bytes: change.json.encoded)), known.host, known.port) {
             case .mapChanged:

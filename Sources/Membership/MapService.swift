@@ -49,6 +49,7 @@ package final class MapService: Sendable {
         var listeners: [@Sendable () -> Void] = []
         /// Nodes whose clock was found wrong, so that each is reported once.
         var wrongClocks: Set<String> = []
+        var address: Address?
         var isCorrecting = false
         /// The last correction failed, which has been reported.
         var isCorrectionReported = false
@@ -66,6 +67,9 @@ package final class MapService: Sendable {
     private let disk: WorkerPool
     private let changes: WorkerPool
     private let followers: WorkerPool
+    /// Fetches the parts of large maps.
+    private let fetcher: WorkerPool
+    private let transfer = MapTransfer()
     /// Messages that wait for one of these threads.
     private let waiting = Atomic<Int>(0)
     /// The newest version that was taken over.
@@ -92,6 +96,7 @@ package final class MapService: Sendable {
         disk = surroundings.threads.makeWorker(waitsForPeers: false)
         changes = surroundings.threads.makeWorker(waitsForPeers: true)
         followers = surroundings.threads.makeWorker(waitsForPeers: false)
+        fetcher = surroundings.threads.makeWorker(waitsForPeers: true)
         file = try MapFile(path: path, storage: surroundings.storage)
         let known = file.current
         if known.version > 0 {
@@ -103,6 +108,7 @@ package final class MapService: Sendable {
         try disk.start()
         try changes.start()
         try followers.start()
+        try fetcher.start()
     }
 
     /// The newest map, `nil` before the node has one.
@@ -165,19 +171,32 @@ package final class MapService: Sendable {
     }
 
     /// Begins to ask other nodes for newer maps, and to have the own address in the map corrected when it is another.
-    package func start(at address: Address) {
+    ///
+    /// - Parameter classes: of this node's open devices, by id. The map gets those that it lacks.
+    package func start(at address: Address, classes: @escaping @Sendable () -> [Int: DeviceClass] = { [:] }) {
+        state.withLock { $0.address = address }
         let eventLoop = group.next()
         eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.spreadInterval) { [weak self] _ in
-            self?.correct(address)
+            self?.correct(address, classes)
         }
         eventLoop.scheduleRepeatedTask(initialDelay: .milliseconds(100), delay: Self.spreadInterval) { [weak self] _ in
             self?.spread(on: eventLoop)
         }
     }
 
-    private func correct(_ address: Address) {
-        guard let node = map?.node(nodeID),
-            node.host != address.host || node.storagePort != address.storagePort || node.apiPort != address.apiPort,
+    /// What the map has to learn of this node next.
+    private func correction(_ address: Address, _ classes: () -> [Int: DeviceClass]) -> MapChange? {
+        guard let map, let node = map.node(nodeID) else { return nil }
+        if node.host != address.host || node.storagePort != address.storagePort || node.apiPort != address.apiPort {
+            return .moveNode(id: nodeID, host: address.host, storagePort: address.storagePort, apiPort: address.apiPort)
+        }
+        let unknown = Set(map.devices(of: nodeID).filter { $0.deviceClass == nil }.map(\.id))
+        let (found, wire) = (classes().filter { unknown.contains($0.key) }, Int(WireVersion.spoken.upperBound.rawValue))
+        return node.wireVersion == wire && found.isEmpty ? nil : .describeNode(id: nodeID, wireVersion: wire, classes: found)
+    }
+
+    private func correct(_ address: Address, _ classes: () -> [Int: DeviceClass]) {
+        guard let change = correction(address, classes),
             state.withLock({ state in
                 defer { state.isCorrecting = true }
                 return !state.isCorrecting
@@ -186,8 +205,6 @@ package final class MapService: Sendable {
         changes.submit { [self] state in
             defer { self.state.withLock { $0.isCorrecting = false } }
             guard case .active = state else { return }
-            let change = MapChange.moveNode(
-                id: nodeID, host: address.host, storagePort: address.storagePort, apiPort: address.apiPort)
             do {
                 _ = try MapChanger(self).change(change)
                 self.state.withLock { $0.isCorrectionReported = false }
@@ -198,7 +215,7 @@ package final class MapService: Sendable {
                 }
                 guard isNews else { return }
                 logger.warning(
-                    "Cannot announce this node's new address to the other nodes yet", metadata: ["reason": "\(error)"])
+                    "Cannot announce this node's address and version to the other nodes yet", metadata: ["reason": "\(error)"])
             }
         }
     }
@@ -214,6 +231,7 @@ package final class MapService: Sendable {
     /// Waits for a change under way. Blocks.
     package func close() {
         changes.close()
+        fetcher.close()
         disk.close()
         followers.close()
         for peer in peers.values { try? peer.remote.close().wait() }
@@ -226,6 +244,28 @@ package final class MapService: Sendable {
         case .readMap(let version): call.reply(standing(newerThan: version))
         case .prepareMap(let message):
             answer(call) { $0.prepare(version: message.version, message.ballot) }
+        case .readMapPart(let name): call.reply(transfer.serve(name, uptime: surroundings.uptime.nanoseconds))
+        case .acceptMap(let message) where DecidedMap.isReference(message.value):
+            blocking(fetcher, call) { service in
+                // For any other version the acceptor does not look at the value.
+                let value =
+                    message.version != service.acceptor.version + 1
+                    ? []
+                    : try service.transfer.resolve(Array(message.value.readableBytesView), service)
+                return try service.reply { acceptor in
+                    value.isEmpty
+                        ? acceptor.prepare(version: message.version, message.ballot)
+                        : acceptor.accept(version: message.version, message.ballot, value)
+                }
+            }
+        case .learnMap(let message) where DecidedMap.isReference(message.value):
+            blocking(fetcher, call) { service in
+                if message.version > service.acceptor.version {
+                    let value = try service.transfer.resolve(Array(message.value.readableBytesView), service)
+                    _ = try service.learn(message.version, value)
+                }
+                return service.standing(newerThan: message.version)
+            }
         case .acceptMap(let message):
             let value = Array(message.value.readableBytesView)
             answer(call) { $0.accept(version: message.version, message.ballot, value) }
@@ -255,21 +295,24 @@ package final class MapService: Sendable {
     }
 
     private func answer(_ call: ServerCall, _ body: @escaping @Sendable (inout MapAcceptor) -> MapAcceptor.Answer) {
-        blocking(disk, call) { service in
-            switch try service.decide(body) {
-            case .promised(let accepted):
-                return .mapPromised(
-                    MapPromise(
-                        accepted: accepted.map {
-                            AcceptedMap(ballot: $0.ballot, value: ByteBuffer(bytes: $0.value))
-                        }))
-            case .accepted: return .mapAccepted
-            case .refused(let ballot): return .mapRefused(ballot)
-            case .behind(let version): return .mapStanding(service.standing(version))
-            case .decided(let version, let value): return .map(service.standing(version), ByteBuffer(bytes: value))
-            }
+        blocking(disk, call) { try $0.reply(body) }
+    }
+
+    /// Blocks.
+    private func reply(_ body: (inout MapAcceptor) -> MapAcceptor.Answer) throws -> StorageReply {
+        switch try decide(body) {
+        case .promised(let accepted):
+            .mapPromised(
+                MapPromise(accepted: accepted.map { AcceptedMap(ballot: $0.ballot, value: ByteBuffer(bytes: $0.value)) }))
+        case .accepted: .mapAccepted
+        case .refused(let ballot): .mapRefused(ballot)
+        case .behind(let version): .mapStanding(standing(version))
+        case .decided(let version, let value): .map(standing(version), ByteBuffer(bytes: value))
         }
     }
+
+    /// What a request carries for a map.
+    func message(for value: [UInt8]) -> ByteBuffer { transfer.message(for: value, inlineLimit: surroundings.inlineMapBytes, from: state.withLock { $0.address }) }
 
     private func blocking(
         _ pool: WorkerPool, _ call: ServerCall, _ body: @escaping @Sendable (MapService) throws -> StorageReply
@@ -408,7 +451,8 @@ package final class MapService: Sendable {
             noteClock(standing, id, began: began)
         case .mapStanding(let standing):
             let known = file.current
-            if standing.version < known.version { tell(peer, known) }
+            // A node asks for a large map by itself.
+            if standing.version < known.version, known.value.count <= surroundings.inlineMapBytes { tell([peer], known) }
             noteClock(standing, id, began: began)
         default:
             state.withLock { state in
@@ -429,15 +473,14 @@ package final class MapService: Sendable {
         }
     }
 
-    private func tell(_ peer: Peer, _ known: MapAcceptor) {
-        let message = DecidedMap(version: known.version, value: ByteBuffer(bytes: known.value))
-        ask(peer.remote, .learnMap(message), on: group.next()) { _ in }
+    private func tell(_ peers: some Sequence<Peer>, _ known: MapAcceptor) {
+        let message = DecidedMap(version: known.version, value: message(for: known.value))
+        for peer in peers { ask(peer.remote, .learnMap(message), on: group.next()) { _ in } }
     }
 
     /// Tells all other nodes of the newest map.
     func tellEverybody() {
-        let known = file.current
-        for peer in peers.values { tell(peer, known) }
+        tell(peers.values, file.current)
     }
 
     private func noteClock(_ standing: MapStanding, _ id: String, began: UInt64) {

@@ -16,6 +16,8 @@ package struct Surroundings: Sendable {
     let random: Randomness
     let logger: Logger
     let connect: Connect
+    /// A simulation lowers it, to send its small maps in parts.
+    package var inlineMapBytes = DecidedMap.maximumInline
 
     package init(
         group: any EventLoopGroup, clock: WallClock, uptime: MonotonicClock, storage: any MapStorage,

@@ -76,7 +76,7 @@ package final class ObjectServer: StorageHandler {
         case .verifyObject(let address): verify(address, call: call)
         case .putRow, .updateTable, .restoreTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status,
             .workers, .setWorker,
-            .replication(.tables), .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap,
+            .replication(.tables), .replication(.shard), .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap,
             .replication(.rows), .replication(.fetchTables), .replication(.head), .replication(.list),
             .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows), .program, .users,
             .savings, .clock,

@@ -73,6 +73,17 @@ struct AssignmentTable: Sendable, Hashable {
         }
     }
 
+    /// The same with twice the partitions: both halves of a partition have its devices.
+    var doubled: AssignmentTable {
+        var table = AssignmentTable(
+            partitionCount: partitionCount * 2, columns: columns, lastColumnCount: lastColumnCount * 2,
+            largestID: isNarrow ? 0 : Self.narrowLimit + 1)
+        for partition in 0..<table.partitionCount {
+            for column in 0..<columns { table[partition, column] = self[partition / 2, column] }
+        }
+        return table
+    }
+
     /// The replicas of all partitions whose number has the last column only where it exists.
     var replicaCount: Double {
         columns == 0 ? 0 : Double(columns - 1) + Double(lastColumnCount) / Double(partitionCount)

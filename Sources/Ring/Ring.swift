@@ -33,6 +33,12 @@ package final class Ring: Sendable {
     /// The replicas per partition; a fraction says which part of the partitions has one more.
     package var replicaCount: Double { table.replicaCount }
 
+    /// The same placement in the partition numbers of a later ring that has grown. Handoffs differ.
+    package func grown(to partPower: Int) -> Ring {
+        guard self.partPower < partPower else { return self }
+        return Ring(partPower: self.partPower + 1, version: version, devices: devices, table: table.doubled).grown(to: partPower)
+    }
+
     /// The partition of a name.
     package func partition(of hash: PathHash) -> Int {
         hash.partition(partPower: partPower)

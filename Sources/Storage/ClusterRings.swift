@@ -70,8 +70,10 @@ package struct ClusterRings: Sendable {
     func isEventual(_ policy: UInt8) -> Bool { Int(policy) < policies.count && policies[Int(policy)].isEventual }
 
     package var objectRings: [UInt8: Ring] {
-        Dictionary(uniqueKeysWithValues: objects.enumerated().map { (UInt8($0), $1) })
+        Dictionary(uniqueKeysWithValues: objects.indices.filter { !isRemoved($0) }.map { (UInt8($0), objects[$0]) })
     }
+
+    private func isRemoved(_ policy: Int) -> Bool { policy < policies.count && policies[policy].isRemoved }
 
     /// Of the storage policies with erasure coding.
     package var fragments: [UInt8: FragmentPlacement] {
@@ -89,7 +91,7 @@ package struct ClusterRings: Sendable {
     package func cluster(_ nodes: any NodeDirectory) -> Cluster {
         Cluster(
             hasher: hasher, accounts: account, containers: container, objects: objectRings,
-            policies: policies.enumerated().map { StoragePolicy($1, index: UInt8($0)) }, fragments: fragments,
+            policies: policies.enumerated().filter { !$1.isRemoved }.map { StoragePolicy($1, index: UInt8($0)) }, fragments: fragments,
             nodes: nodes, hasOtherProxies: hasOtherProxies)
     }
 
@@ -130,6 +132,8 @@ extension StoragePolicy {
         self.init(
             index: index, name: policy.name, aliases: policy.aliases, isDefault: policy.isDefault,
             isDeprecated: policy.isDeprecated, isEventual: policy.isEventual)
+        suitsGuests = policy.deviceClass == .ssd && policy.erasure == nil && !policy.isEventual
+        hasClass = policy.deviceClass != nil
     }
 }
 

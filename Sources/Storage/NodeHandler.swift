@@ -74,14 +74,14 @@ package final class NodeHandler: StorageHandler {
         case .putRow, .updateTable, .restoreTable, .deleteTable, .deleteAccount, .readTable, .listTable,
             .replication(.tables),
             .replication(.rows), .replication(.fetchTables), .replication(.head), .replication(.list),
-            .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows):
+            .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows), .replication(.shard):
             containers.handle(request, call: call)
         case .status:
             call.reply(.status(status()))
         case .savings:
             let ids = devices.withLock { $0.logs.keys.sorted() }
             call.reply(.savings(ids.map { DeviceSavings(device: $0, bytes: bytesSavedByCompression(on: $0)) }))
-        case .program, .identity, .workers, .setWorker, .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap,
+        case .program, .identity, .workers, .setWorker, .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap,
             .users, .clock:
             process(request, call)
         }

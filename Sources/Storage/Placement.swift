@@ -19,11 +19,11 @@ extension ClusterRings {
         var found = Dictionary(uniqueKeysWithValues: devices.map { ($0, DevicePlacement(compressed: compressedSpaces)) })
         for (space, ring) in allSpaces {
             let all = ring.partitions(of: devices)
-            let former = earlier?.ring(of: space)
+            let former = earlier?.ring(of: space)?.grown(to: ring.partPower)
             // Of the same version there is nothing new, and no walk over the ring to find that out.
             // Without a storage policy that has come since: of that, the rings before the last change have to do.
             let last = before.flatMap { $0.ring(of: space) ?? former }
-            let old = last.flatMap { $0.version == ring.version ? nil : $0 }
+            let old = last.flatMap { $0.version == ring.version ? nil : $0.grown(to: ring.partPower) }
             let held = old.map { $0.partitions(of: devices) } ?? [:]
             for device in devices {
                 var new: [UInt32: UInt16?] = [:]
@@ -32,6 +32,11 @@ extension ClusterRings {
                     new[partition] = .some(ring.formerHolder(of: device, Int(partition), in: former))
                 }
                 found[device]?.spaces.append((space, ring.partPower, new, all[device] ?? []))
+            }
+        }
+        for index in policies.indices where policies[index].isRemoved {
+            for space in [UInt8(index), Fragment.space(of: UInt8(index))] {
+                for device in devices { found[device]?.spaces.append((.objects(space), 0, [:], [])) }
             }
         }
         return found
@@ -50,7 +55,7 @@ extension ClusterRings {
 
     /// The rings by what of a device they place.
     package var spaces: [(space: PartitionSpace, ring: Ring)] {
-        [(.accounts, account), (.containers, container)] + objects.enumerated().map { (.objects(UInt8($0)), $1) }
+        [(.accounts, account), (.containers, container)] + objectRings.sorted { $0.key < $1.key }.map { (.objects($0), $1) }
     }
 
     /// With those of fragments.
@@ -58,7 +63,7 @@ extension ClusterRings {
         spaces + fragments.sorted { $0.key < $1.key }.map { (.objects(Fragment.space(of: $0)), $1.ring) }
     }
 
-    private func ring(of space: PartitionSpace) -> Ring? { allSpaces.first { $0.space == space }?.ring }
+    func ring(of space: PartitionSpace) -> Ring? { allSpaces.first { $0.space == space }?.ring }
 }
 
 /// The partitions of one device.

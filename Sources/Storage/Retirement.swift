@@ -18,8 +18,9 @@ package struct Retirement: Sendable {
 
     package init(from last: ClusterRings, to new: ClusterRings) {
         var questions: [(device: UInt16, question: StorageRequest)] = []
-        for ((space, old), (_, ring)) in zip(last.spaces, new.spaces) where old.version != ring.version {
-            for (device, partition) in ring.lost(since: old) {
+        for (space, ring) in new.spaces {
+            guard let old = last.ring(of: space), old.version != ring.version else { continue }
+            for (device, partition) in ring.lost(since: old.grown(to: ring.partPower)) {
                 questions.append((device, Self.question(device, space, partition, partPower: ring.partPower)))
             }
         }
@@ -32,8 +33,8 @@ package struct Retirement: Sendable {
     ) -> StorageRequest {
         switch space.kind {
         case .objects: .hasLeft(device, partition, policy: space.policy, partPower: partPower)
-        case .containers: .hasLeft(device, partition, of: .container)
-        case .accounts: .hasLeft(device, partition, of: .account)
+        case .containers: .hasLeft(device, partition, of: .container, partPower: partPower)
+        case .accounts: .hasLeft(device, partition, of: .account, partPower: partPower)
         }
     }
 

@@ -23,11 +23,14 @@ package struct ReplicationTimes: Sendable {
     /// How long fragments are kept whose record was acknowledged and has vanished.
     package var lostRecordAge = TimeAmount.hours(7 * 24)
 
+    package var shards: ShardLimits
+
     package init(interval: TimeAmount, reclaimAfter: TimeAmount, delayReaping: Int64) {
         self.interval = interval
         self.reclaimAfter = reclaimAfter
         self.delayReaping = delayReaping
         orphanAge = max(reclaimAfter, StoreLimits().recordWindow * 5)
+        shards = ShardLimits(idleTime: reclaimAfter * 2, interval: min(interval, .seconds(10)))
     }
 }
 
@@ -48,6 +51,8 @@ package final class StorageServices: Sendable {
     private let lifecycle: LifecycleWorker
     private let notifications: NotificationWorker
     private let inventory: InventoryWorker
+    private let sharder: ShardWorker
+    private let containers: ContainerServer
     package let bucketReplication: ReplicationWorker
     /// Whether the rings have given a device something since its last run, or it has lost records.
     private let startsBehind: Bool
@@ -66,11 +71,14 @@ package final class StorageServices: Sendable {
         package var logger: Logger
         /// A simulation has small bodies, and shrinks the sizes at which transfers pause for small requests.
         package var largeTransferBytes: Int?
+        package var mayShard: ShardWorker.Gate
 
         package init(
             nodes: any NodeDirectory, group: any EventLoopGroup, workers: WorkerPool, clock: WallClock,
-            tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger, largeTransferBytes: Int? = nil
+            tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger, largeTransferBytes: Int? = nil,
+            mayShard: @escaping ShardWorker.Gate
         ) {
+            self.mayShard = mayShard
             self.largeTransferBytes = largeTransferBytes
             self.nodes = nodes
             self.group = group
@@ -147,138 +155,15 @@ package final class StorageServices: Sendable {
         notifications = Self.notifications(of: containers, rings, times, surroundings)
         inventory = Self.inventory(of: containers, rings, times, surroundings)
         bucketReplication = Self.bucketReplication(of: containers, rings, times, surroundings)
+        sharder = Self.sharder(of: containers, rings, times, surroundings)
+        self.containers = containers
+        containers.use { [sharder] in sharder.forward($0) }
         reporter = AccountReporter(server: containers, nodes: nodes, eventLoop: group.next(), logger: logger) {
             rings.now.accountTarget(of: $0, table: $1)
         }
         handler.replicators.withLock { [replicator, tableReplicator] in
             $0 = Replicators(objects: replicator, tables: tableReplicator)
         }
-    }
-
-    private static func reaper(
-        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
-    ) -> AccountReaper {
-        // Accounts of one page; few are deleted and not empty.
-        let limit = 64
-        let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
-        return AccountReaper(
-            eventLoop: eventLoop, workers: surroundings.workers, logger: surroundings.logger,
-            interval: times.interval, delay: times.delayReaping,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
-            source: TableSource(
-                devices: { Array(containers.devices.keys) },
-                page: { containers.deletedAccounts(on: $0, from: $1, limit: limit, eventLoop: eventLoop) },
-                cluster: { rings.now.cluster(nodes) }))
-    }
-
-    private static func sync(
-        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
-    ) -> ContainerSync {
-        // Containers of one page.
-        let limit = 64
-        let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
-        return ContainerSync(
-            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
-            source: TableSource(
-                devices: { Array(containers.devices.keys) },
-                page: {
-                    containers.containers(
-                        on: $0, from: $1, withItem: TableHead.syncTo, limit: limit, eventLoop: eventLoop)
-                },
-                cluster: { rings.now.cluster(nodes) }))
-    }
-
-    private static func sweeper(
-        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
-    ) -> UploadSweeper {
-        // Containers that are looked at for one page.
-        let limit = 256
-        let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
-        return UploadSweeper(
-            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
-            source: TableSource(
-                devices: { Array(containers.devices.keys) },
-                page: {
-                    containers.containers(
-                        on: $0, from: $1, withNamesIn: UploadSweeper.marks, limit: limit, eventLoop: eventLoop)
-                },
-                cluster: { rings.now.cluster(nodes) }))
-    }
-
-    private static func lifecycle(
-        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
-    ) -> LifecycleWorker {
-        // Containers of one page.
-        let limit = 64
-        let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
-        return LifecycleWorker(
-            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
-            source: TableSource(
-                devices: { Array(containers.devices.keys) },
-                page: {
-                    containers.containers(
-                        on: $0, from: $1, withItem: LifecycleWorker.item, limit: limit, eventLoop: eventLoop)
-                },
-                cluster: { rings.now.cluster(nodes) }), logger: surroundings.logger)
-    }
-
-    private static func notifications(
-        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
-    ) -> NotificationWorker {
-        // Containers that are looked at for one page.
-        let limit = 256
-        let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
-        return NotificationWorker(
-            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
-            source: TableSource(
-                devices: { Array(containers.devices.keys) },
-                page: {
-                    containers.containers(
-                        on: $0, from: $1, withNamesIn: NotificationWorker.names, limit: limit, eventLoop: eventLoop)
-                },
-                cluster: { rings.now.cluster(nodes) }))
-    }
-
-    private static func inventory(
-        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
-    ) -> InventoryWorker {
-        // Containers of one page.
-        let limit = 64
-        let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
-        return InventoryWorker(
-            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
-            keys: surroundings.objectKeys,
-            source: TableSource(
-                devices: { Array(containers.devices.keys) },
-                page: {
-                    containers.containers(
-                        on: $0, from: $1, withItem: InventoryWorker.item, limit: limit, eventLoop: eventLoop)
-                },
-                cluster: { rings.now.cluster(nodes) }))
-    }
-
-    private static func bucketReplication(
-        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
-    ) -> ReplicationWorker {
-        // Containers of one page.
-        let limit = 64
-        let (eventLoop, clock, nodes) = (surroundings.group.next(), surroundings.clock, surroundings.nodes)
-        return ReplicationWorker(
-            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: TimestampSource(tieBreak: surroundings.tieBreak, clock: clock),
-            keys: surroundings.objectKeys,
-            source: TableSource(
-                devices: { Array(containers.devices.keys) },
-                page: {
-                    containers.containers(
-                        on: $0, from: $1, withItem: ReplicationWorker.item, limit: limit, eventLoop: eventLoop)
-                },
-                cluster: { rings.now.cluster(nodes) }))
     }
 
     /// What operators have set for the proxies counts for workers too.
@@ -295,6 +180,7 @@ package final class StorageServices: Sendable {
         [
             updater.control, replicator.control, tableReplicator.control, expirer.control, reaper.control, sync.control,
             sweeper.control, lifecycle.control, notifications.control, inventory.control, bucketReplication.control,
+            sharder.control,
         ]
     }
 
@@ -313,6 +199,7 @@ package final class StorageServices: Sendable {
         notifications.start()
         inventory.start()
         bucketReplication.start()
+        sharder.start()
         if startsBehind {
             catchUp()
             // The others may just be starting too.
@@ -338,6 +225,8 @@ package final class StorageServices: Sendable {
         notifications.stop()
         inventory.stop()
         bucketReplication.stop()
+        sharder.stop()
+        containers.use(forwarder: nil)
         updater.stop()
         reporter.stop()
         watcher.stop()

@@ -45,7 +45,7 @@ extension TableHead {
 
     /// Up to when deletions may be forgotten that are not needed for anything else; `nil` for any time.
     package func unsentDeletions(at now: Timestamp) -> Timestamp? {
-        guard isSynced else { return nil }
+        guard isSynced || sharding?.isSynced == true else { return nil }
         let oldest = Timestamp(ticks: UInt64(clamping: now.seconds - Self.longestSyncWait) * 100_000)
         return max(syncPoint?.time ?? .never, oldest)
     }

@@ -16,6 +16,8 @@ package struct TableHead: Equatable, Sendable {
     /// The last DELETE; newer than `put` and no rows: the container is gone. An account is, whatever it lists.
     package var deleted: Timestamp
     package var metadata: [Item]
+    /// Set in all tables of a container that has been split, or is about to be.
+    package var sharding: ShardState?
 
     package struct Item: Equatable, Sendable {
         package var name: [UInt8]
@@ -34,6 +36,8 @@ package struct TableHead: Equatable, Sendable {
     }
 
     package static let version: UInt8 = 1
+    /// Of a head with `sharding`. Older programs refuse it, instead of taking a sharded container for empty.
+    static let shardedVersion: UInt8 = 2
     package static let maximumItems = 1024
     /// Bytes of names and values that are kept at most: a head has to fit into a record.
     package static let maximumMetadata = 100 << 10
@@ -154,6 +158,9 @@ package struct TableHead: Equatable, Sendable {
         put = max(put, other.put)
         deleted = max(deleted, other.deleted)
         for item in other.metadata { merge(item) }
+        if let theirs = other.sharding {
+            if sharding == nil { sharding = theirs } else { sharding?.merge(theirs) }
+        }
         forgetMetadataOfDeletedAccount()
         forgetVoidMetadata()
     }
@@ -186,6 +193,11 @@ package struct TableHead: Equatable, Sendable {
         sum.add(account)
         sum.add(container)
         for number in [UInt64(policy), created.rawValue, put.rawValue, deleted.rawValue] { sum.add(number) }
+        if let sharding {
+            var encoded = ByteBuffer()
+            sharding.encode(into: &encoded)
+            sum.add(Array(encoded.readableBytesView))
+        }
         return metadata.reduce(sum.value) { digest, item in
             var sum = Digest64()
             sum.add(item.name)
@@ -197,7 +209,8 @@ package struct TableHead: Equatable, Sendable {
 
     package func encoded() -> ByteBuffer {
         var buffer = ByteBuffer()
-        buffer.writeInteger(Self.version)
+        buffer.writeInteger(sharding == nil ? Self.version : Self.shardedVersion)
+        sharding?.encode(into: &buffer)
         buffer.writeShortBytes(account)
         buffer.writeShortBytes(container)
         buffer.writeInteger(policy)
@@ -215,7 +228,11 @@ package struct TableHead: Equatable, Sendable {
 
     package init(decoding buffer: ByteBuffer) throws(WireError) {
         var reader = WireReader(buffer)
-        guard try reader.integer(UInt8.self) == Self.version else { throw .malformed("table head version") }
+        switch try reader.integer(UInt8.self) {
+        case Self.version: break
+        case Self.shardedVersion: sharding = try ShardState(from: &reader)
+        default: throw .malformed("table head version")
+        }
         account = try reader.shortBytes()
         container = try reader.shortBytes()
         policy = try reader.integer()

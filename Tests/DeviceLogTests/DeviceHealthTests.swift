@@ -7,14 +7,20 @@ struct DeviceHealthTests {
         samples.reduce(into: start) { $0.note($1) }
     }
 
-    private func sample(oldest: Int = 0, calls: Int = 0, slow: Int = 0, errors: Int = 0, probe: Bool? = nil) -> DeviceHealth.Sample {
+    private func sample(oldest: Int = 0, calls: Int = 0, slow: Int = 0, errors: Int = 0, probe: Bool? = nil)
+        -> DeviceHealth.Sample
+    {
         var sample = DeviceHealth.Sample()
-        (sample.oldest, sample.calls, sample.slowCalls, sample.errors, sample.probe) = (oldest, calls, slow, errors, probe)
+        (sample.oldest, sample.calls, sample.slowCalls, sample.errors, sample.probe) = (
+            oldest, calls, slow, errors, probe
+        )
         return sample
     }
 
     @Test func aBusyDiskAndABadSectorAreHealthy() {
-        #expect(health(Array(repeating: sample(oldest: 7, calls: 20, slow: 1, errors: 1), count: 100)).condition == .healthy)
+        #expect(
+            health(Array(repeating: sample(oldest: 7, calls: 20, slow: 1, errors: 1), count: 100)).condition == .healthy
+        )
     }
 
     @Test func symptomsAreToldApart() {
@@ -26,7 +32,8 @@ struct DeviceHealthTests {
     @Test func aDiskThatRelapsesNeedsMoreProbes() {
         let recovered = health([sample(oldest: 8), sample(), sample(probe: true)])
         #expect(recovered.condition == .healthy)
-        let again = health([sample(oldest: 8), sample(probe: true), sample(probe: false), sample(probe: true)], from: recovered)
+        let again = health(
+            [sample(oldest: 8), sample(probe: true), sample(probe: false), sample(probe: true)], from: recovered)
         #expect(again.condition == .hung)
         #expect(health([sample(probe: true)], from: again).condition == .healthy)
     }

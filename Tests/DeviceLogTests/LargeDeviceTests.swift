@@ -21,13 +21,15 @@ struct LargeDeviceTests {
             configuration: configuration, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
     }
 
-    /// Hashes in an order that is not the log's.
+    /// Hashes in an order that is not the log's. They share a page of digests, of which a start reads a bounded number.
     @discardableResult
     private func fill(_ log: DeviceLog, _ numbers: Range<UInt64>) -> [PathHash] {
         numbers.map { number in
-            let key = ObjectKey(policy: 0, hash: PathHash(high: number &* 0x9E37_79B9_7F4A_7C15, low: number))
+            let key = ObjectKey(policy: 0, hash: PathHash(high: (number &* 0x9E37_79B9_7F4A_7C15) >> 16, low: number))
             let body = ByteBuffer(repeating: 7, count: 3000)
-            if case .stored(let position) = log.perform(.put(key, timestamp: 5, metadata: ByteBuffer(), body: .inline(body))) {
+            if case .stored(let position) = log.perform(
+                .put(key, timestamp: 5, metadata: ByteBuffer(), body: .inline(body)))
+            {
                 log.confirm(position)
             }
             return key.hash
@@ -66,10 +68,12 @@ struct LargeDeviceTests {
         let log = try open()
         fill(log, 0..<100)
         var read = 0
-        let first = DeviceAudit(log, mostAtOnce: { 1 }, advance: { count, _ in
-            read += count
-            return read < 200_000
-        }, found: { _ in })
+        let first = DeviceAudit(
+            log, mostAtOnce: { 1 },
+            advance: { count, _ in
+                read += count
+                return read < 200_000
+            }, found: { _ in })
         #expect(try !first.run())
         var checkpoint = AuditCheckpoint(since: 1000)
         checkpoint.position = first.position
@@ -78,10 +82,12 @@ struct LargeDeviceTests {
         let reopened = try open()
         #expect(reopened.auditCheckpoint == checkpoint)
         var rest = 0
-        let second = DeviceAudit(reopened, advance: { count, _ in
-            rest += count
-            return true
-        }, found: { _ in })
+        let second = DeviceAudit(
+            reopened,
+            advance: { count, _ in
+                rest += count
+                return true
+            }, found: { _ in })
         second.position = checkpoint.position
         #expect(try second.run())
         #expect((100_000..<130_000).contains(rest), "\(read) + \(rest)")

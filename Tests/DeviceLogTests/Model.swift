@@ -135,7 +135,7 @@ extension Model.Change {
         case .info(let number, let info):
             .tableInfo(table(number), transform: { _, _ in .replace(bytes(info)) })
         case .listed:
-            if case .row(let table, let row) = parts[1].write {
+            if case .row(let table, let row, _) = parts[1].write {
                 .listed(ListedWrite(parts[0].write, in: table, row))
             } else {
                 preconditionFailure("the second part is a row")

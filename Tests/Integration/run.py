@@ -31,7 +31,8 @@ GUARDING_DATA = (
     "test_reaper", "test_policies", "test_users", "test_tls", "test_operations", "test_sync", "test_s3_classes",
     "test_s3_lifecycle", "test_expiry", "test_stopped", "test_tombstones", "test_compression", "test_audit",
     "test_simulation_membership", "test_secrets", "test_image_stores", "test_cloud_postgresql", "test_cloud_locks",
-    "test_cloud_cluster", "test_compute_hosts", "test_clock", "test_full_store", "test_sick_disks",
+    "test_cloud_cluster", "test_compute_hosts", "test_clock", "test_full_store", "test_sick_disks", "test_shards",
+    "test_device_classes",
 )  # fmt: skip
 OTHERS_IN_CI = (
     "test_manual_cloud", "test_manual_services", "test_manual_operator", "test_package", "test_network_packets",
@@ -82,7 +83,8 @@ PARTS = {
     "cluster": (
         "test_admin", "test_audit", "test_clock", "test_cluster", "test_disks", "test_durability", "test_encryption", "test_erasure",
         "test_join", "test_manual", "test_operations", "test_policies", "test_reaper", "test_rebalance",
-        "test_replication", "test_sick_disks", "test_simulation", "test_stopped", "test_tombstones", "test_upgrade", "test_users",
+        "test_replication", "test_shards", "test_sick_disks", "test_device_classes",
+        "test_simulation", "test_stopped", "test_tombstones", "test_upgrade", "test_users",
     ),
     "store": ("test_",),
 }  # fmt: skip

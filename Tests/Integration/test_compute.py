@@ -278,7 +278,8 @@ class ServerTests(ComputeTestCase):
         specs = {
             "hw:cpu_policy": "mixed", "hw:mem_page_size": "3GB", "pci_passthrough:alias": "gpu:1",
             "quota:cpu_quota": "5", "quota:vif_inbound_average": "x", "quota:disk_read_iops_sec": "-1",
-            "quota:vif_inbound_avg": "1", "resources:VCPU": "two", "resources1:VCPU": "1", "capabilities:cpu_info:arch": "x86_64",
+            "quota:vif_inbound_avg": "1", "resources:VCPU": "two", "resources1:VCPU": "1",
+            "capabilities:cpu_info:arch": "x86_64",
         }  # fmt: skip
         for name, value in specs.items():
             flavor = self.admin.flavor({name: value})

@@ -158,8 +158,8 @@ BUGS = [
         "restart = promise\n",
         "restart = promise\nif PLANTED { for log in server.devices.values { for update in (try? log.pendingUpdates(limit: 10_000)) ?? [] { _ = log.perform(.pendingDone(id: update.id)) } } }\n",
         "ObjectServer/Updater/RestartRepair.swift",
-        "where known.insert(key).inserted {",
-        "where known.insert(key).inserted && !PLANTED {",
+        ".filter { known.insert($0).inserted }",
+        ".filter { !PLANTED && known.insert($0).inserted }",
     ),
     (
         "devices answer those who go by a stale ring",
@@ -209,12 +209,47 @@ MEMBERSHIP_BUGS = [
     ),
 ]
 BUGS += MEMBERSHIP_BUGS
+BUGS += [
+    (
+        "shards: a fenced table takes rows",
+        "DeviceLog/Commit/CommitStream+Decide.swift",
+        "if !passesFence, try",
+        "if !PLANTED, !passesFence, try",
+    ),
+    (
+        "shards: a listing ignores the tables that are being copied",
+        "Proxy/ObjectOperations/Shards/ShardedListing.swift",
+        "guard segment.source == nil, isWhole",
+        "guard PLANTED || segment.source == nil, isWhole",
+    ),
+    (
+        "shards: a merge copies only its first table",
+        "Proxy/ContainerWorkers/Shards/ShardKeeper.swift",
+        "guard !through.isEmpty else",
+        "guard !through.isEmpty, !(PLANTED && layout.sources.count > 1) else",
+    ),
+    (
+        "growth: new partitions are found by the old numbers",
+        "Storage/Placement.swift",
+        "nil : $0.grown(to: ring.partPower)",
+        "nil : PLANTED ? $0 : $0.grown(to: ring.partPower)",
+    ),
+    (
+        "hangs: a hung device is never used again",
+        "DeviceLog/Health/DeviceLog+Health.swift",
+        "guard isDue, !state.isProbing,",
+        "guard isDue, !(PLANTED && writes), !state.isProbing,",
+    ),
+]
 
 # Options for the bugs whose names begin so. Without them, the faults that these bugs need are too rare.
 ROT = ("--with", "small", "short", "rot")
 OPTIONS = {
     "erasure:": ("--with", "erasure"),
     "membership:": ("--membership",),
+    "shards:": ("--with", "small", "short", "shards"),
+    "growth:": ("--with", "short", "growth"),
+    "hangs:": ("--with", "small", "short", "hangs"),
     "damaged copies": ROT,
     "replay stops": ROT,
     "handoffs give up": ("--with", "short", "eventual", "partitions", "unsparing"),

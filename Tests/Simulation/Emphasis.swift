@@ -40,6 +40,10 @@ package enum Emphasis: String, CaseIterable, Sendable {
     case compression
     /// Disks hang or crawl.
     case hangs
+    /// Listings are split and merged all the time.
+    case shards
+    /// Ring changes also double the partitions.
+    case growth
 }
 
 extension Simulation.Shape {
@@ -65,6 +69,8 @@ extension Simulation.Shape {
         case .erasure: addErasureCoding(using: &random)
         case .compression: compresses = true
         case .hangs: sickDisks = true
+        case .shards: (shards, keys) = (true, max(keys, 4))
+        case .growth: (grows, ringChanges) = (true, true)
         }
     }
 }

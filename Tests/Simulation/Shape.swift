@@ -57,6 +57,8 @@ extension Simulation {
         var compresses = false
         /// Disks hang or crawl for a while.
         var sickDisks = false
+        var shards = false
+        var grows = false
 
         /// One in three seeds from here on has compression. Lower ones keep the runs for which tests recorded them.
         private static let firstCompressionSeed: UInt64 = 17_985_000_000_000_000
@@ -64,6 +66,10 @@ extension Simulation {
         static func usesCompression(seed: UInt64) -> Bool { seed >= firstCompressionSeed && seed % 3 == 0 }
 
         static func hasSickDisks(seed: UInt64) -> Bool { seed >= firstCompressionSeed && seed % 5 < 2 }
+
+        static func hasShards(seed: UInt64) -> Bool { seed >= firstCompressionSeed && seed % 7 < 3 }
+
+        static func grows(seed: UInt64) -> Bool { seed >= firstCompressionSeed && seed % 11 < 3 }
 
         /// As it is, with fewer nodes.
         mutating func reduce(to nodes: Int) {

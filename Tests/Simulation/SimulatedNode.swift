@@ -85,6 +85,7 @@ final class SimulatedNode: @unchecked Sendable {
     /// 2026-01-01.
     static let epoch: UInt64 = 1_767_225_600 * WallClock.ticksPerSecond
 
+    var mayShard: () -> Bool = { false }
     var hasSlowDisks = false
     /// Until then, its disks hang or crawl.
     var sickness: (until: UInt64, hangs: Bool)?
@@ -150,7 +151,8 @@ final class SimulatedNode: @unchecked Sendable {
             logs: logs, names: [:], rings: CurrentRings(rings), times: times,
             surroundings: StorageServices.Surroundings(
                 nodes: table, group: loop, workers: workers, clock: clock, tieBreak: tieBreak(isOfWorkers: true),
-                logger: logger, largeTransferBytes: 4 << 10)
+                logger: logger, largeTransferBytes: 4 << 10,
+                mayShard: { [unowned self] in $0.makeSucceededFuture(mayShard()) })
         ) { _, call in call.reply(.failed(StorageFailure(.refused))) }
         let local = LocalNode(handler: services.handler)
         var byDevice: [UInt16: any StorageNode] = [:]
@@ -282,10 +284,12 @@ final class SimulatedNode: @unchecked Sendable {
     var leftToDo: String? {
         guard let status = running?.services.handler.status() else { return "it does not run" }
         guard isSettled(status) else {
+            let replicators = (running?.services.controls ?? []).map(\.status).filter { $0.name.hasSuffix("replicator") }
+                .map { "\($0.name): \($0.lastError)" }
             let settled = status.devices.map { "device \($0.device) for \($0.settledVersion), \($0.state)" }
             return
                 "its replicators find differences: it has rings \(rings.version), works with \(status.ringsVersion), "
-                + "settled is \(settled.joined(separator: "; "))"
+                + "settled is \(settled.joined(separator: "; ")); \(replicators)"
         }
         for device in status.devices {
             let counts = [

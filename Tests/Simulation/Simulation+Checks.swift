@@ -128,13 +128,14 @@ extension Simulation {
     func checkReplicas() throws {
         for key in keys { try checkReplicas(of: key) }
         try checkContainerReplicas()
+        try checkShards()
         try checkFragments()
     }
 
     /// All replicas have the same in the end, and nobody else has anything.
     private func checkReplicas(of key: Key) throws {
         let hash = key.hash(rings.hasher)
-        let container = rings.hasher.hash(account: Key.account, container: key.container)
+        let container = try table(of: key.name, account: Key.account, container: key.container)
         let primaries = rings.objects[Int(key.policy)].devices(of: hash)
         let lists = rings.container.devices(of: container)
         var copies: [UInt16: String?] = [:]

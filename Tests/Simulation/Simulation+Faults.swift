@@ -71,8 +71,10 @@ extension Simulation {
         let version = rings.version + 1
         let others = builders[0].devices.count { ($0?.weight ?? 0) > 0 && $0?.id != device }
         guard weight > 0 || others >= shape.erasure?.fragments ?? 0 else { return }
+        let grows = shape.grows && builders[0].partPower < 6 && !nodes.contains(where: \.isOld)
         do {
             for index in builders.indices {
+                if grows { builders[index].doublePartitions() }
                 try builders[index].setWeight(weight, of: device)
                 _ = try builders[index].rebalance(now: Int(version), seed: version)
             }

@@ -56,7 +56,7 @@ extension Simulation {
 
     private func mistake(_ mortal: Mortal) throws -> String? {
         let hash = rings.hasher.hash(account: mortal.account, container: Mortal.container, object: mortal.name)
-        let container = rings.hasher.hash(account: mortal.account, container: Mortal.container)
+        let container = try table(of: mortal.name, account: mortal.account, container: Mortal.container)
         let (primaries, lists) = (rings.objects[0].devices(of: hash), rings.container.devices(of: container))
         for node in nodes {
             for device in node.devices {

@@ -32,6 +32,8 @@ package final class Simulation {
         /// By compression, at the end.
         package var savedBytes: Int64 = 0
         package var trace: UInt64 = 0
+        /// Two for each split or merge of the listing.
+        package var layoutVersion: UInt64 = 0
     }
 
     let world: World
@@ -99,6 +101,8 @@ package final class Simulation {
         var emphases = Self.usesErasureCoding(seed: seed) ? emphases.union([.erasure]) : emphases
         if Shape.usesCompression(seed: seed) { emphases.insert(.compression) }
         if Shape.hasSickDisks(seed: seed) { emphases.insert(.hangs) }
+        if Shape.hasShards(seed: seed) { emphases.insert(.shards) }
+        if Shape.grows(seed: seed) { emphases.insert(.growth) }
         var shape = Shape(with: emphases, using: &world.random)
         if let nodes = excerpt?.nodes { shape.reduce(to: nodes) }
         self.shape = shape
@@ -117,6 +121,7 @@ package final class Simulation {
         rings = Self.rings(builders, version: 1, shape: shape)
         var times = ReplicationTimes(interval: .seconds(5), reclaimAfter: .seconds(20), delayReaping: 0)
         (times.orphanAge, times.lostRecordAge) = (.seconds(35), .seconds(45))
+        if shape.shards { times.shards = Self.shardLimits }
         let timeline = timeline
         let logger = Logger(label: "simulation") { _ in TimelineLog(timeline) }
         for number in 1...shape.nodes {
@@ -126,6 +131,7 @@ package final class Simulation {
                     skew: shape.skew == 0 ? 0 : Int64.random(in: -shape.skew...shape.skew, using: &world.random),
                     rings: rings, times: times, isExpected: shape.joins && number == shape.nodes, logger: logger,
                     onCrash: { [unowned self] in crash($0) }))
+            nodes.last?.mayShard = { [unowned self] in mayShard() }
             nodes.last?.audits = shape.audits
             nodes.last?.segmentSize = shape.segmentSize
             if shape.skew != 0 { nodes.last?.drift = Int64.random(in: -10_000...10_000, using: &world.random) }
@@ -223,7 +229,8 @@ package final class Simulation {
             virtualSeconds: Double(world.now) / 1e9, events: world.count,
             steps: [objects, listing, containers, accountLines].reduce(0) { $0 + $1.joined().count },
             unknown: objects.joined().count(where: \.isUnknown), faults: faults, undecided: undecided,
-            savedBytes: nodes.reduce(0) { $0 + $1.bytesSavedByCompression }, trace: world.trace)
+            savedBytes: nodes.reduce(0) { $0 + $1.bytesSavedByCompression }, trace: world.trace,
+            layoutVersion: (try? layout(account: Key.account, container: Key.container(isEventual: false)))?.version ?? 0)
     }
 
     /// Lets operations under way come to their end, and replicators finish.

@@ -29,6 +29,18 @@ struct SimulationTests {
         #expect(try simulation.run().steps > 0)
     }
 
+    @Test(arguments: [[], [.crashes], [.partitions], [.wipes, .rings], [.hangs], [.growth], [.growth, .erasure]] as [Set<Emphasis>])
+    func shardsKeepTheGuarantees(emphases: Set<Emphasis>) throws {
+        let simulation = try Simulation(seed: 2, with: emphases.union([.shards, .small, .short]))
+        #expect(try simulation.run().layoutVersion > 1)
+    }
+
+    /// A device that was avoided dropped the end of a reservation, and never took the object again.
+    @Test(arguments: [17_986_680_810_000_005, 17_986_680_810_000_066] as [UInt64])
+    func aReservationEndsOnAHungDisk(seed: UInt64) throws {
+        #expect(try Simulation(seed: seed, with: [.shards, .small, .short]).run().steps > 0)
+    }
+
     @Test func compressionKeepsTheGuarantees() throws {
         let runs: [Set<Emphasis>] = [[], [.rot], [.crashes], [.erasure], [.wipes, .rings]]
         var saved: Int64 = 0

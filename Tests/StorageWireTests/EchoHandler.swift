@@ -59,6 +59,7 @@ final class EchoHandler: StorageHandler {
         case .verifyObject: call.reply(.absent)
         case .prepareMap(let message): call.reply(.mapRefused(message.ballot))
         case .acceptMap: call.reply(.mapAccepted)
+        case .readMapPart: call.reply(.absent)
         case .learnMap(let message):
             call.reply(.mapStanding(MapStanding(node: [1], version: message.version, clock: 2)))
         case .readMap(let version):

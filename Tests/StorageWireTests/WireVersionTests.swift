@@ -156,7 +156,7 @@ private final class EmbeddedServer {
 
     init() throws {
         let owner = ServerConnection(
-            handler: EchoHandler(), limits: WireLimits(), logger: Fixture.silent, recognised: {}, refused: { _ in })
+            handler: EchoHandler(), limits: WireLimits(), logger: Fixture.silent, recognised: { _ in }, refused: { _ in })
         let connection = WireConnection(
             role: .server, credentials: GoldenSession.credentials, limits: WireLimits(), owner: owner,
             eventLoop: channel.eventLoop)

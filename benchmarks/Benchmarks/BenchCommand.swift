@@ -28,12 +28,15 @@ struct BenchCommand: ParsableCommand {
     var list = false
     @Flag(help: "Write the ratios of this run into the thresholds instead of comparing. Tolerances stay.")
     var record = false
+    @Flag(help: "Only add a node to a map of 10,000 devices, for `make bench-scale`.")
+    var largeMap = false
 
     func validate() throws {
         guard (5...1000).contains(samples) else { throw ValidationError("--samples is 5 to 1000") }
     }
 
     func run() throws {
+        guard !largeMap else { return try LargeMap.run() }
         let all = Self.allBenchmarks
         let words = filter.split(separator: ",")
         let chosen = words.isEmpty ? all : all.filter { benchmark in words.contains { benchmark.name.contains($0) } }

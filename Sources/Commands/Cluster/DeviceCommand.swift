@@ -7,7 +7,7 @@ import StorageWire
 struct DeviceCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "device",
-        abstract: "List, add, drain, remove, replace and reweight the cluster's devices.",
+        abstract: "List, add, drain, remove, replace, reweight and classify the cluster's devices.",
         discussion: """
             Identify a device by NODE/NAME, by NAME if that is unique in the cluster, or by its id.
 
@@ -19,7 +19,7 @@ struct DeviceCommand: ParsableCommand {
               ringfort device remove --data ./data store-2/d1
               ringfort device replace --data ./data store-2/d1 --with /disks/new
             """,
-        subcommands: [List.self, Add.self, Drain.self, Remove.self, Replace.self, SetWeight.self])
+        subcommands: [List.self, Add.self, Drain.self, Remove.self, Replace.self, SetWeight.self, SetClass.self])
 
     /// The device that was named.
     static func find(_ name: String, _ map: ClusterMap) throws -> MapDevice {
@@ -107,13 +107,13 @@ struct DeviceCommand: ParsableCommand {
                 return print(value.text)
             }
             print(
-                "ID     DEVICE                     WEIGHT  STATE     PARTITIONS "
+                "ID     DEVICE                     WEIGHT  STATE     CLASS  PARTITIONS "
                     + "(\(RingNames.first(parts.all.count).joined(separator: ", ")))")
             for device in map.devices {
                 let name = "\(map.node(device.node)?.name ?? "")/\(device.name)"
                 print(
                     "\(device.id)".padded(6), name.padded(26), "\(device.weight)".padded(7),
-                    device.state.rawValue.padded(9), held(device.id).map(String.init).joined(separator: ", "))
+                    device.state.rawValue.padded(9), (device.deviceClass?.rawValue ?? "-").padded(6), held(device.id).map(String.init).joined(separator: ", "))
             }
         }
     }
@@ -129,9 +129,11 @@ struct DeviceCommand: ParsableCommand {
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "An absolute path.") var path: String
         @Option(
-            help: "Its share of the data relative to other devices (default: the weight of a typical device in the cluster)."
+            help: "Its share of the data relative to other devices (default: by the size of its disk)."
         )
         var weight: Double?
+        @Option(name: .customLong("class"), help: "The kind of its disk (default: what the kernel reports).")
+        var deviceClass: DeviceClass?
 
         func run() throws {
             let given = try weight.map { try DeviceCommand.checked($0) }
@@ -139,7 +141,11 @@ struct DeviceCommand: ParsableCommand {
             var device = try NewDevice(folder: path, weight: given ?? 0)
             let result = try options.ask { client in
                 let node = try MemberFile.openOrCreate(ClusterDirectory(options.data)).node
-                if given == nil { device.weight = try client.map().usualWeight(on: node) }
+                let map = try client.map()
+                let others = map.devices(of: node).map { $0.path.hasPrefix("/") ? $0.path : ClusterDirectory(options.data).resolved($0.path) }
+                device.disk = DiskFacts.detect([path], beside: others)[0]
+                if let deviceClass { device.disk.deviceClass = deviceClass }
+                if given == nil { device.weight = map.weight(ofSize: device.disk.size) ?? map.usualWeight(on: node) }
                 return try client.change(.addDevice(node: node, device))
             }
             result.print("\(device.name) is added", json: options.json)
@@ -223,6 +229,20 @@ struct DeviceCommand: ParsableCommand {
         }
     }
 
+    struct SetClass: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "set-class", abstract: "Say whether a device is an SSD or a hard disk.",
+            discussion: "Example: ringfort device set-class --data ./data store-2/d1 ssd")
+        @OptionGroup var options: RunningStoreOptions
+        @Argument(help: "NODE/NAME, NAME or device id.") var device: String
+        @Argument(help: ArgumentHelp("The kind of its disk.", valueName: "class")) var deviceClass: DeviceClass
+
+        func run() throws {
+            let result = try options.ask { try $0.change(.setClass(id: try DeviceCommand.find(device, try $0.map()).id, deviceClass)) }
+            result.print("\(device) has the class \(deviceClass.rawValue)", json: options.json)
+        }
+    }
+
     private static let largestWeight = 1e9
 
     private static func checked(_ weight: Double) throws -> Double {
@@ -232,3 +252,5 @@ struct DeviceCommand: ParsableCommand {
         return weight
     }
 }
+
+extension DeviceClass: ExpressibleByArgument {}

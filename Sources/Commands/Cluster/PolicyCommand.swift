@@ -7,10 +7,11 @@ import StorageWire
 struct PolicyCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "policy",
-        abstract: "List, add and change storage policies, which set the replicas, erasure coding and compression.",
+        abstract:
+            "List, add, change and remove storage policies, which set replicas, erasure coding, compression and device class.",
         discussion: """
-            A container gets its policy at creation, from X-Storage-Policy or the default, and keeps it permanently. A \
-            policy therefore cannot be removed; --deprecated stops new containers from using it.
+            A container gets its policy at creation, from X-Storage-Policy or the default, and keeps it permanently. Only an \
+            empty policy can be removed; --deprecated stops new containers from using one.
 
             Examples:
               ringfort policy list --data ./data
@@ -19,7 +20,7 @@ struct PolicyCommand: ParsableCommand {
               swift post -H "X-Storage-Policy: precious" contracts
               ringfort policy set --data ./data precious --default
             """,
-        subcommands: [List.self, Add.self, Set.self])
+        subcommands: [List.self, Add.self, Set.self, Remove.self])
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
@@ -32,7 +33,7 @@ struct PolicyCommand: ParsableCommand {
                 (policy, policy.erasure.map { Double($0.replicas) } ?? rows)
             }
             if options.json {
-                let list = policies.enumerated().map { index, policy -> JSONValue in
+                let list = policies.enumerated().filter { !$1.0.isRemoved }.map { index, policy -> JSONValue in
                     guard case .object(let members) = policy.0.json else { return .null }
                     return .object(
                         [JSONMember("index", .integer(index))] + members
@@ -40,22 +41,23 @@ struct PolicyCommand: ParsableCommand {
                 }
                 return print(JSONValue.object([JSONMember("policies", .array(list))]).text)
             }
-            print("INDEX  NAME                       COPIES  CONSISTENCY  COMPRESSION  ALIASES")
-            for (index, (policy, replicas)) in policies.enumerated() {
+            print("INDEX  NAME                       COPIES  CONSISTENCY  COMPRESSION  CLASS  ALIASES")
+            for (index, (policy, replicas)) in policies.enumerated() where !policy.isRemoved {
                 let mark = policy.isDefault ? " (default)" : policy.isDeprecated ? " (deprecated)" : ""
                 let copies =
                     policy.erasure?.description ?? (replicas == replicas.rounded() ? "\(Int(replicas))" : "\(replicas)")
                 print(
                     "\(index)".padded(6), (policy.name + mark).padded(26), copies.padded(7),
                     (policy.isEventual ? "eventual" : "strong").padded(12),
-                    (policy.compression?.rawValue ?? "none").padded(12), policy.aliases.joined(separator: ", "))
+                    (policy.compression?.rawValue ?? "none").padded(12),
+                    (policy.deviceClass?.rawValue ?? "any").padded(6), policy.aliases.joined(separator: ", "))
             }
         }
     }
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Add a storage policy that uses all devices.",
+            abstract: "Add a storage policy.",
             discussion: """
                 All nodes must be reachable and run ringfort 0.3 or newer; 0.9 or newer for --erasure.
 
@@ -73,6 +75,7 @@ struct PolicyCommand: ParsableCommand {
                 valueName: "K+M"))
         var erasure: String?
         @Option(help: "Compress objects on the devices, where that saves space.") var compression = Compression.off
+        @Option(name: .customLong("class"), help: "Use only the devices of this class.") var deviceClass = Class.any
         @Flag(help: "Use this policy for new containers that do not specify one.") var `default` = false
         @Option(
             help: ArgumentHelp(
@@ -107,7 +110,8 @@ struct PolicyCommand: ParsableCommand {
             try compression.checkNodes(options)
             let policy = MapPolicy(
                 name: name, aliases: alias, isDefault: `default`, isEventual: consistency == .eventual, erasure: scheme,
-                compression: compression.algorithm)
+                compression: compression.algorithm, deviceClass: deviceClass.limit)
+            if deviceClass != .any { try options.ask { try $0.checkWire(.version11, know: "device classes") } }
             try options.change(.addPolicy(policy, replicas: replicas), "\(name) is added")
         }
     }
@@ -115,7 +119,7 @@ struct PolicyCommand: ParsableCommand {
     struct Set: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract:
-                "Rename a storage policy, change its aliases or compression, make it the default, or deprecate it.",
+                "Rename a storage policy, change its aliases, compression or device class, make it the default, or deprecate it.",
             discussion: """
                 Examples:
                   ringfort policy set --data ./data precious --default
@@ -126,22 +130,28 @@ struct PolicyCommand: ParsableCommand {
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "The policy's name or one of its aliases.") var name: String
         @Option(help: "Its new name.") var rename: String?
-        @Option(help: "An alias for the policy; repeat for several. Replaces the existing aliases.") var alias: [String] = []
+        @Option(help: "An alias for the policy; repeat for several. Replaces the existing aliases.") var alias:
+            [String] = []
         @Flag(help: "Use this policy for new containers that do not specify one.") var `default` = false
         @Flag(inversion: .prefixedNo, help: "Stop new containers from using this policy.") var deprecated: Bool?
         @Option(help: "Whether objects are compressed from now on. Existing ones stay as they are, and readable.")
         var compression: Compression?
+        @Option(name: .customLong("class"), help: "Move its data to the devices of this class.") var deviceClass: Class?
 
         func validate() throws {
             try PolicyCommand.check(alias + (rename.map { [$0] } ?? []))
-            guard rename != nil || !alias.isEmpty || `default` || deprecated != nil || compression != nil else {
+            guard
+                rename != nil || !alias.isEmpty || `default` || deprecated != nil || compression != nil
+                    || deviceClass != nil
+            else {
                 throw ValidationError(
-                    "nothing to change: give --rename, --alias, --compression, --default or --[no-]deprecated")
+                    "nothing to change: give --rename, --alias, --compression, --class, --default or --[no-]deprecated")
             }
         }
 
         func run() throws {
             try compression?.checkNodes(options)
+            if deviceClass != nil { try options.ask { try $0.checkWire(.version11, know: "device classes") } }
             let policy = try options.ask { client in
                 let map = try client.map()
                 guard var policy = map.policies.first(where: { $0.answers(to: name) }) else {
@@ -152,6 +162,7 @@ struct PolicyCommand: ParsableCommand {
                 if `default` { policy.isDefault = true }
                 if let deprecated { policy.isDeprecated = deprecated }
                 if let compression { policy.compression = compression.algorithm }
+                if let deviceClass { policy.deviceClass = deviceClass.limit }
                 return policy
             }
             try options.change(.changePolicy(name: name, policy), "\(name) is changed")
@@ -165,6 +176,12 @@ struct PolicyCommand: ParsableCommand {
         case strong, eventual
 
         init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+    }
+
+    enum Class: String, ExpressibleByArgument, CaseIterable {
+        case ssd, hdd, any
+
+        var limit: DeviceClass? { DeviceClass(rawValue: rawValue) }
     }
 
     enum Compression: String, ExpressibleByArgument, CaseIterable {
@@ -183,7 +200,8 @@ struct PolicyCommand: ParsableCommand {
 
     private static func check(_ names: [String]) throws {
         for name in names where !MapNode.isName(name) {
-            throw ValidationError("\(name) is not a valid name: use 1 to 64 letters, digits, dots, dashes and underscores")
+            throw ValidationError(
+                "\(name) is not a valid name: use 1 to 64 letters, digits, dots, dashes and underscores")
         }
     }
 }

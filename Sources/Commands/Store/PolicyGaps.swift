@@ -101,7 +101,7 @@ package struct PolicyGaps {
 
     private static func name(ifRestricted table: TableReply) -> String? {
         guard let head = table.head.flatMap({ try? TableHead(decoding: $0) }),
-            head.isLive(rows: table.sums.reduce(0) { $0 + $1.rows }),
+            head.isLive(rows: head.shardTotals?.rows ?? table.sums.reduce(0) { $0 + $1.rows }),
             head.hasPolicyRestrictions
         else { return nil }
         // A container's name can hold control characters.

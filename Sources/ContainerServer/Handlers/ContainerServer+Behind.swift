@@ -20,7 +20,7 @@ extension ContainerServer {
         }
         guard let node = replicator.nodes.node(ofDevice: source), !ring.primaries(of: table.hash).contains(Int(source))
         else { return log.submit(write, isPatient: isPatient, completion: completion) }
-        let question = StorageRequest.hasLeft(source, UInt32(ring.partition(of: table.hash)), of: table.kind)
+        let question = StorageRequest.hasLeft(source, UInt32(ring.partition(of: table.hash)), of: table.kind, partPower: ring.partPower)
         node.ask(question, within: Self.handoverTimeout, on: call.eventLoop).assumeIsolated().whenSuccess { reply in
             guard case .failed = reply else { return log.submit(write, isPatient: isPatient, completion: completion) }
             call.reply(.failed(.notHandedOver))

@@ -2,20 +2,26 @@ package import DeviceLog
 import NIOCore
 import Ring
 package import StorageWire
+import Synchronization
 
 extension ContainerServer {
     func putRow(_ put: PutRow, call: ServerCall) {
+        guard let log = device(put.table, call: call) else { return }
         submit(
             .row(put.table.key, Row(put.row)), to: put.table, isPatient: put.isPatient, reserveAccess: put.reserveAccess,
-            call: call, completion: RowWrite(server: self, table: put.table, call: call))
+            call: call, completion: RowWrite(server: self, put, mayBeFenced: mayMissFence(put.table, log), call: call))
+    }
+
+    /// Whether the other replicas may have a fence that this one has lost or not yet received.
+    private func mayMissFence(_ table: TableAddress, _ log: DeviceLog) -> Bool {
+        table.kind == .container && log.isUncertain && (log.standing(.containers, table.hash) != .full || log.mayLackRows)
+            && forwarder.withLock { $0 != nil }
     }
 
     /// The write of an object together with its row, for a container replica on the same device; `nil` when that would not take the row at once.
     package func write(_ object: Write, beside put: PutRow, on log: DeviceLog) -> Write? {
-        switch log.standing(put.table.kind.space, put.table.hash) {
-        case .full, .behind(source: nil): .listed(ListedWrite(object, in: put.table.key, Row(put.row)))
-        case .foreign, .behind: nil
-        }
+        guard log.standing(put.table.kind.space, put.table.hash) == .full, !mayMissFence(put.table, log) else { return nil }
+        return .listed(ListedWrite(object, in: put.table.key, Row(put.row)))
     }
 
     /// A row is durable: the account has to hear of it.
@@ -102,6 +108,7 @@ enum TableTransition {
                 account: update.account, container: update.container, policy: 0, created: .never,
                 put: .never)
         }
+        let rows = head.shardTotals?.rows ?? rows
         if !head.isLive(rows: rows) {
             guard update.creates else { return .refused(.absent) }
             guard !head.isRefused(rows: rows, at: update.timestamp) else { return .refused(.tombstone(head.deleted)) }
@@ -158,8 +165,8 @@ enum TableTransition {
         guard let info else { return .refused(.absent) }
         var head = try TableHead(decoding: info)
         // Newer than everything that happened to the container, so that its account can tell.
-        let newest = max(head.put, lastChange)
-        guard head.isLive(rows: rows) else {
+        let newest = max(head.put, lastChange, head.shardTotals?.lastChange ?? .never)
+        guard head.isLive(rows: head.shardTotals?.rows ?? rows) else {
             guard head.deleted > .never else { return .refused(.absent) }
             // This replica may have its deletion alone, and others would take one that ends nothing at a third.
             let ended = min(newest, head.deleted)
@@ -169,7 +176,8 @@ enum TableTransition {
             head.deleted = max(head.deleted, timestamp)
             return .replaced(head, created: false)
         }
-        guard rows == 0 else { return .refused(.notEmpty) }
+        // The proxy has listed the shards.
+        guard rows == 0 || head.isSharded else { return .refused(.notEmpty) }
         guard newest < timestamp else { return .refused(.superseded(newest)) }
         // Its metadata goes when it is made anew: others may still refuse to delete it, and then it is as it was.
         head.deleted = timestamp
@@ -194,7 +202,7 @@ extension TableTransition {
 }
 
 extension Row {
-    fileprivate init(_ row: TableRow) {
+    init(_ row: TableRow) {
         self.init(
             name: row.name, timestamp: row.timestamp.rawValue, deleted: row.deleted, bucket: row.policy,
             bytes: row.bytes,
@@ -206,20 +214,24 @@ extension Row {
 private final class RowWrite: WriteCompletion, @unchecked Sendable {
     let sink: any CompletionSink
     private let server: ContainerServer
-    private let table: TableAddress
+    private let put: PutRow
+    private let mayBeFenced: Bool
     private let call: ServerCall
 
-    init(server: ContainerServer, table: TableAddress, call: ServerCall) {
+    init(server: ContainerServer, _ put: PutRow, mayBeFenced: Bool, call: ServerCall) {
         self.server = server
-        self.table = table
+        self.put = put
+        self.mayBeFenced = mayBeFenced
         self.call = call
         sink = server.sinks.sink(for: call.eventLoop)
     }
 
     func completed(_ outcome: WriteOutcome) {
         switch outcome {
+        case .fenced: server.forward(put, call: call)
+        case .stored where mayBeFenced, .superseded where mayBeFenced: server.forward(put, call: call)
         case .stored:
-            server.noteChange(of: table)
+            server.noteChange(of: put.table)
             call.reply(.stored(rowStored: true))
         case .superseded(let newest): call.reply(.superseded(Timestamp(rawValue: newest)))
         case .failed(let error): call.reply(.failed(ContainerServer.failure(error)))
@@ -267,7 +279,7 @@ private final class TableChange: WriteCompletion, @unchecked Sendable {
         case .refused: call.reply(refusal ?? .failed(StorageFailure(.io, "refused without a reason")))
         case .failed(let error): call.reply(.failed(ContainerServer.failure(error)))
         case .superseded(let newest): call.reply(.superseded(Timestamp(rawValue: newest)))
-        case .replaced, .missing, .baseMismatch, .conditionFailed, .listed, .excluded, .outdated:
+        case .replaced, .missing, .baseMismatch, .conditionFailed, .listed, .excluded, .outdated, .fenced:
             call.reply(.failed(StorageFailure(.malformed, "\(outcome)")))
         }
     }

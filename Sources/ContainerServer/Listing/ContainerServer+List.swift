@@ -55,6 +55,9 @@ extension ContainerServer {
         // Writes keep coming: the rows are right, but they are not those of the digest; 0 equals no digest of a table with rows.
         var page = ListingPage(list)
         try page.fill(from: log)
+        guard try ShardState.stage(of: Self.state(of: list.table, in: log).head) == ShardState.stage(of: state.head) else {
+            return try self.page(list, log)
+        }
         state.digest = ListingReply.unsettledDigest
         return .listing(ListingReply(table: state, count: page.count, entries: page.entries))
     }

@@ -38,7 +38,8 @@ extension DeviceLog {
                 hasName = name.starts(with: prefix)
                 return .stop
             }
-            if hasName, let head = try? TableHead(decoding: info) { containers.append(head) }
+            guard hasName, let head = try? TableHead(decoding: info) else { continue }
+            if head.sharding.map({ $0.isShard ? $0.isActive : $0.stage == .open }) ?? true { containers.append(head) }
         }
         return (containers, next)
     }

@@ -13,7 +13,7 @@ extension ContainerServer {
         guard let log = devices[query.device] else {
             return call.reply(.failed(StorageFailure(.noDevice, "device \(query.device) is not on this node")))
         }
-        guard log.areForeign(query.kind.space, query.mustBeForeign) || query.mustBeForeign.isEmpty else {
+        guard query.mustBeForeign.isEmpty || log.areForeign(query.kind.space, query.mustBeForeign, partPower: query.partPower.map { Int($0) }) else {
             return call.reply(.failed(StorageFailure(.busy, "the partitions are still the device's own here")))
         }
         // Clients wait for `hasLeft`, just when the background is busy giving partitions away.

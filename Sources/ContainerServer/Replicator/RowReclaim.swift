@@ -153,8 +153,10 @@ extension DeviceLog {
             }
             if stats.digest != 0, run.ring.primaries(of: hash).deviceIDs.first == run.device {
                 var before: Timestamp?
-                if let info, TableHead.mayBeSynced(info), let head = try? TableHead(decoding: info) {
+                if let info, ShardState.isIn(info) || TableHead.mayBeSynced(info), let head = try? TableHead(decoding: info) {
                     before = head.unsentDeletions(at: now)
+                    // A copy from the tables that it has replaced may still be on its way.
+                    if let activated = head.sharding?.activated, activated >= run.before { return true }
                 }
                 found.append((hash, before))
             }
@@ -166,7 +168,9 @@ extension DeviceLog {
     /// Which of the rows are here, deleted at that time. Blocks.
     fileprivate func has(_ asked: DeletedRows) throws(DeviceLogError) -> [Bool] {
         // Who is behind has no say.
-        guard standing(asked.table.kind.space, asked.table.hash) == .full else {
+        let sharding = try tableInfo(asked.table.key).info.flatMap { try? TableHead(decoding: $0) }?.sharding
+        let isChanging = sharding.map { $0.isShard ? !$0.isActive : $0.stage != .open } ?? false
+        guard standing(asked.table.kind.space, asked.table.hash) == .full, !isChanging else {
             return asked.rows.map { _ in false }
         }
         var flags: [Bool] = []
@@ -212,11 +216,12 @@ extension ContainerServer {
 
     /// Has a device make some writes for which no client waits. On the event loop; fails when one of them does, after all have ended.
     func perform(
-        _ writes: [Write], on log: DeviceLog, _ eventLoop: any EventLoop
+        _ writes: [Write], on log: DeviceLog, _ eventLoop: any EventLoop, isPatient: Bool = true,
+        reserveAccess: ReserveAccess = .none
     ) -> EventLoopFuture<[WriteOutcome]> {
         let outcomes = writes.map { write in
             let promise = eventLoop.makePromise(of: WriteOutcome.self)
-            log.submit(write, isPatient: true, completion: PromisedWrite(promise, sinks.sink(for: eventLoop)))
+            log.submit(write, isPatient: isPatient, reserveAccess: reserveAccess, completion: PromisedWrite(promise, sinks.sink(for: eventLoop)))
             return promise.futureResult
         }
         return EventLoopFuture.whenAllComplete(outcomes, on: eventLoop).flatMapThrowing { try $0.map { try $0.get() } }

@@ -40,12 +40,17 @@ final class TableFetch: @unchecked Sendable {
     }
 
     /// On the event loop; whether everything the other had is here now. Never fails.
-    func run() -> EventLoopFuture<Bool> {
+    ///
+    /// - Parameter isGiven: the other device then drops its rows. Otherwise those of a retired table are left to it.
+    func run(isGiven: Bool) -> EventLoopFuture<Bool> {
         mergeHead().flatMap { [self] in
-            compare(deleted: false, after: [])
-        }.flatMap { [self] in
-            // Not beside the first: a row that is live on one side and deleted on the other would travel twice.
-            compare(deleted: true, after: [])
+            log.workers.run(on: eventLoop) { [log, own] in ShardState.stage(of: try log.tableInfo(own.key).info) }
+        }.flatMap { [self] stage in
+            guard stage != .retired || isGiven else { return eventLoop.makeSucceededVoidFuture() }
+            return compare(deleted: false, after: []).flatMap { [self] in
+                // Not beside the first: a row that is live on one side and deleted on the other would travel twice.
+                compare(deleted: true, after: [])
+            }
         }.map { [self] in
             // Its account hears of it.
             if own.kind == .container { server.changes.insert(own) }
@@ -64,13 +69,7 @@ final class TableFetch: @unchecked Sendable {
             guard let head, let theirs = try? TableHead(decoding: head) else {
                 return eventLoop.makeSucceededVoidFuture()
             }
-            let write = Write.tableInfo(own.key) { info, _ in
-                guard let info, var merged = try? TableHead(decoding: info) else { return .replace(theirs.encoded()) }
-                let before = merged.digest
-                merged.merge(theirs)
-                return merged.digest == before ? .refuse(code: 0) : .replace(merged.encoded())
-            }
-            return submit([write])
+            return submit([.tableInfo(own.key) { info, _ in TableDecision(merging: theirs, into: info) }])
         }
     }
 
@@ -120,21 +119,11 @@ final class TableFetch: @unchecked Sendable {
         return node.ask(.replication(.list(list)), within: Self.timeout, on: eventLoop).flatMapThrowing {
             reply -> [TableRow] in
             guard case .listing(let listing) = reply else { throw Self.failure(reply) }
-            return try Self.rows(listing)
+            return try Self.rows(listing.entries, count: listing.count)
         }.flatMap { [self] theirs in
-            log.workers.run(on: eventLoop) { [log, own] in
-                try theirs.filter { row in
-                    try log.row(own.key, name: row.name).map { Self.isBetter(row, than: $0) } ?? true
-                }
-            }.flatMap { [self] newer in
+            log.workers.run(on: eventLoop) { [log, own] in try log.missing(theirs, in: own) }.flatMap { [self] newer in
                 rows += newer.count
-                let writes = newer.map { row in
-                    Write.row(
-                        own.key,
-                        Row(
-                            name: row.name, timestamp: row.timestamp.rawValue, deleted: row.deleted,
-                            bucket: row.policy, bytes: row.bytes, count: row.count, value: row.value))
-                }
+                let writes = newer.map { Write.row(own.key, Row($0), passesFence: true) }
                 return submit(writes).flatMap { [self] in
                     guard theirs.count == ListTable.maximumLimit, let end = theirs.last?.name, end != last else {
                         return eventLoop.makeSucceededVoidFuture()
@@ -145,10 +134,10 @@ final class TableFetch: @unchecked Sendable {
         }
     }
 
-    private static func rows(_ listing: ListingReply) throws -> [TableRow] {
-        var reader = WireReader(listing.entries)
+    static func rows(_ entries: ByteBuffer, count: Int) throws -> [TableRow] {
+        var reader = WireReader(entries)
         var rows: [TableRow] = []
-        for _ in 0..<listing.count {
+        for _ in 0..<count {
             if case .row(let row) = try ListingEntry(from: &reader) { rows.append(row) }
         }
         return rows

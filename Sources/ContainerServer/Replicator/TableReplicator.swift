@@ -13,7 +13,7 @@ private final class TablePair: @unchecked Sendable {
     let kind: StorageWire.TableKind
     let log: DeviceLog
     let node: any StorageNode
-    private let ring: Ring
+    let ring: Ring
     /// Partitions in which the own device is behind.
     private let behind: [UInt32: UInt16?]
     /// Whether only those partitions are compared in which the own device took the other's place.
@@ -247,14 +247,18 @@ package final class TableReplicator: @unchecked Sendable {
                     let devices = rings.values.reduce(into: updates.devices()) { $0.formUnion($1.deviceIDs) }
                     return reclaim.run(device, log, kind, ring, devices: devices, ringsVersion: version)
                 }
-        }.map { [self] in if server.devices[device] === log { noteEnd(of: device, log, version, began) } }
+        }.flatMap { [self] in
+            RetiredTables(server: server, control: control, eventLoop: eventLoop).run(device, log)
+        }.map { [self] in if server.devices[device] === log { noteEnd(of: device, log, version, began, isDrained: $0) } }
     }
 
-    private func noteEnd(of device: UInt16, _ log: DeviceLog, _ version: UInt64, _ began: NIODeadline) {
+    private func noteEnd(of device: UInt16, _ log: DeviceLog, _ version: UInt64, _ began: NIODeadline, isDrained: Bool) {
         let left = misplaced[device] ?? 0
         let isSettled = !unfinished.contains(device) && left == 0
         remainders.withLock { $0[device] = Remainder(misplacedTables: left, settledVersion: isSettled ? version : nil) }
         if !unfinished.contains(device) { log.noteTablesCompared() }
+        // The last pass before a split still counts, so that constant splitting does not stop all purging.
+        if isSettled, !isDrained, !holding.contains(device) { return }
         settled.withLock { $0[device] = isSettled && !holding.contains(device) ? (version, began) : nil }
     }
 
@@ -289,7 +293,7 @@ package final class TableReplicator: @unchecked Sendable {
     private func compare(
         _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ ring: Ring, with peers: [UInt16]
     ) -> EventLoopFuture<Void> {
-        let behind = log.behind(kind.space)
+        let behind = log.behind(kind.space, partPower: ring.partPower)
         let replicas = Int(ring.replicaCount.rounded(.up))
         // With the word of so many every acknowledged row is known, since each is on a majority.
         let needed = Quorum(replicas: replicas).witnesses
@@ -325,7 +329,7 @@ package final class TableReplicator: @unchecked Sendable {
         }.assumeIsolated().flatMap { [self] in
             let caughtUp = Set(agreed.filter { $0.value >= needed }.keys)
             guard !caughtUp.isEmpty else { return eventLoop.makeSucceededVoidFuture() }
-            return log.workers.run(on: eventLoop) { try log.caughtUp(kind.space, caughtUp) }
+            return log.workers.run(on: eventLoop) { try log.caughtUp(kind.space, caughtUp, partPower: ring.partPower) }
                 .flatMapErrorThrowing { [logger] error in
                     logger.error("Failed to record that a device has caught up", metadata: ["error": "\(error)"])
                 }
@@ -335,7 +339,7 @@ package final class TableReplicator: @unchecked Sendable {
     private func compare(_ pair: TablePair, in range: HashRange) -> EventLoopFuture<Void> {
         let query = TableQuery(
             device: pair.other, kind: pair.kind, range: range,
-            mustBeForeign: pair.inherited)
+            mustBeForeign: pair.inherited, partPower: pair.inherited.isEmpty ? nil : UInt8(pair.ring.partPower))
         return pair.node.ask(.replication(.tables(query)), within: Self.timeout, on: eventLoop).flatMap {
             [self] reply in
             guard case .replication(.tables(let page)) = reply else {
@@ -372,7 +376,7 @@ package final class TableReplicator: @unchecked Sendable {
             }
             pair.differing += 1
             // Who is behind or has lost records waits for nothing, and neither does who has nothing.
-            if mine == nil || pair.isBehind(table.hash) || pair.log.mayLackRows { return true }
+            if mine?.head != table.head || pair.isBehind(table.hash) || pair.log.mayLackRows { return true }
             return isDue(place, lastChange: max(mine?.lastChange ?? .never, table.lastChange))
         }
         return BoundedTasks.run(wanted.count, width: 4, on: eventLoop, pause: control.timeToNextStep) { [self] index in
@@ -395,13 +399,13 @@ package final class TableReplicator: @unchecked Sendable {
     }
 
     private func fetch(
-        _ table: TableAddress, from other: UInt16, log: DeviceLog, on node: any StorageNode
+        _ table: TableAddress, from other: UInt16, log: DeviceLog, on node: any StorageNode, isGiven: Bool = false
     ) -> EventLoopFuture<Bool> {
         let clients = paces[table.device] ?? ClientPace(on: eventLoop, requests: clientRequests)
         paces[table.device] = clients
         let fetch = TableFetch(
             own: table, other: other, log: log, node: node, server: server, clients: clients, on: eventLoop)
-        return fetch.run().map { [self] isWhole in
+        return fetch.run(isGiven: isGiven).map { [self] isWhole in
             current.mergedTables += 1
             current.mergedRows += Int64(fetch.rows)
             if !isWhole {
@@ -440,7 +444,7 @@ package final class TableReplicator: @unchecked Sendable {
                 if log.standing(request.kind.space, hash) == .foreign { return eventLoop.makeSucceededFuture(false) }
                 return fetch(
                     TableAddress(device: request.device, kind: request.kind, hash: hash), from: request.source,
-                    log: log, on: node)
+                    log: log, on: node, isGiven: true)
             }
             EventLoopFuture.whenAllSucceed(fetches, on: eventLoop).whenComplete { result in
                 let flags = (try? result.get()) ?? []

@@ -92,11 +92,13 @@ package final class AccountReporter: @unchecked Sendable {
             // One that the device has given away and emptied would report that nothing is in it.
             log.standing(table.kind.space, table.hash) != .foreign,
             let info = state.head, let head = try? TableHead(decoding: info), let target = accountTarget(head, table),
+            head.sharding?.table ?? ShardLayout.root == ShardLayout.root, !head.isSharded || head.shardTotals != nil,
             let node = nodes.node(ofDevice: target.device)
         else { return }
+        let sums = head.shardTotals?.sums ?? state.sums
         let row = TableRow(
-            container: head, bytes: state.sums.reduce(0) { $0 + $1.bytes },
-            count: state.sums.reduce(0) { $0 + $1.count }, lastChange: state.lastChange)
+            container: head, bytes: sums.reduce(0) { $0 + $1.bytes }, count: sums.reduce(0) { $0 + $1.count },
+            lastChange: max(state.lastChange, head.shardTotals?.lastChange ?? .never))
         underWay += 1
         let receiver = Report { [self] reply in
             underWay -= 1

@@ -13,7 +13,9 @@ package struct AuditCheckpoint: Equatable, Sendable {
     /// `nil` if the file is missing or damaged; the audit then starts over.
     init?(in directory: DeviceDirectory) {
         let text = (try? directory.fileSystem.readFile("\(directory.path)/audit", limit: 128)) ?? []
-        let numbers = String(decoding: text, as: UTF8.self).split(whereSeparator: \.isWhitespace).map { Int64($0) ?? -1 }
+        let numbers = String(decoding: text, as: UTF8.self).split(whereSeparator: \.isWhitespace).map {
+            Int64($0) ?? -1
+        }
         guard numbers.count == 3, numbers.allSatisfy({ $0 >= 0 }) else { return nil }
         (since, bytes, position) = (numbers[0], numbers[1], LogPosition(rawValue: UInt64(numbers[2])))
     }
@@ -24,10 +26,12 @@ extension DeviceLog {
 
     /// Blocks. The file is not synced, and an error is ignored: without it, some data is only audited twice.
     package func save(_ checkpoint: AuditCheckpoint) {
-        guard state.withLock({ state in
-            state.audit = checkpoint
-            return !state.isClosed
-        }) else { return }
+        guard
+            state.withLock({ state in
+                state.audit = checkpoint
+                return !state.isClosed
+            })
+        else { return }
         let (path, fileSystem) = ("\(directory.path)/audit", directory.fileSystem)
         let text = Array("\(checkpoint.since) \(checkpoint.bytes) \(checkpoint.position.rawValue)\n".utf8)
         do throws(FileError) {

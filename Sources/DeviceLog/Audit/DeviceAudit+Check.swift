@@ -50,7 +50,7 @@ extension DeviceAudit {
             found(.restored(record.position))
         case .failed(let error): throw error
         case .superseded, .replaced, .missing, .baseMismatch, .conditionFailed, .refused, .listed,
-            .excluded, .outdated:
+            .excluded, .outdated, .fenced:
             return
         }
     }

@@ -75,6 +75,12 @@ final class Changes {
         return try catalog.table(key) ?? TableState()
     }
 
+    func isFenced(_ key: TableKey) throws(DeviceLogError) -> Bool {
+        let info = if let index = place(of: key) { tables[index].state.info } else { try catalog.table(key)?.info }
+        guard let info, info.count > 1 else { return false }
+        return info[0] == 2 && info[1] != 0
+    }
+
     func pending(_ id: UInt64) throws(DeviceLogError) -> PendingEntry? {
         if let known = pending[id] { return known }
         return try catalog.pending(id)

@@ -87,8 +87,8 @@ extension CommitStream {
             return .missing
         case .evict(let key, let timestamp):
             return try evict(key, timestamp)
-        case .row(let table, let row):
-            return try putRow(table, row)
+        case .row(let table, let row, let passesFence):
+            return try putRow(table, row, passesFence: passesFence)
         case .evictRow(let table, let name, let timestamp):
             return try evictRow(table, name, timestamp)
         case .listed(let both):
@@ -301,7 +301,8 @@ extension CommitStream {
 
     // MARK: Tables
 
-    private func putRow(_ table: TableKey, _ row: Row) throws(DeviceLogError) -> WriteOutcome {
+    private func putRow(_ table: TableKey, _ row: Row, passesFence: Bool = false) throws(DeviceLogError) -> WriteOutcome {
+        if !passesFence, try changes.isFenced(table) { return .fenced }
         let key = RowKey(table, row.name)
         let old = try changes.row(key)
         if let old {

@@ -203,7 +203,7 @@ final class CommitStream: @unchecked Sendable {
         guard case .write(let write) = operation else { return }
         switch write {
         case .put(let key, _, _, _, _): catalog.index.expect(key)
-        case .row(let table, let row): row.name.withUnsafeBytes { catalog.index.expect(table, $0) }
+        case .row(let table, let row, _): row.name.withUnsafeBytes { catalog.index.expect(table, $0) }
         case .listed(let both):
             expect(.write(both.write))
             both.row.name.withUnsafeBytes { catalog.index.expect(both.table, $0) }

@@ -36,6 +36,15 @@ struct QueuedOperation: Sendable {
 
     var isRow: Bool { if case .write(.row) = operation { true } else { false } }
 
+    /// Whether a sick device refuses it. The end of a reservation is sent only once, and so has to wait for the disk.
+    var isRefusable: Bool {
+        switch operation {
+        case .write(.release), .write(.giveUp), .write(.forgetGivenUp): false
+        case .write: true
+        default: false
+        }
+    }
+
     /// Whether a client waits for it.
     var isUrgentWrite: Bool { if case .write = operation { !isPatient } else { false } }
 }
@@ -75,7 +84,7 @@ final class WriteQueue: Sendable {
         let queued = operation
         let (error, wake): (DeviceLogError?, Bool) = state.withLock { state in
             if state.isClosed { return (.closed, false) }
-            if limited, state.refusesWrites { return (.unresponsive, false) }
+            if limited, state.refusesWrites, queued.isRefusable { return (.unresponsive, false) }
             if limited, state.operations.count >= maximumWrites || state.bytes + queued.size > maximumBytes {
                 // A single large write must get through when nothing else waits.
                 if !state.operations.isEmpty { return (.busy, false) }
@@ -119,9 +128,8 @@ final class WriteQueue: Sendable {
         let dropped: [QueuedOperation] = state.withLock { state in
             state.refusesWrites = refuses
             guard refuses else { return [] }
-            func isWrite(_ queued: QueuedOperation) -> Bool { if case .write = queued.operation { true } else { false } }
-            let dropped = state.operations.filter(isWrite) + (state.areRowsAnswered ? [] : state.taken.filter(\.isRow))
-            state.operations.removeAll(where: isWrite)
+            let dropped = state.operations.filter(\.isRefusable) + (state.areRowsAnswered ? [] : state.taken.filter(\.isRow))
+            state.operations.removeAll(where: \.isRefusable)
             (state.bytes, state.urgent) = (0, state.operations.count { !$0.isPatient })
             state.areRowsAnswered = true
             return dropped

@@ -168,7 +168,7 @@ extension DeviceLog {
             case .failed(.busy): continue
             case .failed(let error): throw error
             case .stored, .listed, .superseded, .replaced, .missing, .baseMismatch, .conditionFailed, .refused,
-                .excluded, .outdated:
+                .excluded, .outdated, .fenced:
                 continue
             }
         }

@@ -54,11 +54,14 @@ package final class ModelledDisk: FileSystem {
 
     private func isCached(_ file: Int, _ offset: Int64, _ count: Int) -> Bool {
         let wanted = places(file, offset, count)
-        return state.withLock { state in wanted.allSatisfy { state.cached.recent.contains($0) || state.cached.older.contains($0) } }
+        return state.withLock { state in
+            wanted.allSatisfy { state.cached.recent.contains($0) || state.cached.older.contains($0) }
+        }
     }
 
     /// Waits as long as the disk would. A sync has no `count`.
-    private func transfer(_ file: Int, _ offset: Int64 = 0, _ count: Int? = nil, caches: Bool = false) throws(FileError) {
+    private func transfer(_ file: Int, _ offset: Int64 = 0, _ count: Int? = nil, caches: Bool = false) throws(FileError)
+    {
         try enter()
         if mode == "crawl" { Pause.milliseconds(1000) }
         guard mode == "hdd", !caches || !isCached(file, offset, count ?? 0) else { return }
@@ -82,12 +85,24 @@ package final class ModelledDisk: FileSystem {
         return try body(base)
     }
 
-    package func createDirectory(_ path: String) throws(FileError) { try call { (base) throws(FileError) in try base.createDirectory(path) } }
-    package func list(_ path: String) throws(FileError) -> [String] { try call { (base) throws(FileError) in try base.list(path) } }
-    package func rename(_ path: String, to target: String) throws(FileError) { try call { (base) throws(FileError) in try base.rename(path, to: target) } }
-    package func remove(_ path: String) throws(FileError) { try call { (base) throws(FileError) in try base.remove(path) } }
-    package func lock(_ path: String) throws(FileError) -> any File { try call { (base) throws(FileError) in try base.lock(path) } }
-    package func space(at path: String) throws(FileError) -> (free: Int64, total: Int64) { try call { (base) throws(FileError) in try base.space(at: path) } }
+    package func createDirectory(_ path: String) throws(FileError) {
+        try call { (base) throws(FileError) in try base.createDirectory(path) }
+    }
+    package func list(_ path: String) throws(FileError) -> [String] {
+        try call { (base) throws(FileError) in try base.list(path) }
+    }
+    package func rename(_ path: String, to target: String) throws(FileError) {
+        try call { (base) throws(FileError) in try base.rename(path, to: target) }
+    }
+    package func remove(_ path: String) throws(FileError) {
+        try call { (base) throws(FileError) in try base.remove(path) }
+    }
+    package func lock(_ path: String) throws(FileError) -> any File {
+        try call { (base) throws(FileError) in try base.lock(path) }
+    }
+    package func space(at path: String) throws(FileError) -> (free: Int64, total: Int64) {
+        try call { (base) throws(FileError) in try base.space(at: path) }
+    }
 
     package func open(_ path: String, _ mode: OpenMode) throws(FileError) -> any File {
         try enter()
@@ -127,7 +142,8 @@ package final class ModelledDisk: FileSystem {
 
         func readIfCached(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(FileError) -> Int? {
             let mode = disk.mode
-            let isCold = mode == "hdd" ? !disk.isCached(id, offset, buffer.count) : ["hang", "crawl", "fail"].contains(mode)
+            let isCold =
+                mode == "hdd" ? !disk.isCached(id, offset, buffer.count) : ["hang", "crawl", "fail"].contains(mode)
             return isCold ? nil : try base.read(into: buffer, at: offset)
         }
 

@@ -57,7 +57,9 @@ package struct DeviceHealth: Sendable {
     /// A busy disk has some slow calls among many quick ones, and a bad sector some errors.
     private func symptom(oldest: Int) -> Condition? {
         if oldest >= Self.hungAfter { return .hung }
-        let (calls, slow, errors) = recent.reduce((0, 0, 0)) { ($0.0 + $1.calls, $0.1 + $1.slowCalls, $0.2 + $1.errors) }
+        let (calls, slow, errors) = recent.reduce((0, 0, 0)) {
+            ($0.0 + $1.calls, $0.1 + $1.slowCalls, $0.2 + $1.errors)
+        }
         if errors >= 3 && errors * 2 >= calls || errors > 0 && errors == calls { return .failing }
         return slow >= 4 && slow * 3 >= calls ? .slow : nil
     }

@@ -41,7 +41,8 @@ package enum Write: Sendable {
     case forgetGivenUp(ObjectKey, timestamp: UInt64)
     /// Gives up the record of this time, which the devices that it belongs to have. Leaves nothing, no tombstone either.
     case evict(ObjectKey, timestamp: UInt64)
-    case row(TableKey, Row)
+    /// A table whose info begins with the byte 2 and one that is not 0 is fenced, and takes only rows that pass the fence.
+    case row(TableKey, Row, passesFence: Bool = false)
     /// Gives up the row of this time, live or deleted, as `evict` does an object.
     case evictRow(TableKey, name: [UInt8], timestamp: UInt64)
     case listed(ListedWrite)
@@ -105,6 +106,8 @@ package enum WriteOutcome: Sendable, Equatable {
     case conditionFailed(newest: UInt64)
     /// The object is reserved for another write.
     case excluded(ExcludedWrite)
+    /// The row's table is fenced.
+    case fenced
     /// By the transform of `Write.tableInfo`.
     case refused(code: UInt16)
     case failed(DeviceLogError)

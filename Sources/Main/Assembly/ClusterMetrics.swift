@@ -92,7 +92,8 @@ final class ClusterMetrics: Sendable {
         try registry.gauges("ringfort_device_up", "0 if the device is missing, sick, failed or damaged", by: "device") {
             states().mapValues { [nil, "read-only", "index damaged", "hung", "slow", "failing"].contains($0) ? 0 : 1 }
         }
-        for (state, symptom) in [("hung", "does not respond"), ("slow", "is very slow"), ("failing", "returns errors")] {
+        for (state, symptom) in [("hung", "does not respond"), ("slow", "is very slow"), ("failing", "returns errors")]
+        {
             try registry.gauges("ringfort_device_\(state)", "1 if the disk \(symptom)", by: "device") {
                 states().mapValues { $0 == state ? 1 : 0 }
             }

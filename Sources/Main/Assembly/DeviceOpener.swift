@@ -23,11 +23,14 @@ struct DeviceOpener: Sendable {
     /// Blocks, for good if the disk hangs.
     ///
     /// - Parameter isRetry: an empty directory is then not taken for a new disk.
-    func open(_ device: StorageAssembly.Device, _ disks: DiskRegister, isFounding: Bool, isRetry: Bool) throws -> Opened {
+    func open(_ device: StorageAssembly.Device, _ disks: DiskRegister, isFounding: Bool, isRetry: Bool) throws -> Opened
+    {
         if device.isEmpty {
             try disks.checkMount(ofEmpty: device)
             if disks.knows(device.id) {
-                guard !isRetry else { throw CommandError("it is empty or unreadable. Restart the node to use it as a new disk") }
+                guard !isRetry else {
+                    throw CommandError("it is empty or unreadable. Restart the node to use it as a new disk")
+                }
                 logger.warning(
                     "A device is empty and is being initialized; is its disk mounted?",
                     metadata: ["device": "\(device.name)", "directory": "\(device.directory)"])
@@ -37,7 +40,8 @@ struct DeviceOpener: Sendable {
         let compactor = WorkerControl(name: "compactor-\(device.name)", unit: .bytes, pace: Self.compactionPace)
         var configuration = Configuration()
         let models = getenv("RINGFORT_TEST_DISKS").map { String(cString: $0) }
-        let fileSystem: any FileSystem = models.map { ModelledDisk(control: "\($0)/\(device.name)") } ?? POSIXFileSystem()
+        let fileSystem: any FileSystem =
+            models.map { ModelledDisk(control: "\($0)/\(device.name)") } ?? POSIXFileSystem()
         configuration.isRotational = models != nil || BlockDevice.isRotational(holding: device.directory)
         configuration.compactionSteering = CompactionSteering(
             begin: { compactor.beginPass(total: $0) }, advance: { compactor.advance($0, isHurried: $1) },

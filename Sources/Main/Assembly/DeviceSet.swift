@@ -68,7 +68,9 @@ final class DeviceSet: Sendable {
 
     var served: [Auditor.Device] { current.withLock { $0 } }
 
-    func onChange(_ listener: @escaping @Sendable ([Auditor.Device]) -> Void) { listeners.withLock { $0.append(listener) } }
+    func onChange(_ listener: @escaping @Sendable ([Auditor.Device]) -> Void) {
+        listeners.withLock { $0.append(listener) }
+    }
 
     // MARK: Start and stop
 
@@ -79,7 +81,9 @@ final class DeviceSet: Sendable {
     func open(_ devices: [StorageAssembly.Device], isFounding: Bool, before: ClusterRings?) throws -> [Auditor.Device] {
         do {
             try state.withLock { state in
-                for device in devices { state.slots[device.id] = Slot(device: device, phase: opening(device, state, isFounding: isFounding)) }
+                for device in devices {
+                    state.slots[device.id] = Slot(device: device, phase: opening(device, state, isFounding: isFounding))
+                }
                 let began = ContinuousClock.now
                 wait { [slots = state.slots] in
                     let left = slots.values.count(where: \.isOpening)
@@ -91,13 +95,20 @@ final class DeviceSet: Sendable {
                     if case .failed(let error) = slot.phase { (slot.device, error) } else { nil }
                 }
                 for (device, error) in failures {
-                    let isFatal = if case DeviceLogError.unknownFormat = error { true } else { isFounding || failures.count == devices.count }
+                    let isFatal =
+                        if case DeviceLogError.unknownFormat = error { true } else {
+                            isFounding || failures.count == devices.count
+                        }
                     if isFatal { throw CommandError(Self.describe(device, error)) }
                 }
                 let isChanged = rings.now.differ(from: before)
-                try record(&state) { slot in if case .failed = slot.phase { true } else { isChanged && slot.opened == nil } }
+                try record(&state) { slot in
+                    if case .failed = slot.phase { true } else { isChanged && slot.opened == nil }
+                }
                 for slot in state.slots.values where slot.isOpening {
-                    logger.warning("A device is still being opened; serving without it", metadata: ["device": "\(slot.device.name)"])
+                    logger.warning(
+                        "A device is still being opened; serving without it",
+                        metadata: ["device": "\(slot.device.name)"])
                 }
                 reportFailures(&state)
             }
@@ -157,7 +168,8 @@ final class DeviceSet: Sendable {
             let began = ContinuousClock.now
             for device in new { state.slots[device.id] = Slot(device: device, phase: opening(device, state)) }
             wait { [slots = state.slots] in
-                let isDone = closing.allSatisfy { $0.result != nil } && !new.contains { slots[$0.id]?.isOpening == true }
+                let isDone =
+                    closing.allSatisfy { $0.result != nil } && !new.contains { slots[$0.id]?.isOpening == true }
                 return isDone || began.duration(to: .now) > Self.patience.forFew
             }
             _ = step(&state)
@@ -191,7 +203,9 @@ final class DeviceSet: Sendable {
             }
         }
         let new = served.filter { !before.contains(ObjectIdentifier($0.log)) }
-        for device in new { logger.notice("Serving a device", metadata: ["device": "\(device.name)", "id": "\(device.id)"]) }
+        for device in new {
+            logger.notice("Serving a device", metadata: ["device": "\(device.name)", "id": "\(device.id)"])
+        }
         reportFailures(&state)
         for (id, slot) in state.slots where slot.due <= .now {
             switch slot.phase {
@@ -227,7 +241,10 @@ final class DeviceSet: Sendable {
     private func opening(
         _ device: StorageAssembly.Device, _ state: State, isFounding: Bool = false, isRetry: Bool = false
     ) -> Slot.Phase {
-        .opening(DiskTask(ended) { [opener, disks = state.disks] in try opener.open(device, disks, isFounding: isFounding, isRetry: isRetry) })
+        .opening(
+            DiskTask(ended) { [opener, disks = state.disks] in
+                try opener.open(device, disks, isFounding: isFounding, isRetry: isRetry)
+            })
     }
 
     /// Places the devices that have been opened. `record` has to follow before they are served.
@@ -268,7 +285,9 @@ final class DeviceSet: Sendable {
 
     private func retire(_ id: UInt16, because reason: any Error, _ state: inout State) {
         guard let slot = state.slots[id], let opened = slot.opened else { return }
-        logger.warning("Closing a device, to open it again", metadata: ["device": "\(slot.device.name)", "reason": "\(DeviceOpener.reason(reason))"])
+        logger.warning(
+            "Closing a device, to open it again",
+            metadata: ["device": "\(slot.device.name)", "reason": "\(DeviceOpener.reason(reason))"])
         let rest = served.filter { $0.id != id }
         publish(rest)
         state.slots[id]?.phase = .closing(close(opened))
@@ -295,7 +314,8 @@ final class DeviceSet: Sendable {
 
     private func reportFailures(_ state: inout State) {
         for (id, slot) in state.slots {
-            guard case .failed(let error) = slot.phase, case let text = Self.describe(slot.device, error), text != slot.reported
+            guard case .failed(let error) = slot.phase, case let text = Self.describe(slot.device, error),
+                text != slot.reported
             else { continue }
             state.slots[id]?.reported = text
             logger.error("Failed to open a device; continuing without it", metadata: ["error": "\(text)"])
@@ -314,11 +334,15 @@ final class DeviceSet: Sendable {
         let began = ContinuousClock.now
         wait {
             let time = began.duration(to: .now)
-            return tasks.allSatisfy { $0.task.result != nil || time > ($0.log.isAvoided ? .seconds(1) : Self.placementTime) }
+            return tasks.allSatisfy {
+                $0.task.result != nil || time > ($0.log.isAvoided ? .seconds(1) : Self.placementTime)
+            }
         }
         var (values, failures): ([UInt16: Value], [UInt16: any Error]) = ([:], [:])
         for (id, _, task) in tasks {
-            do { values[id] = try (task.result ?? .failure(CommandError("its disk does not respond"))).get() } catch { failures[id] = error }
+            do { values[id] = try (task.result ?? .failure(CommandError("its disk does not respond"))).get() } catch {
+                failures[id] = error
+            }
         }
         return (values, failures)
     }

@@ -1,6 +1,7 @@
 import Access
 import ClusterMap
 import Daemon
+import DeviceLog
 import Glibc
 import HTTPServer
 import Logging
@@ -126,7 +127,11 @@ final class Member: Sendable {
             tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: true, start: start),
             objectKeys: ObjectKeys(clusterKey: identity.accessKey),
             isFounding: isFounding && devices.allSatisfy(\.isEmpty), before: last,
-            logger: process.logger)
+            logger: process.logger
+        ) { [service = self.map, listener] in
+            // A guest's export may be older than every node.
+            $0.makeSucceededFuture(service.map?.isUpgraded == true && listener.oldestPeerVersion >= .version11)
+        }
         storage.use(map.proxySettings, identity: identity)
         let local = LocalNode(handler: storage.handler)
         nodes.set(self.map.nodes(local: local))
@@ -185,7 +190,9 @@ final class Member: Sendable {
         let apiPort = proxy.map { $0.listener.address.port ?? places.port } ?? 0
         settler.start()
         users.start()
-        self.map.start(at: MapService.Address(host: places.host, storagePort: storagePort, apiPort: apiPort))
+        self.map.start(at: MapService.Address(host: places.host, storagePort: storagePort, apiPort: apiPort)) { [weak storage] in
+            Dictionary(uniqueKeysWithValues: (storage?.logs ?? [:]).map { (Int($0), $1.isRotational ? .hdd : .ssd) })
+        }
     }
 
     /// Takes over what the newest map says, unless that has been done.
@@ -349,7 +356,7 @@ final class MemberDoor: StorageHandler {
 
     func handle(_ request: StorageRequest, call: ServerCall) {
         switch request {
-        case .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap: map.handle(request, call: call)
+        case .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap: map.handle(request, call: call)
         case .program: call.reply(.program(.own))
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
             .readRange,

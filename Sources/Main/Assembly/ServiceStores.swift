@@ -24,10 +24,15 @@ final class ServiceStores: BulkStores {
     }
 
     var places: [BulkPlace] {
-        policies().map { policy in
-            BulkPlace(
+        let all = policies()
+        // A default policy with a class is the operator's choice.
+        let fast = all.contains { $0.isDefault && $0.hasClass } ? nil : all.first { $0.suitsGuests && !$0.isDeprecated }
+        return all.map { policy in
+            var place = BulkPlace(
                 number: Int(policy.index), name: policy.name, aliases: policy.aliases, isDefault: policy.isDefault,
                 isClosed: policy.isDeprecated)
+            place.isForGuests = policy == fast
+            return place
         }
     }
 

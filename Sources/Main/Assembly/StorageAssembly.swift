@@ -40,7 +40,7 @@ final class StorageAssembly: Sendable {
         devices: [Device], directory: ClusterDirectory, clusterID: String, rings: CurrentRings,
         nodes: any NodeDirectory, group: any EventLoopGroup, workers: WorkerPool, clock: ClockKeeper,
         replication: ReplicationTimes, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, isFounding: Bool,
-        before: ClusterRings? = nil, logger: Logger
+        before: ClusterRings? = nil, logger: Logger, mayShard: @escaping ShardWorker.Gate
     ) throws {
         registry = try WorkerSettingsFile(directory).registry()
         self.devices = try DeviceSet(
@@ -55,7 +55,7 @@ final class StorageAssembly: Sendable {
             logs: logs, names: Self.names(served), rings: rings, times: replication,
             surroundings: StorageServices.Surroundings(
                 nodes: nodes, group: group, workers: workers, clock: clock.forStore, tieBreak: tieBreak,
-                objectKeys: objectKeys, logger: logger)
+                objectKeys: objectKeys, logger: logger, mayShard: mayShard)
         ) { request, call in
             switch request {
             case .program: call.reply(.program(.own))

@@ -57,6 +57,9 @@ struct PlacementOptions: ParsableArguments {
                     + "\(directory.file("devices")), name it with --device, or remove it")
         }
         for path in paths { try ClusterDirectory.expectUsable(path) }
+        for (index, disk) in DiskFacts.detect(devices.map { directory.resolved($0.path) }).enumerated() {
+            devices[index].disk = disk
+        }
         return devices
     }
 

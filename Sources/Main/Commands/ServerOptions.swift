@@ -1,8 +1,10 @@
 import ArgumentParser
+import Glibc
 import NIOCore
 import Daemon
 import HTTPServer
 import Logging
+import Proxy
 import Storage
 import StorageWire
 
@@ -128,8 +130,12 @@ struct ReplicationOptions: ParsableArguments {
     }
 
     var times: ReplicationTimes {
-        ReplicationTimes(
+        var times = ReplicationTimes(
             interval: .milliseconds(Int64(replicateEvery * 1000)),
             reclaimAfter: .milliseconds(Int64(reclaimAfter * 1000)), delayReaping: delayReaping)
+        if let rows = getenv("RINGFORT_TEST_SHARD_ROWS").flatMap({ Int64(String(cString: $0)) }), rows > 1 {
+            times.shards = ShardLimits(maxRows: rows, idleTime: .seconds(1), interval: .milliseconds(100))
+        }
+        return times
     }
 }

@@ -56,12 +56,14 @@ struct StorageCommand: ServingCommand {
             StorageAssembly.Device(
                 id: UInt16(truncatingIfNeeded: $0.id), name: $0.device, directory: "\(data)/devices/\($0.device)")
         }
+        let upgrade = RingFileUpgrade(rings, nodes: nodes)
         let storage = try StorageAssembly(
             devices: devices, directory: ClusterDirectory(data), clusterID: identity.clusterID,
             rings: CurrentRings(rings),
             nodes: nodes, group: process.group, workers: process.workers, clock: process.clock,
             replication: replication.times,
-            tieBreak: try RandomBytes.makeUInt64(), isFounding: devices.allSatisfy(\.isEmpty), logger: process.logger)
+            tieBreak: try RandomBytes.makeUInt64(), isFounding: devices.allSatisfy(\.isEmpty), logger: process.logger,
+            mayShard: upgrade.isComplete)
         let remote = table.connect(
             except: (server.listen, port, LocalNode(handler: storage.handler)), group: process.group,
             credentials: credentials, encryption: links.encryption, logger: process.logger)
@@ -75,6 +77,7 @@ struct StorageCommand: ServingCommand {
         } catch {
             throw CommandError("can't listen on \(server.listen):\(port): \(error)")
         }
+        upgrade.watch(listener)
         try storage.start()
         ReadyAddress(kind: "storage", address: Quoting.authority(server.listen, listener.port)).print(json: server.json)
 

@@ -126,10 +126,11 @@ struct UpCommand: ServingCommand {
     /// Makes the map of a cluster of one from the rings, which are made first where there are none.
     private func found(_ member: Member, _ places: MemberOptions.Places) throws {
         let directory = member.directory
-        let node = MapNode(
+        var node = MapNode(
             id: member.map.nodeID, name: name ?? MemberOptions.machineName, host: places.host,
             storagePort: member.storagePort, apiPort: places.port, role: .all, region: placement.region ?? 1,
             zone: placement.zone ?? 1)
+        node.wireVersion = Int(WireVersion.spoken.upperBound.rawValue)
         // Rings that are there already name the devices.
         let hasRings = access(directory.file("object.builder"), F_OK) == 0
         guard !hasRings || placement.paths.isEmpty else {
@@ -137,7 +138,7 @@ struct UpCommand: ServingCommand {
         }
         let new = hasRings ? nil : try placement.newDevices(in: directory, count: devices, usualCount: 4)
         if let new { try checkDeviceCount(new.count) }
-        let names = new?.map(\.name) ?? (1...(devices ?? 4)).map { "d\($0)" }
+        let names = new ?? (1...(devices ?? 4)).map { NewDevice(name: "d\($0)", path: "devices/d\($0)", weight: 1) }
         let builders = PerRing(
             account: try builder("account", names, in: directory),
             container: try builder("container", names, in: directory),
@@ -145,7 +146,7 @@ struct UpCommand: ServingCommand {
         do {
             var map = try ClusterMap.first(
                 clusterID: member.identity.clusterID, node: node, builders: builders, policies: policy,
-                encryptsLinks: encrypt, now: Int(WallClock.system.seconds))
+                disks: Dictionary((new ?? []).map { ($0.name, $0.disk) }) { first, _ in first }, encryptsLinks: encrypt, now: Int(WallClock.system.seconds))
             for (index, device) in map.devices.enumerated() {
                 map.devices[index].path = new?.first { $0.name == device.name }?.path ?? device.path
             }
@@ -177,8 +178,9 @@ struct UpCommand: ServingCommand {
                 "the links of this store are not encrypted: start it without --encrypt, and then "
                     + "`ringfort encryption on --data \(data)`")
         }
-        guard policy.isEmpty || policy == map.policies.map(\.name) else {
-            let known = map.policies.map(\.name).joined(separator: ", ")
+        let names = map.policies.filter { !$0.isRemoved }.map(\.name)
+        guard policy.isEmpty || policy == names || policy + ["ssd"] == names else {
+            let known = names.joined(separator: ", ")
             throw CommandError(
                 "this store has the storage policies \(known): start it without --policy, and see `ringfort policy`")
         }
@@ -204,7 +206,7 @@ struct UpCommand: ServingCommand {
     }
 
     /// Devices are zones of their own: copies land on different ones. A builder that is there knows where the data is.
-    private func builder(_ name: String, _ devices: [String], in directory: ClusterDirectory) throws -> RingBuilder {
+    private func builder(_ name: String, _ devices: [NewDevice], in directory: ClusterDirectory) throws -> RingBuilder {
         let builderFile = directory.file("\(name).builder")
         if let bytes = try AtomicFile.read(builderFile, limit: RingFile.Limit.fileBytes) {
             do { return try BuilderFile.decode(bytes) } catch { throw CommandError("\(builderFile): \(error)") }
@@ -213,20 +215,20 @@ struct UpCommand: ServingCommand {
             throw CommandError(
                 "\(builderFile) is missing, but its ring exists: restore it, because rings are built from it")
         }
-        var builder = try RingBuilder(partPower: Self.partPower, replicas: Double(replicas ?? 3), minPartHours: 1)
+        var builder = try RingBuilder(partPower: ClusterMap.firstPartPower, replicas: Double(replicas ?? 3), minPartHours: 1)
+        let sizes = devices.compactMap(\.disk.size).map { Double($0) }
+        let average = sizes.reduce(0, +) / Double(devices.count)
         for (index, device) in devices.enumerated() {
+            let weight = sizes.count == devices.count ? max(0.01, (sizes[index] / average * 10_000).rounded() / 100) : 100
             _ = try builder.add(
                 RingDevice(
                     region: placement.region ?? 1, zone: index + 1, ip: "127.0.0.1",
-                    port: MemberOptions.defaultStoragePort, device: device, weight: 100))
+                    port: MemberOptions.defaultStoragePort, device: device.name, weight: weight))
         }
         // The same seed for all three: a container's rows are then beside its objects no more often than chance has it.
         _ = try builder.rebalance(now: Int(WallClock.system.seconds), seed: UInt64(name.utf8.count))
         return builder
     }
-
-    /// Room for some thousand devices later: partitions can't be split yet.
-    private static let partPower = 14
 }
 
 /// What a store tells when it answers, and how to sign in.

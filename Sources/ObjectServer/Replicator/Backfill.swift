@@ -49,7 +49,8 @@ final class Backfill: @unchecked Sendable {
 
     /// Never fails.
     func run() -> EventLoopFuture<Void> {
-        let shares = Self.shares(of: log.behind(.objects(policy)), on: device, in: ring).sorted { $0.key < $1.key }
+        let shares = Self.shares(of: log.behind(.objects(policy), partPower: ring.partPower), on: device, in: ring)
+            .sorted { $0.key < $1.key }
         return BoundedTasks.run(shares.count, width: Self.sourcesAtOnce, on: eventLoop) { [self] index in
             let (source, partitions) = shares[index]
             guard let node = server.nodes.node(ofDevice: source) else { return eventLoop.makeSucceededVoidFuture() }
@@ -83,7 +84,10 @@ final class Backfill: @unchecked Sendable {
             next.position = position
             let following = position > query.position ? ask(next, node) : nil
             log.workers.run(on: eventLoop, inBackground: false) { [log, policy] in
-                versions.filter { (try? log.version(of: ObjectKey(policy: policy, hash: $0.hash)))?.timestamp ?? 0 < $0.timestamp.rawValue }
+                versions.filter {
+                    (try? log.version(of: ObjectKey(policy: policy, hash: $0.hash)))?.timestamp ?? 0
+                        < $0.timestamp.rawValue
+                }
             }.flatMap { [self] in bring($0, query.device, pace) }.whenComplete { [self, next] result in
                 guard let following, (try? result.get())?.isEmpty == true else { return done.succeed() }
                 walk(following, next, node, pace, done)
@@ -103,7 +107,9 @@ extension ObjectServer {
             let (found, next) = try log.walk(
                 policy: query.policy, from: LogPosition(rawValue: query.position), limit: VersionQuery.maximumLimit
             ) { wanted.contains(UInt32(truncatingIfNeeded: $0.partition(partPower: Int(query.partPower)))) }
-            let versions = found.map { ReplicaVersion(hash: $0.hash, timestamp: Timestamp(rawValue: $0.timestamp), kind: .live) }
+            let versions = found.map {
+                ReplicaVersion(hash: $0.hash, timestamp: Timestamp(rawValue: $0.timestamp), kind: .live)
+            }
             return .replication(.walked(versions, next: next?.rawValue ?? 0))
         }
     }

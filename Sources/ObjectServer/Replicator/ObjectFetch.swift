@@ -192,7 +192,7 @@ extension ObjectFetch.Outcome {
         case .superseded, .replaced: self = .stored(bytes: 0)
         case .failed(let error): self = .failed(StorageFailure(error))
         // The next pass fetches it.
-        case .excluded: self = .failed(StorageFailure(.busy, "the object is reserved for a conditional write"))
+        case .excluded, .fenced: self = .failed(StorageFailure(.busy, "the object is reserved for a conditional write"))
         case .outdated: self = .failed(StorageFailure(.busy, "the source has to write it again"))
         case .missing, .baseMismatch, .conditionFailed, .refused, .listed:
             self = .failed(StorageFailure(.io, "\(outcome)"))

@@ -259,7 +259,7 @@ package final class ObjectReplicator: @unchecked Sendable {
     private func compare(
         _ device: UInt16, _ log: DeviceLog, _ policy: UInt8, _ ring: Ring
     ) -> EventLoopFuture<[UInt32: Int]> {
-        let behind = log.behind(.objects(policy))
+        let behind = log.behind(.objects(policy), partPower: ring.partPower)
         return log.workers.run(on: eventLoop) {
             // And with those whose place the device took, other partitions of which it may share.
             var left: [UInt16: [UInt32]] = [:]
@@ -316,7 +316,7 @@ package final class ObjectReplicator: @unchecked Sendable {
             let found = alike
             guard !caughtUp.isEmpty else { return eventLoop.makeSucceededFuture(found) }
             return log.workers.run(on: eventLoop) {
-                try log.caughtUp(.objects(policy), caughtUp)
+                try log.caughtUp(.objects(policy), caughtUp, partPower: ring.partPower)
             }.flatMapErrorThrowing { [logger] error in
                 logger.error("Failed to record that a device has caught up", metadata: ["error": "\(error)"])
             }.map { found }

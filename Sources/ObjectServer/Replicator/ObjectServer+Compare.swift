@@ -9,7 +9,7 @@ extension ObjectServer {
     func digests(_ query: DigestQuery, call: ServerCall) {
         guard let log = device(query.device, call: call) else { return }
         guard areValid(query.partitions, query.partPower, call) else { return }
-        guard !query.mustBeForeign || log.areForeign(.objects(query.policy), query.partitions) else {
+        guard !query.mustBeForeign || log.areForeign(.objects(query.policy), query.partitions, partPower: Int(query.partPower)) else {
             return call.reply(.failed(StorageFailure(.busy, "the partitions are still the device's own here")))
         }
         // Clients wait for `hasLeft`, just when the background is busy giving partitions away.

@@ -56,7 +56,7 @@ package final class NodeClient {
 
     package static let timeout = TimeAmount.seconds(5)
     /// A change waits for others that are under way, and for nodes that don't answer.
-    package static let changeTimeout = TimeAmount.seconds(30)
+    package static let changeTimeout = TimeAmount.seconds(90)
 
     /// The answer, which is `failed` when there is none in time.
     package func ask(

@@ -13,7 +13,9 @@ package enum BlockDevice {
         // Virtual disks claim to rotate, whatever is behind them.
         guard !["/virtio", "/vbd-", "/loop"].contains(where: { device.contains($0) }) else { return false }
         // A partition has no queue of its own.
-        let flags = ["queue", "../queue"].lazy.compactMap { try? AtomicFile.read("\(device)/\($0)/rotational", limit: 1 << 16) }
+        let flags = ["queue", "../queue"].lazy.compactMap {
+            try? AtomicFile.read("\(device)/\($0)/rotational", limit: 1 << 16)
+        }
         return flags.first?.first == UInt8(ascii: "1")
     }
 }

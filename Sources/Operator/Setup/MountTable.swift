@@ -21,7 +21,7 @@ package struct MountTable {
     }
 
     static var configured: MountTable { MountTable(path: "/etc/fstab") }
-    static var mounted: MountTable { MountTable(path: "/proc/self/mounts") }
+    package static var mounted: MountTable { MountTable(path: "/proc/self/mounts") }
 
     /// The deepest mount point, other than the root, that the path is at or below.
     package func mountPoint(of path: String) -> String? {

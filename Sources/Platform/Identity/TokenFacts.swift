@@ -14,13 +14,14 @@ struct TokenFacts: Sendable {
     /// Until when all of it holds as long as nobody changes anything: groups that identity providers name end by themselves.
     let end: Int64
 
-    /// `nil` when it is not good any more: it was revoked, or somebody has taken away what it is for.
     /// In seconds.
     private static let maxLead: Int64 = 900
 
+    /// `nil` when it is not good any more: it was revoked, or somebody has taken away what it is for.
     init?(_ token: Token, _ rows: SQLConnection, now: Int64) throws {
-        // One from a clock that was ahead would outlast every change of the password until then.
-        guard now < token.expires, token.issued <= now + Self.maxLead,
+        // One from a clock that was ahead would outlast every change of the password until then. A key pair has
+        // no date.
+        guard now < token.expires, token.issued <= now + Self.maxLead || token.issued == .max,
             let user = try rows.row(
                 """
                 SELECT user.name, user.tokens_since, project.tokens_from, project.id AS domain_id, project.name AS domain FROM user

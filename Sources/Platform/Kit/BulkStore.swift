@@ -40,6 +40,8 @@ package struct BulkPlace: Equatable, Sendable {
     package let isDefault: Bool
     /// Nothing new gets there.
     package let isClosed: Bool
+    /// Guests' disks go there, and not to the default one.
+    package var isForGuests = false
 
     package init(number: Int, name: String, aliases: [String] = [], isDefault: Bool = false, isClosed: Bool = false) {
         self.number = number

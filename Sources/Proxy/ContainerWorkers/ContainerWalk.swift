@@ -5,7 +5,7 @@ import StorageWire
 
 /// Takes a worker to the containers that there is something to do for, one after the other, in one pass after the other.
 ///
-/// Every node looks for them on its devices; the first primary of a container that answers does the work. Bound to its event loop.
+/// Every node looks for them on its devices; the first primary of a container, or of a shard, that answers does the work. Bound to its event loop.
 final class ContainerWalk: @unchecked Sendable {
     // Unchecked: everything happens on `eventLoop`.
 
@@ -19,6 +19,7 @@ final class ContainerWalk: @unchecked Sendable {
     private let passes: PassSchedule
     private let interval: TimeAmount
     private var visit: Visit?
+    var visitsDeleted = false
 
     /// - Parameters:
     ///   - width: containers that are visited at once.
@@ -85,9 +86,11 @@ final class ContainerWalk: @unchecked Sendable {
 
     private func look(at head: TableHead, from device: UInt16) -> EventLoopFuture<Void> {
         loop.cluster = source.cluster()
-        let container = TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
-        guard !isStopped, let place = container.primaries.firstIndex(of: device) else { return done }
-        return container.isHeld(loop, before: place).flatMap { [self] isHeld in
+        var root = TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
+        let table = head.sharding.map { root.table($0.table, in: loop.cluster) } ?? root
+        if let shard = head.sharding, shard.isShard { root.share = (table.hash, shard.range) }
+        guard !isStopped, let place = table.primaries.firstIndex(of: device) else { return done }
+        return table.isHeld(loop, before: place).flatMap { [self, container = root] isHeld in
             guard !isHeld else { return done }
             let promise = eventLoop.makePromise(of: Void.self)
             TableRead.run(loop, container) { [self] outcome in
@@ -95,7 +98,7 @@ final class ContainerWalk: @unchecked Sendable {
                 case .unavailable(let failure):
                     note(failure, container)
                     promise.succeed()
-                case .state(let state) where !state.isLive: promise.succeed()
+                case .state(let state) where !state.isLive && !visitsDeleted: promise.succeed()
                 case .state(let state): promise.completeWith(visit?(container, state) ?? done)
                 }
             }
@@ -122,6 +125,11 @@ final class ContainerWalk: @unchecked Sendable {
 }
 
 extension TableTarget {
+    /// What a worker remembers its work by.
+    var shareHash: PathHash { share?.hash ?? hash }
+    /// The names that a worker is to do.
+    var shareRange: KeyRange { share?.range ?? KeyRange() }
+
     /// `AUTH_photos/cats`, for people.
     var path: String { String(decoding: account + [UInt8(ascii: "/")] + container, as: UTF8.self) }
 }

@@ -14,7 +14,7 @@ package struct RingBuilder: Sendable {
     /// About eleven years.
     package static let maxMinPartHours = 99_999
 
-    package let partPower: Int
+    package private(set) var partPower: Int
     /// The replicas per partition; with a fraction, that part of the partitions has one more.
     package private(set) var replicas: Double
     /// How long a partition rests after one of its replicas has moved.
@@ -109,6 +109,17 @@ package struct RingBuilder: Sendable {
     package mutating func setMinPartHours(_ hours: Int) throws(RingBuilderError) {
         guard (0...Self.maxMinPartHours).contains(hours) else { throw .minPartHours(hours) }
         minPartHours = hours
+    }
+
+    /// For a builder that replaces another.
+    package mutating func advanceVersion(past other: Int) { version = max(version, other + 1) }
+
+    /// Splits each partition into two, which stay on its devices.
+    package mutating func doublePartitions() {
+        partPower += 1
+        table = table?.doubled
+        lastMoved = lastMoved.flatMap { [$0, $0] }
+        noteChange()
     }
 
     /// Lets the next rebalance move every partition, whenever it moved last.

@@ -23,3 +23,10 @@ final class SHA256 {
         return bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
     }
 }
+
+/// The SHA-256 of some bytes, as 64 hexadecimal digits.
+package func sha256Name(of bytes: [UInt8]) -> [UInt8] {
+    let digest = SHA256()
+    digest.update(bytes)
+    return Array(digest.finish().utf8)
+}

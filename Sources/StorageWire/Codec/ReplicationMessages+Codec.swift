@@ -19,6 +19,7 @@ extension ReplicationRequest {
         case deletedRows = 14
         case reclaimRows = 15
         case walk = 16
+        case shard = 17
     }
 
     func encode(into buffer: inout ByteBuffer) {
@@ -43,6 +44,9 @@ extension ReplicationRequest {
         case .objects(let query):
             buffer.writeMultipleIntegers(Kind.objects.rawValue, query.device, query.policy)
             buffer.write(query.hashes)
+        case .shard(let request):
+            buffer.writeInteger(Kind.shard.rawValue)
+            request.encode(into: &buffer)
         case .walk(let query):
             buffer.writeMultipleIntegers(Kind.walk.rawValue, query.device, query.policy, query.partPower)
             buffer.write(query.partitions)
@@ -67,6 +71,7 @@ extension ReplicationRequest {
             buffer.write(query.range)
             buffer.writeInteger(UInt32(query.limit))
             buffer.write(query.mustBeForeign)
+            if let partPower = query.partPower { buffer.writeInteger(partPower) }
         case .rows(let query):
             buffer.writeInteger(Kind.rows.rawValue)
             buffer.write(query.table)
@@ -119,6 +124,7 @@ extension ReplicationRequest {
                 ObjectsQuery(
                     device: try reader.integer(), policy: try reader.integer(),
                     hashes: try reader.hashes(atMost: ObjectsQuery.maximumHashes)))
+        case .shard: self = .shard(try ShardRequest(from: &reader))
         case .walk:
             self = .walk(
                 WalkQuery(
@@ -143,7 +149,7 @@ extension ReplicationRequest {
                 TableQuery(
                     device: try reader.integer(), kind: try reader.tableKind(), range: try reader.hashRange(),
                     limit: try reader.number(atMost: TableQuery.maximumLimit),
-                    mustBeForeign: try reader.partitions()))
+                    mustBeForeign: try reader.partitions(), partPower: reader.remaining > 0 ? try reader.partPower() : nil))
         case .rows:
             self = .rows(
                 RowDigestQuery(

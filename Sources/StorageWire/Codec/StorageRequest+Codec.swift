@@ -35,6 +35,7 @@ extension StorageRequest {
         case acceptMap = 33
         case learnMap = 34
         case readMap = 35
+        case readMapPart = 51
         case changeMap = 36
         case program = 43
         case users = 44
@@ -72,6 +73,7 @@ extension StorageRequest {
         case .acceptMap: .acceptMap
         case .learnMap: .learnMap
         case .readMap: .readMap
+        case .readMapPart: .readMapPart
         case .changeMap: .changeMap
         case .program: .program
         case .savings: .savings
@@ -110,6 +112,7 @@ extension StorageRequest {
         case .prepareMap(let message): message.encode(into: &buffer)
         case .acceptMap(let message): return message.encode(into: &buffer)
         case .learnMap(let message): return message.encode(into: &buffer)
+        case .readMapPart(let name): buffer.writeShortBytes(name)
         case .readMap(let version): buffer.writeInteger(version)
         case .changeMap(let change): return change
         case .users(let query): query.encode(into: &buffer)
@@ -152,6 +155,7 @@ extension StorageRequest {
         case .prepareMap: self = .prepareMap(try PrepareMap(from: &reader))
         case .acceptMap: self = .acceptMap(try AcceptMap(from: &reader))
         case .learnMap: self = .learnMap(try DecidedMap(from: &reader))
+        case .readMapPart: self = .readMapPart(try reader.shortBytes())
         case .readMap: self = .readMap(newerThan: try reader.integer())
         case .changeMap: self = .changeMap(reader.rest())
         case .program: self = .program

@@ -46,8 +46,13 @@ package struct DecidedMap: Equatable, Sendable {
     package var version: UInt64
     package var value: ByteBuffer
 
-    /// The longest value: it travels in one frame.
-    package static let maximumValue = 1 << 20
+    /// The longest map: it fits into a reply.
+    package static let maximumValue = 30 << 20
+    /// The longest map in a request. A longer one is sent as a reference to its parts.
+    package static let maximumInline = 1 << 20
+    package static let referenceMagic = Array("RFPARTS".utf8)
+
+    package static func isReference(_ value: ByteBuffer) -> Bool { value.readableBytesView.starts(with: referenceMagic) }
 
     package init(version: UInt64, value: ByteBuffer) {
         self.version = version

@@ -24,6 +24,7 @@ package enum ReplicationRequest: Equatable, Sendable {
     case head(TableAddress)
     case list(ListTable)
     case walk(WalkQuery)
+    case shard(ShardRequest)
 }
 
 /// The answers.
@@ -333,10 +334,14 @@ package struct TableQuery: Equatable, Sendable {
     package var limit: Int
     /// As `DigestQuery.mustBeForeign`, of these partitions; at most `DigestQuery.maximumPartitions`.
     package var mustBeForeign: [UInt32]
+    /// By which those are numbered.
+    package var partPower: UInt8?
 
     package init(
-        device: UInt16, kind: TableKind, range: HashRange, limit: Int = Self.maximumLimit, mustBeForeign: [UInt32] = []
+        device: UInt16, kind: TableKind, range: HashRange, limit: Int = Self.maximumLimit, mustBeForeign: [UInt32] = [],
+        partPower: UInt8? = nil
     ) {
+        self.partPower = partPower
         self.device = device
         self.kind = kind
         self.range = range

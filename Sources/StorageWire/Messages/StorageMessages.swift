@@ -38,6 +38,8 @@ package enum StorageRequest: Sendable {
     case learnMap(DecidedMap)
     /// Asks for the map if it is newer than that version.
     case readMap(newerThan: UInt64)
+    /// Asks for a block of a large map by its SHA-256. The reply is `body` or `absent`.
+    case readMapPart([UInt8])
     /// Asks a member to have the map changed; the change is JSON (`ClusterMap.MapChange`).
     case changeMap(ByteBuffer)
     /// Which program the node runs.

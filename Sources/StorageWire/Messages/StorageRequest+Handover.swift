@@ -11,11 +11,11 @@ extension StorageRequest {
     }
 
     /// For a partition of the containers or the accounts.
-    package static func hasLeft(_ device: UInt16, _ partition: UInt32, of kind: TableKind) -> StorageRequest {
+    package static func hasLeft(_ device: UInt16, _ partition: UInt32, of kind: TableKind, partPower: Int) -> StorageRequest {
         let nowhere = PathHash(high: 0, low: 0)
         let query = TableQuery(
             device: device, kind: kind, range: HashRange(first: nowhere, last: nowhere), limit: 1,
-            mustBeForeign: [partition])
+            mustBeForeign: [partition], partPower: UInt8(partPower))
         return .replication(.tables(query))
     }
 }

@@ -36,8 +36,11 @@ extension StorageRequest {
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .updateObject, .deleteTable,
             .readTable, .listTable, .status, .workers, .setWorker, .verifyObject,
             .prepareMap,
-            .acceptMap, .learnMap, .readMap, .changeMap:
+            .readMap, .changeMap:
             .version2
+        case .acceptMap(let accept): DecidedMap.isReference(accept.value) ? .version11 : .version2
+        case .learnMap(let map): DecidedMap.isReference(map.value) ? .version11 : .version2
+        case .readMapPart: .version11
         case .deleteObject(let delete): delete.isPatient ? .version6 : .version2
         case .putRow(let put): put.isPatient ? .version6 : .version2
         case .replication(let request): request.minimumVersion
@@ -49,6 +52,16 @@ extension StorageRequest {
         case .savings, .readRange: .version9
         case .clock: .version10
         }
+    }
+
+    /// The request without the optional fields that a peer does not know.
+    package func fitted(to version: WireVersion) -> StorageRequest {
+        guard version < .version11 else { return self }
+        if case .replication(.tables(var query)) = self {
+            query.partPower = nil
+            return .replication(.tables(query))
+        }
+        return version < .version8 ? withoutReserveAccess : self
     }
 
     /// The request for a peer that may speak less than version 8. It then fails on a full device, as any other write.
@@ -77,7 +90,7 @@ extension ReplicationRequest {
         switch self {
         case .digests, .range, .fetch, .tables, .rows, .fetchTables, .head, .list: .version2
         case .versions, .objects, .passes, .reclaim, .tablePasses, .deletedRows, .reclaimRows: .version3
-        case .walk: .version11
+        case .walk, .shard: .version11
         }
     }
 }

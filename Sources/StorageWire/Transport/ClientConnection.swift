@@ -59,7 +59,7 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
                     StorageFailure(.unsupported, "peer speaks version \(version), not \(request.minimumVersion)"))
             }
         }
-        let request = (wire.version ?? .version2) < .version8 ? request.withoutReserveAccess : request
+        let request = request.fitted(to: wire.version ?? .version2)
         let header = FrameHeader(kind: .request, call: call.id, remaining: call.remaining(at: now))
         guard wire.send(header, encode: { request.encode(into: &$0) }) else {
             calls.remove(call.id)

@@ -21,9 +21,11 @@ package final class DeviceLanes: @unchecked Sendable {
         _ devices: [UInt16: Device], _ body: (UInt16, Device) -> EventLoopFuture<Void>
     ) -> EventLoopFuture<Void> {
         var lanes: [EventLoopFuture<Void>] = []
-        for (id, device) in devices.sorted(by: { $0.key < $1.key }) where busy.insert(ObjectIdentifier(device)).inserted {
+        for (id, device) in devices.sorted(by: { $0.key < $1.key }) where busy.insert(ObjectIdentifier(device)).inserted
+        {
             lanes.append(
-                body(id, device).assumeIsolated().always { [self] _ in busy.remove(ObjectIdentifier(device)) }.nonisolated())
+                body(id, device).assumeIsolated().always { [self] _ in busy.remove(ObjectIdentifier(device)) }
+                    .nonisolated())
         }
         let promise = eventLoop.makePromise(of: Void.self)
         let timeout = eventLoop.scheduleTask(in: Self.patience) { promise.succeed() }

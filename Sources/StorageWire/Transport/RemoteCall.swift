@@ -71,7 +71,7 @@ extension StorageRequest {
         case .putObject, .chunk, .commitUpload, .readBody, .deleteObject, .updateObject, .putRow, .updateTable,
             .readRange,
             .deleteTable, .deleteAccount, .readTable, .listTable, .status, .workers, .setWorker, .verifyObject,
-            .replication, .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users,
+            .replication, .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap, .program, .users,
             .reserveObject, .restoreTable, .identity, .savings, .clock:
             false
         }

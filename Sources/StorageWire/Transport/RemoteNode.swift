@@ -1,9 +1,10 @@
 package import Logging
 package import NIOCore
 
-/// A node reached over TCP: one multiplexed connection per event loop, made when the first call needs it.
+/// A node reached over TCP: one multiplexed connection per event loop, up to `WireLimits.maximumLinks`, made when the first
+/// call needs it.
 ///
-/// A call never leaves its loop, which has to be one of the node's group. When the peer is known to be down, calls fail at once with `unreachable`; when a connection breaks, so do all
+/// When the peer is known to be down, calls fail at once with `unreachable`; when a connection breaks, so do all
 /// calls on it. Past its deadline a call fails with `deadline`, past `WireLimits.maximumCalls` or `maximumOutput` with `busy`.
 package final class RemoteNode: StorageNode {
     private let links: [RemoteLink]
@@ -16,7 +17,10 @@ package final class RemoteNode: StorageNode {
         encryption: LinkEncryption = .whenAsked, limits: WireLimits = WireLimits(), logger: Logger
     ) {
         let peer = RemoteLink.Peer(host: host, port: port, credentials: credentials, limits: limits)
-        links = group.makeIterator().map {
+        let loops = Array(group.makeIterator())
+        // Different peers get different loops.
+        let first = loops.count > limits.maximumLinks ? Int.random(in: loops.indices) : 0
+        links = (loops[first...] + loops[..<first]).prefix(limits.maximumLinks).map {
             RemoteLink(peer: peer, encryption: encryption, eventLoop: $0, logger: logger)
         }
     }
@@ -29,7 +33,9 @@ package final class RemoteNode: StorageNode {
         for link in links where link.eventLoop === eventLoop {
             return link.call(request, deadline: deadline, receiver: receiver, tag: tag)
         }
-        preconditionFailure("a call is made on a loop of the node's group")
+        // Always the same link, so that a loop's calls stay in order.
+        let link = links[Int(UInt(bitPattern: ObjectIdentifier(eventLoop).hashValue) % UInt(links.count))]
+        return HandedOverCall(request, deadline: deadline, on: eventLoop, through: link, receiver: receiver, tag: tag)
     }
 
     /// Goes over to connections of that kind, without a call that fails for it.

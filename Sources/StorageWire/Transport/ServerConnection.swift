@@ -6,7 +6,7 @@ final class ServerConnection: WireConnectionOwner {
     private let handler: any StorageHandler
     private let limits: WireLimits
     private let logger: Logger
-    private let recognised: () -> Void
+    private let recognised: (WireVersion) -> Void
     private let refused: (String) -> Void
     private var calls: CallTable<RemoteServerCall>
     private var connection: WireConnection?
@@ -16,7 +16,7 @@ final class ServerConnection: WireConnectionOwner {
     ///   - recognised: heard when the peer has proved itself.
     ///   - refused: hears why the peer is none of ours.
     init(
-        handler: any StorageHandler, limits: WireLimits, logger: Logger, recognised: @escaping () -> Void,
+        handler: any StorageHandler, limits: WireLimits, logger: Logger, recognised: @escaping (WireVersion) -> Void,
         refused: @escaping (String) -> Void
     ) {
         self.handler = handler
@@ -29,7 +29,7 @@ final class ServerConnection: WireConnectionOwner {
 
     func connectionEstablished(_ connection: WireConnection) {
         self.connection = connection
-        recognised()
+        recognised(connection.version ?? .version2)
     }
 
     // MARK: Messages

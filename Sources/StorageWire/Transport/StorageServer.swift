@@ -42,7 +42,7 @@ package final class StorageServer: Sendable {
                     guard let pass = door.admit(channel) else { throw WireError.refused("too many connections") }
                     let address = channel.remoteAddress?.ipAddress ?? ""
                     let owner = ServerConnection(
-                        handler: handler, limits: limits, logger: logger, recognised: { door.recognise(pass) },
+                        handler: handler, limits: limits, logger: logger, recognised: { door.recognise(pass, $0) },
                         refused: { reason in
                             guard door.mayReport(at: .now()) else { return }
                             logger.warning(
@@ -85,6 +85,9 @@ package final class StorageServer: Sendable {
     /// Connections that peers have made, and how many of them are encrypted.
     package var connections: (all: Int, encrypted: Int) { door.counts }
 
+    /// Of the peers that are connected now.
+    package var oldestPeerVersion: WireVersion { door.oldestVersion ?? limits.versions.upperBound }
+
     /// Takes no new connections and calls, lets those under way finish, breaks what is left after `limit`.
     package func close(within limit: TimeAmount = .seconds(30)) -> EventLoopFuture<Void> {
         let eventLoop = listener.eventLoop
@@ -108,6 +111,7 @@ private final class Door: Sendable {
         var channel: any Channel
         /// `nil` before the first byte.
         var isEncrypted: Bool?
+        var version: WireVersion?
     }
 
     private struct Guests {
@@ -149,9 +153,14 @@ private final class Door: Sendable {
         return pass
     }
 
-    func recognise(_ pass: Int) {
-        _ = guests.withLock { $0.unknown.remove(pass) }
+    func recognise(_ pass: Int, _ version: WireVersion) {
+        guests.withLock {
+            $0.unknown.remove(pass)
+            $0.guests[pass]?.version = version
+        }
     }
+
+    var oldestVersion: WireVersion? { guests.withLock { $0.guests.values.compactMap(\.version).min() } }
 
     /// Notes what the first byte has told.
     ///

@@ -11,7 +11,9 @@ package struct WireLimits: Sendable {
     /// Bytes of one reply, which may take several frames: the longest page of a listing.
     package var maximumReply = 32 << 20
     /// Connections that a server holds.
-    package var maximumConnections = 4096
+    package var maximumConnections = 16_384
+    /// Connections to one peer. Further event loops share them.
+    package var maximumLinks = 8
     /// Connections of a server that have not yet shown that they know the cluster's key.
     package var maximumUnauthenticated = 64
     /// From the first byte of a connection to mutual proof, as the server sees it.

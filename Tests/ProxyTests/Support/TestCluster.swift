@@ -301,8 +301,8 @@ private final class BothServers: StorageHandler {
         case .putRow, .updateTable, .restoreTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status,
             .workers, .setWorker,
             .replication(.tables), .replication(.rows), .replication(.fetchTables), .replication(.head),
-            .replication(.list), .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows),
-            .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users, .identity, .savings, .clock:
+            .replication(.list), .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows), .replication(.shard),
+            .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap, .program, .users, .identity, .savings, .clock:
             containers.handle(request, call: call)
         }
     }

@@ -77,11 +77,13 @@ final class MemberProcess: StorageHandler, @unchecked Sendable {
         self.loop = loop
         threads = SimulatedThreads(world, life)
         let logger = Logger(label: "member") { _ in TimelineLog(cluster.timeline) }
-        let surroundings = Surroundings(
+        var surroundings = Surroundings(
             group: loop, clock: WallClock { member.ticks(at: world.now) }, uptime: MonotonicClock { world.now },
             storage: member.disk, threads: threads,
             random: Randomness(number: { world.random.next() }, bytes: { cluster.randomBytes($0) }), logger: logger
         ) { host, port, _ in MemberLink(from: member, host: host, port: port, loop: loop, in: cluster) }
+        // Every other node sends maps as references to their parts.
+        if member.number % 2 == 0 { surroundings.inlineMapBytes = 0 }
         map = try MapService(
             path: "/data/cluster.map", nodeID: member.id, clusterID: MembershipSimulation.clusterID,
             checks: ChangeChecks(folder: { _ in }, settings: { _, _ in }), surroundings: surroundings)

@@ -87,7 +87,9 @@ struct RemoteCommand: ParsableCommand {
             else { throw CommandError("\(given.debugDescription) is not an account; repeat --account for several") }
             let directory = ClusterDirectory(options.data)
             let users = try directory.users(directory.open()).load()
-            let isProjectID = path.account.count == "AUTH_".utf8.count + 32 && path.account.suffix(32).allSatisfy { Character(UnicodeScalar($0)).isHexDigit }
+            let isProjectID =
+                path.account.count == "AUTH_".utf8.count + 32
+                && path.account.suffix(32).allSatisfy { Character(UnicodeScalar($0)).isHexDigit }
             guard !isProjectID, !users.list.contains(where: { StorageAccount.name(of: $0.account) == path.account })
             else {
                 return path.description

@@ -31,13 +31,12 @@ package struct Verification {
 
     /// Each gives whether there is such a thing.
     func account(_ account: [UInt8]) throws -> Bool {
-        let rows = rows(.account, hasher.hash(account: account), Self.text(account))
+        let rows = rows(.account, account, [], Self.text(account))
         return try rows.forEach { _ = try container(account, $0.name) }
     }
 
     func container(_ account: [UInt8], _ container: [UInt8]) throws -> Bool {
-        let hash = hasher.hash(account: account, container: container)
-        let rows = rows(.container, hash, Self.text(account, container))
+        let rows = rows(.container, account, container, Self.text(account, container))
         return try rows.forEach {
             _ = try object(account, container, $0.name, policy: Int($0.policy), listed: $0.timestamp)
         }
@@ -61,8 +60,8 @@ package struct Verification {
         return true
     }
 
-    private func rows(_ kind: TableKind, _ hash: PathHash, _ name: String) -> MergedRows {
-        MergedRows(questions: questions, kind: kind, hash: hash) { device, verdict in
+    private func rows(_ kind: TableKind, _ account: [UInt8], _ container: [UInt8], _ name: String) -> MergedRows {
+        MergedRows(questions: questions, kind: kind, account: account, container: container) { device, verdict in
             report.addUnread(listing: name, device, verdict)
         }
     }

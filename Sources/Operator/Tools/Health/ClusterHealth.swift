@@ -51,7 +51,8 @@ package struct ClusterHealth {
             "The clock of \(jumped.map(\.node.name).joined(separator: ", ")) has jumped "
             + "\(status.jump > 0 ? "forward" : "back") by \(Terminal.duration(abs(status.jump))), to "
             + "\(Moment.text(status.believed + status.jump)). "
-            + (status.jump > 0 ? "Nothing is deleted, unlocked or metered by that date" : "New objects are not given that date")
+            + (status.jump > 0
+                ? "Nothing is deleted, unlocked or metered by that date" : "New objects are not given that date")
             + " until it has held for a day."
         let fix = "If the date is wrong, correct the clock. If it is right, run \(command("clock confirm"))."
         return [.problem("clock-jump", message, fix: fix)]
@@ -85,11 +86,14 @@ package struct ClusterHealth {
             let symptom = ["hung": "does not respond", "slow": "is very slow"][device.state] ?? "returns errors"
             return .problem(
                 "device-\(device.state)", "Device \(name) \(symptom).",
-                fix: "Check `dmesg` and the mount on \(node). It is used again when it recovers; otherwise run \(replace).")
+                fix:
+                    "Check `dmesg` and the mount on \(node). It is used again when it recovers; otherwise run \(replace)."
+            )
         case "read-only":
             return .problem(
                 "device-failed", "Device \(name) has had an I/O error and is read-only.",
-                fix: "Check `dmesg` on \(node). It is reopened when it can write again; otherwise run \(replace) there.")
+                fix: "Check `dmesg` on \(node). It is reopened when it can write again; otherwise run \(replace) there."
+            )
         case "index damaged":
             return .problem(
                 "index-damaged", "The index of device \(name) is corrupt.",
@@ -103,7 +107,8 @@ package struct ClusterHealth {
                 fix: "Wait for it: \(command("rebalance status --watch")).")
         case "audit overdue":
             return .problem(
-                "audit-overdue", "Device \(name) has not been checked completely for 30 days, so damage may go unnoticed.",
+                "audit-overdue",
+                "Device \(name) has not been checked completely for 30 days, so damage may go unnoticed.",
                 fix: "On \(node), resume the auditor or raise its pace: \(command("workers")).")
         default: return nil
         }
@@ -115,8 +120,9 @@ package struct ClusterHealth {
         let working = Set(reports.filter(\.isWorking).map { Int($0.device) })
         let names = ["accounts", "containers"] + map.policies.map { "policy \($0.name)" }
         let schemes = [nil, nil] + map.policies.map(\.erasure)
-        return zip(zip(names, schemes), map.rings.all).compactMap { subject, ring in
-            let (name, scheme) = subject
+        let isRemoved = [false, false] + map.policies.map(\.isRemoved)
+        return map.rings.all.enumerated().filter { !isRemoved[$0.offset] }.compactMap { index, ring in
+            let (name, scheme) = (names[index], schemes[index])
             func partitions(of ring: Ring, below needed: Int) -> Set<Int> {
                 Set((0..<ring.partitionCount).filter { ring.primaries(of: $0).count(where: working.contains) < needed })
             }
@@ -159,7 +165,16 @@ package struct ClusterHealth {
                     "single-replica", "Policy \(policy.name) keeps one replica, so a failed disk loses data.",
                     fix: "For new buckets: \(command("policy add NAME --replicas 3 --default"))."))
         }
-        for (index, policy) in map.policies.enumerated() {
+        for (index, policy) in map.policies.enumerated() where !policy.isRemoved {
+            if let wanted = policy.deviceClass, map.effectiveClass(ofPolicy: index) == nil {
+                findings.append(
+                    .problem(
+                        "too-few-of-class",
+                        "Policy \(policy.name) has too few \(wanted.rawValue) devices, and uses all devices instead.",
+                        fix:
+                            "Add some (\(command("device add PATH"))), or run \(command("policy set \(policy.name) --class any"))."
+                    ))
+            }
             let weakness = map.weaknesses(ofPolicy: index).joined(separator: " ")
             guard let scheme = policy.erasure, !weakness.isEmpty else { continue }
             let message = "Policy \(policy.name) uses erasure coding \(scheme). \(weakness)"

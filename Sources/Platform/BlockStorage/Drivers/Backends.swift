@@ -65,7 +65,10 @@ struct Backends: Sendable {
             return .success(Backend(driver: .file, node: node))
         case .store:
             let name = type.specs[Self.policySpec]
-            let policy = configuration.policies().first { name.map($0.answers) ?? $0.isDefault }
+            let all = configuration.policies()
+            let staysInDefault = all.contains { $0.isDefault && $0.number == current?.policy }
+            let fast = name == nil && !staysInDefault ? all.first(where: \.isForGuests) : nil
+            let policy = fast ?? all.first { name.map($0.answers) ?? $0.isDefault }
             guard let policy, !policy.isClosed else { return refusal("its storage policy is unknown or deprecated") }
             try rows.run("INSERT INTO used_policy VALUES (?) ON CONFLICT DO NOTHING", [.integer(Int64(policy.number))])
             return .success(Backend(driver: .store, policy: policy.number))

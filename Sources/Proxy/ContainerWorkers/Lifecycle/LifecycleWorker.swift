@@ -8,7 +8,7 @@ package import StorageWire
 /// Deletes what the owners of buckets want to go by itself: objects and versions of a certain age, marks of deletion that nothing is behind, uploads in parts that never ended.
 /// And it moves objects to other storage policies.
 ///
-/// A bucket is gone through once a day, and when its rules have changed.
+/// A bucket is gone through once a day, and when its rules have changed. Each shard is done by a node that has it.
 package final class LifecycleWorker: @unchecked Sendable {
     // Unchecked: everything happens on the event loop of `walk`.
 
@@ -68,6 +68,15 @@ package final class LifecycleWorker: @unchecked Sendable {
         var isWhole = true
         var hasVersions: Bool { facts.hasVersions }
 
+        /// The names to go through. All versions of an object belong to the shard that has the first.
+        var range: KeyRange {
+            func aligned(_ bound: [UInt8]) -> [UInt8] {
+                guard bound.first == 0, let end = bound.dropFirst().firstIndex(of: 0), end > 1 else { return bound }
+                return Array(bound[...end]) + [255]
+            }
+            return KeyRange(after: aligned(bucket.shareRange.after), through: aligned(bucket.shareRange.through))
+        }
+
         init(_ bucket: TableTarget, _ head: TableHead, _ rules: LifecycleRules, now: Int64) {
             self.bucket = bucket
             self.head = head
@@ -98,7 +107,7 @@ package final class LifecycleWorker: @unchecked Sendable {
         let now = loop.timestamps.trustedSeconds
         let day = loop.settings?.lifecycleDay ?? LifecycleRules.day
         guard let head = state.head, let text = head.storedItem(Self.item),
-            done[bucket.hash].map({ $0.day != now / day || $0.rules != text }) ?? true, var rules = head.lifecycle
+            done[bucket.shareHash].map({ $0.day != now / day || $0.rules != text }) ?? true, var rules = head.lifecycle
         else { return walk.eventLoop.makeSucceededVoidFuture() }
         storedDocuments?.check(head)
         control.note(activity: "going through \(bucket.path)")
@@ -109,7 +118,7 @@ package final class LifecycleWorker: @unchecked Sendable {
             expireVersions(turn) { [self] in
                 abortUploads(turn, after: []) { [self] in
                     if done.count >= Self.maximumMemories { done.removeAll() }
-                    if turn.isWhole { done[bucket.hash] = (now / day, text) }
+                    if turn.isWhole { done[bucket.shareHash] = (now / day, text) }
                     promise.succeed()
                 }
             }
@@ -122,7 +131,7 @@ package final class LifecycleWorker: @unchecked Sendable {
         _ turn: Turn, _ query: ListTable, _ work: @escaping (TablePage, @escaping () -> Void) -> Void,
         then: @escaping () -> Void
     ) {
-        walk.list(turn.bucket, query) { [self] page in
+        walk.list(turn.bucket, query.within(turn.range)) { [self] page in
             guard let page else {
                 turn.isWhole = false
                 return then()

@@ -54,7 +54,7 @@ package final class UploadSweeper: @unchecked Sendable {
     private func sweep(_ container: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
         guard let head = state.head else { return eventLoop.makeSucceededVoidFuture() }
         let began = eventLoop.now
-        if let memory = swept[container.hash], memory.change == state.lastChange || began < memory.rest {
+        if let memory = swept[container.shareHash], memory.change == state.lastChange || began < memory.rest {
             return eventLoop.makeSucceededVoidFuture()
         }
         control.note(activity: "comparing \(container.path)")
@@ -62,7 +62,7 @@ package final class UploadSweeper: @unchecked Sendable {
         sweep(container, head, after: UploadName.completed) { [self] isWhole in
             if swept.count >= Self.maximumMemories { swept.removeAll() }
             let rest = TimeAmount.nanoseconds((eventLoop.now - began).nanoseconds * Self.restFactor)
-            swept[container.hash] = (isWhole ? state.lastChange : .never, eventLoop.now + rest)
+            swept[container.shareHash] = (isWhole ? state.lastChange : .never, eventLoop.now + rest)
             promise.succeed()
         }
         return promise.futureResult
@@ -91,7 +91,7 @@ package final class UploadSweeper: @unchecked Sendable {
         guard !walk.isStopped else { return then(false) }
         let query = ListTable(
             table: container.address(0), limit: Self.marksPage, marker: marker, prefix: UploadName.completed)
-        list(container, query) { [self] rows in
+        list(container, query.within(container.shareRange)) { [self] rows in
             guard let rows else { return then(false) }
             let now = loop.timestamps.trustedSeconds
             let marks = rows.compactMap(Mark.init)

@@ -64,7 +64,7 @@ package final class NotificationWorker: @unchecked Sendable {
     ) {
         let query = ListTable(
             table: bucket.address(0), limit: Self.page, marker: marker, prefix: WaitingEvent.names)
-        walk.list(bucket, query) { [self] page in
+        walk.list(bucket, query.within(bucket.shareRange)) { [self] page in
             guard let page, let first = page.rows.first, let target = WaitingEvent.decode(first.name)?.target else {
                 return then()
             }

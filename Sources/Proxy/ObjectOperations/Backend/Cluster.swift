@@ -77,6 +77,10 @@ package struct StoragePolicy: Equatable, Sendable {
     package var isDeprecated: Bool
     /// Reads and writes go on where no majority of the replicas can be reached: handoffs count as primaries do.
     package var isEventual: Bool
+    /// Whether it is limited to a class of devices.
+    package var hasClass = false
+    /// Whether it keeps replicas on SSDs, with strong consistency.
+    package var suitsGuests = false
 
     package init(
         index: UInt8, name: String, aliases: [String] = [], isDefault: Bool = false, isDeprecated: Bool = false,

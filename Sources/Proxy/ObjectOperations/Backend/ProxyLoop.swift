@@ -61,6 +61,7 @@ package final class ProxyLoop {
     lazy var turns = BackgroundTurns(eventLoop)
 
     let listings = ListingQueue()
+    let shards = ShardRoutes()
 
     /// The hash of a container's path, which most requests want and few of them first.
     func hash(account: [UInt8], container: [UInt8]) -> PathHash {

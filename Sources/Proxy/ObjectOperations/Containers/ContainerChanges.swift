@@ -150,11 +150,25 @@ package enum ContainerChanges {
     ) {
         TableChanges.delete(loop, target, head: state.head) { outcome in
             guard case .stored(let timestamp, _) = outcome else { return completion(outcome) }
-            TableChanges.list(
-                loop, target.container, policy: 0, in: TableTarget(cluster: loop.cluster, account: target.account),
-                at: timestamp, deleted: true
-            ) { listed in
-                if case .unavailable = listed { completion(listed) } else { completion(outcome) }
+            func unlist() {
+                TableChanges.list(
+                    loop, target.container, policy: 0, in: TableTarget(cluster: loop.cluster, account: target.account),
+                    at: timestamp, deleted: true
+                ) { listed in
+                    if case .unavailable = listed { completion(listed) } else { completion(outcome) }
+                }
+            }
+            guard let head = state.head, head.sharding != nil else { return unlist() }
+            // The replicas of a sharded container cannot see an object that has arrived since it was listed.
+            TableListing.run(loop, target, ListTable(table: target.address(0), limit: 1)) { listed in
+                switch listed {
+                case .unavailable(let failure): completion(.unavailable(failure))
+                case .page(_, 0, _): unlist()
+                case .page:
+                    TableChanges.restore(loop, target, head, undoing: timestamp) { restored in
+                        if case .unavailable = restored { completion(restored) } else { completion(.notEmpty) }
+                    }
+                }
             }
         }
     }

@@ -89,6 +89,7 @@ extension ContainerFacts {
             cluster: cluster, policy: head.policy, account: head.account, container: head.container,
             containerHash: hash, object: object)
         target?.versioning = versioning
+        target?.layoutVersion = head.sharding?.layoutVersion ?? 0
         target?.lock = lock
         target?.encryption = encryption
         return target

@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 import StorageWire
 
 /// A page put together from the rows of replicas that differ: of each name the newest row counts, and a deleted one hides older ones.
@@ -6,18 +7,41 @@ import StorageWire
 /// Rows are fetched without a delimiter, because two replicas may disagree on whether anything is left below a prefix.
 /// Keeps itself until it has answered. Bound to its event loop.
 package final class MergedListing: DeadlineQueue.Entry {
+    /// One of the tables whose rows are merged: during a split, the old one and a new one.
+    struct Table {
+        let target: TableTarget
+        /// Replicas that have to answer.
+        let needed: Int
+        /// A replica in an earlier stage does not count.
+        let earliest: ShardState.Stage
+        /// A replica in a later stage fails the listing with `fenced`.
+        let latest: ShardState.Stage
+
+        init(_ target: TableTarget, needed: Int? = nil, earliest: ShardState.Stage = .open, latest: ShardState.Stage = .open) {
+            self.target = target
+            self.needed = needed ?? Quorum(replicas: target.primaries.count).majority
+            self.earliest = earliest
+            self.latest = latest
+        }
+    }
+
     private let loop: ProxyLoop
-    private let target: TableTarget
+    private let tables: [Table]
+    private let replicas: [(table: Int, device: UInt16)]
     private let query: ListTable
     private var completion: ((Result<(Int, ByteBuffer), StorageFailure>) -> Void)?
-    /// Replicas that have to answer.
-    private let needed: Int
     private var fanOut: FanOut?
-    private var pages: [Page?]
+    /// By replica.
+    private var pages: [Page?] = []
     private var answered = 0
     private var marker: [UInt8]
+    private let endMarker: [UInt8]
+    /// Rows that each replica is asked for. It starts small for a small page.
+    private var batch: Int
     private var entries = ByteBuffer()
     private var count = 0
+    /// The last common prefix. The next batch may begin inside it.
+    private var collapsed: [UInt8]?
     private var isRunning = false
     private var reserve: ((Int) -> Bool)?
 
@@ -27,26 +51,27 @@ package final class MergedListing: DeadlineQueue.Entry {
         var isPartial: Bool
     }
 
-    private static let batch = 1_000
+    private static let maxBatch = 1_000
 
     private init(
-        _ loop: ProxyLoop, _ target: TableTarget, _ query: ListTable, atLeast needed: Int,
+        _ loop: ProxyLoop, _ tables: [Table], _ query: ListTable, within range: KeyRange,
         completion: @escaping (Result<(Int, ByteBuffer), StorageFailure>) -> Void
     ) {
         self.loop = loop
-        self.needed = needed
-        self.target = target
+        self.tables = tables
+        replicas = tables.indices.flatMap { index in tables[index].target.primaries.map { (index, $0) } }
         self.query = query
         self.completion = completion
-        pages = Array(repeating: nil, count: target.primaries.count)
-        marker = query.marker
+        let bounded = query.within(range)
+        (marker, endMarker) = (bounded.marker, bounded.endMarker)
+        batch = min(query.limit + 64, Self.maxBatch)
     }
 
     static func run(
-        _ loop: ProxyLoop, _ target: TableTarget, _ query: ListTable, atLeast needed: Int,
+        _ loop: ProxyLoop, _ tables: [Table], _ query: ListTable, within range: KeyRange = KeyRange(),
         reserve: ((Int) -> Bool)? = nil, completion: @escaping (Result<(Int, ByteBuffer), StorageFailure>) -> Void
     ) {
-        let listing = MergedListing(loop, target, query, atLeast: needed, completion: completion)
+        let listing = MergedListing(loop, tables, query, within: range, completion: completion)
         listing.reserve = reserve
         listing.run()
     }
@@ -63,13 +88,13 @@ package final class MergedListing: DeadlineQueue.Entry {
         guard count < query.limit else { return finish(.success((count, entries))) }
         guard reserve?(entries.readableBytes) ?? true else { return finish(.failure(TableListing.outOfMemory)) }
         answered = 0
-        pages = Array(repeating: nil, count: target.primaries.count)
+        pages = Array(repeating: nil, count: replicas.count)
         let fanOut = FanOut(loop) { reply, index in self.receive(reply, from: index) }
         self.fanOut = fanOut
         loop.watch(self, for: loop.listingTimes.patience)
-        for (index, device) in target.primaries.enumerated() {
+        for (index, (table, device)) in replicas.enumerated() where completion != nil {
             let rows = ListTable(
-                table: target.address(device), limit: Self.batch, marker: marker, endMarker: query.endMarker,
+                table: tables[table].target.address(device), limit: batch, marker: marker, endMarker: endMarker,
                 prefix: query.prefix, reverse: query.reverse, includesDeleted: true)
             fanOut.ask(.listTable(rows), device: device, index: index, timeout: loop.limits.readTimeout)
         }
@@ -77,17 +102,27 @@ package final class MergedListing: DeadlineQueue.Entry {
 
     private func receive(_ reply: StorageReply, from index: Int) {
         answered += 1
-        if case .listing(let listing) = reply, let rows = try? Self.rows(listing) {
-            pages[index] = Page(rows: rows, isPartial: listing.count >= Self.batch)
+        if case .listing(let listing) = reply {
+            let (table, stage) = (tables[replicas[index].table], ShardState.stage(of: listing.table.head).rawValue)
+            guard stage <= table.latest.rawValue else { return finish(.failure(.fenced)) }
+            if stage >= table.earliest.rawValue, let rows = try? Self.rows(listing) {
+                pages[index] = Page(rows: rows, isPartial: listing.count >= batch)
+            }
         }
         // All are heard, so that a row that only one of them has is not missed while it is there to be seen.
-        if answered == target.primaries.count { mergePages() }
+        if answered == replicas.count { mergePages() }
+    }
+
+    private var hasEnough: Bool {
+        tables.indices.allSatisfy { table in
+            zip(replicas, pages).count { $0.table == table && $1 != nil } >= tables[table].needed
+        }
     }
 
     /// Some are late: enough do without them.
     package override func expired() {
         guard fanOut != nil else { return }
-        if pages.count(where: { $0 != nil }) >= needed {
+        if hasEnough {
             mergePages()
         } else {
             loop.watch(self, for: loop.listingTimes.patience)
@@ -98,11 +133,11 @@ package final class MergedListing: DeadlineQueue.Entry {
         loop.unwatch(self)
         fanOut?.end()
         fanOut = nil
-        let present = pages.compactMap { $0 }
-        guard present.count >= needed else {
+        guard hasEnough else {
             return finish(.failure(StorageFailure(.unreachable, "no majority for a listing")))
         }
-        merge(present)
+        merge(pages.compactMap { $0 })
+        batch = Self.maxBatch
         run()
     }
 
@@ -125,7 +160,6 @@ package final class MergedListing: DeadlineQueue.Entry {
         // Behind the end of a partial page nothing is known of that replica.
         let bound = pages.filter(\.isPartial).compactMap(\.rows.last?.name).min(by: precedes)
         var places = Array(repeating: 0, count: pages.count)
-        var collapsed: [UInt8]?
         while count < query.limit, let row = Self.newest(of: pages, at: places, precedes: precedes) {
             if let bound, precedes(bound, row.name) { break }
             for index in pages.indices where places[index] < pages[index].rows.count {
@@ -188,6 +222,7 @@ package final class MergedListing: DeadlineQueue.Entry {
     private func finish(_ result: Result<(Int, ByteBuffer), StorageFailure>) {
         let completion = completion
         self.completion = nil
+        loop.unwatch(self)
         fanOut?.end()
         fanOut = nil
         completion?(result)
@@ -196,7 +231,7 @@ package final class MergedListing: DeadlineQueue.Entry {
 
 extension [UInt8] {
     /// The index behind the first occurrence of `delimiter` at or after `from`.
-    fileprivate func end(of delimiter: [UInt8], from start: Int) -> Int? {
+    func end(of delimiter: [UInt8], from start: Int) -> Int? {
         guard count >= start + delimiter.count else { return nil }
         return (start...(count - delimiter.count)).first { self[$0..<$0 + delimiter.count].elementsEqual(delimiter) }
             .map { $0 + delimiter.count }

@@ -53,6 +53,31 @@ package final class TableListing: DeadlineQueue.Entry {
         _ loop: ProxyLoop, _ target: TableTarget, _ query: ListTable, acceptsMinority: ((TableState) -> Bool)? = nil,
         reserve: ((Int) -> Bool)? = nil, completion: @escaping (Outcome) -> Void
     ) {
+        func listShards() {
+            TableRead.run(loop, target) { outcome in
+                switch outcome {
+                case .unavailable(let failure): completion(.unavailable(failure))
+                case .state(let state):
+                    ShardedListing.run(loop, target, query, reserve: reserve) { result in
+                        switch result {
+                        case .failure(let failure): completion(.unavailable(failure))
+                        case .success(let (count, entries)): completion(.page(state, count: count, entries: entries))
+                        }
+                    }
+                }
+            }
+        }
+        guard loop.shards[target.hash] == nil else { return listShards() }
+        run(loop, onTable: target, query, acceptsMinority: acceptsMinority, reserve: reserve) { outcome in
+            if case .unavailable(.fenced) = outcome, target.isContainer { listShards() } else { completion(outcome) }
+        }
+    }
+
+    /// Lists one table, and fails with `fenced` if shards have replaced it.
+    static func run(
+        _ loop: ProxyLoop, onTable target: TableTarget, _ query: ListTable, acceptsMinority: ((TableState) -> Bool)? = nil,
+        reserve: ((Int) -> Bool)?, completion: @escaping (Outcome) -> Void
+    ) {
         let listing = TableListing(loop, target, query, acceptsMinority: acceptsMinority, completion: completion)
         listing.reserve = reserve
         let fanOut = FanOut(loop) { reply, index in listing.receive(reply, from: index) }
@@ -83,6 +108,8 @@ package final class TableListing: DeadlineQueue.Entry {
         if pageSource == index { pageSource = nil }
         awaitedSources.remove(index)
         switch reply {
+        case .listing(let listing) where ShardState.stage(of: listing.table.head) != .open: finish(.unavailable(.fenced))
+        case .table(let table) where ShardState.stage(of: table.head) != .open: finish(.unavailable(.fenced))
         case .listing(let listing):
             guard reserve?(listing.entries.readableBytes) ?? true else { return finish(.unavailable(Self.outOfMemory)) }
             page = listing
@@ -128,8 +155,7 @@ package final class TableListing: DeadlineQueue.Entry {
         fanOut?.end()
         fanOut = nil
         page = nil
-        let needed = replicas ?? Quorum(replicas: target.primaries.count).majority
-        MergedListing.run(loop, target, query, atLeast: needed, reserve: reserve) { [self] result in
+        MergedListing.run(loop, [MergedListing.Table(target, needed: replicas)], query, reserve: reserve) { [self] result in
             switch result {
             case .success(let (count, entries)): finish(count: count, entries: entries)
             case .failure(let failure): finish(.unavailable(failure))

@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 package import StorageWire
 
 /// Asks a majority for the state of a container or account.
@@ -11,6 +12,7 @@ package final class TableRead: DeadlineQueue.Entry {
     }
 
     private let loop: ProxyLoop
+    private let target: TableTarget
     private let begun: NIODeadline
     private var quorum: TableQuorum
     private var fanOut: FanOut?
@@ -19,13 +21,14 @@ package final class TableRead: DeadlineQueue.Entry {
     private let acceptsMinority: ((TableState) -> Bool)?
 
     private init(
-        _ loop: ProxyLoop, replicas: Int, acceptsMinority: ((TableState) -> Bool)?,
+        _ loop: ProxyLoop, _ target: TableTarget, acceptsMinority: ((TableState) -> Bool)?,
         completion: @escaping (Outcome) -> Void
     ) {
         self.loop = loop
+        self.target = target
         begun = loop.eventLoop.now
         self.acceptsMinority = acceptsMinority
-        quorum = TableQuorum(replicas: replicas)
+        quorum = TableQuorum(replicas: target.primaries.count)
         self.completion = completion
     }
 
@@ -35,7 +38,7 @@ package final class TableRead: DeadlineQueue.Entry {
         completion: @escaping (Outcome) -> Void
     ) {
         let read = TableRead(
-            loop, replicas: target.primaries.count, acceptsMinority: acceptsMinority, completion: completion)
+            loop, target, acceptsMinority: acceptsMinority, completion: completion)
         let fanOut = FanOut(loop) { reply, index in read.receive(reply, from: index) }
         read.fanOut = fanOut
         loop.watch(read, for: loop.tableTimes.patience)
@@ -88,6 +91,21 @@ package final class TableRead: DeadlineQueue.Entry {
         loop.unwatch(self)
         fanOut?.end()
         fanOut = nil
-        completion?(outcome)
+        guard let completion else { return }
+        guard case .state(let state) = outcome, let head = state.head, head.isSharded else { return completion(outcome) }
+        loop.shards.expect(
+            head.sharding?.layoutVersion ?? 0, loop, account: target.account, container: target.container, hash: target.hash)
+        guard head.put <= head.deleted else { return completion(outcome) }
+        // A deleted container lives on if it has objects, and the totals may not know yet.
+        ShardedListing.run(loop, target, ListTable(table: target.address(0), limit: 1)) { result in
+            switch result {
+            case .failure(let failure): completion(.unavailable(failure))
+            case .success(let (count, _)):
+                var state = state
+                if count == 0 { state.sums = [] }
+                if count > state.rows { state.sums = [TableSum(policy: head.policy, rows: 1, bytes: 0, count: 1)] }
+                completion(.state(state))
+            }
+        }
     }
 }

@@ -42,12 +42,29 @@ final class TableRecount {
         _ loop: ProxyLoop, _ target: TableTarget, _ state: TableState, waits: Bool,
         completion: @escaping (TableRead.Outcome) -> Void
     ) {
+        guard !state.isSharded else { return sumShards(loop, target, state, completion: completion) }
         let isSmall = state.rows <= smallRows
         // A container with eventual consistency promises no exact count, and may have no majority to count with.
         guard !state.areSumsAgreed, state.isLive, isSmall || waits, loop.cluster.acceptsMinority?(state) != true
         else { return completion(.state(state)) }
         let recount = TableRecount(loop, target, state, completion: completion)
         if isSmall { recount.count(after: []) } else { recount.readAgain(after: pauses[...]) }
+    }
+
+    private static func sumShards(
+        _ loop: ProxyLoop, _ target: TableTarget, _ state: TableState, completion: @escaping (TableRead.Outcome) -> Void
+    ) {
+        guard state.isLive, state.rows <= maximumRows else { return completion(.state(state)) }
+        ShardSurvey.run(loop, target) { result in
+            switch result {
+            case .failure(let failure): completion(.unavailable(failure))
+            case .success(let survey):
+                var state = state
+                state.sums = survey.totals.sums
+                guard !survey.isExact, state.rows <= smallRows else { return completion(.state(state)) }
+                TableRecount(loop, target, state, completion: completion).count(after: [])
+            }
+        }
     }
 
     private func readAgain(after pauses: ArraySlice<TimeAmount>) {
@@ -66,12 +83,15 @@ final class TableRecount {
     private func count(after marker: [UInt8]) {
         // With deleted rows, so that they count against the limit.
         let query = ListTable(table: target.address(0), limit: Self.pageRows, marker: marker, includesDeleted: true)
-        let majority = Quorum(replicas: target.primaries.count).majority
-        MergedListing.run(loop, target, query, atLeast: majority) { [self] result in
+        func receive(_ result: Result<(Int, ByteBuffer), StorageFailure>) {
             switch result {
             case .failure(let failure): completion(.unavailable(failure))
             case .success(let (rows, entries)): add(entries, rows: rows)
             }
+        }
+        MergedListing.run(loop, [MergedListing.Table(target)], query) { [self] result in
+            guard case .failure(.fenced) = result else { return receive(result) }
+            ShardedListing.run(loop, target, query, completion: receive)
         }
     }
 

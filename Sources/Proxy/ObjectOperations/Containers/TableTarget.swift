@@ -7,8 +7,12 @@ package struct TableTarget: Sendable {
     package let account: [UInt8]
     /// Empty for an account.
     package let container: [UInt8]
-    package let hash: PathHash
-    package let primaries: [UInt16]
+    package private(set) var hash: PathHash
+    package private(set) var primaries: [UInt16]
+    /// Which of a container's tables it is.
+    private(set) var table = ShardLayout.root
+    /// The shard that a worker is to do, if other nodes do the others.
+    var share: (hash: PathHash, range: KeyRange)?
 
     /// An account.
     package init(cluster: Cluster, account: [UInt8]) {
@@ -27,6 +31,17 @@ package struct TableTarget: Sendable {
         hash = cluster.hasher.hash(account: account, container: container)
         primaries = cluster.containers.devices(of: hash)
     }
+
+    /// One of the tables of this container.
+    func table(_ id: UInt64, in cluster: Cluster) -> TableTarget {
+        var other = self
+        other.table = id
+        other.hash = cluster.hasher.hash(account: account, container: container, table: id)
+        other.primaries = cluster.containers.devices(of: other.hash)
+        return other
+    }
+
+    var isContainer: Bool { kind == .container && table == ShardLayout.root }
 
     package func address(_ device: UInt16) -> TableAddress {
         TableAddress(device: device, kind: kind, hash: hash)
@@ -48,6 +63,9 @@ package struct TableState: Sendable {
     package var rows: Int64 { sums.reduce(0) { $0 + $1.rows } }
     package var bytes: Int64 { sums.reduce(0) { $0 + $1.bytes } }
     package var count: Int64 { sums.reduce(0) { $0 + $1.count } }
+
+    /// Then the sums are totals, which lag by some seconds.
+    var isSharded: Bool { head?.isSharded ?? false }
 
     package var isLive: Bool { head?.isLive(rows: rows) ?? false }
 

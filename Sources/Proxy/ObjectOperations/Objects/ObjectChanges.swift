@@ -17,6 +17,7 @@ package enum ObjectChanges {
         _ loop: ProxyLoop, _ target: ObjectTarget, at timestamp: Timestamp? = nil,
         completion: @escaping (Outcome) -> Void
     ) {
+        let target = target.routed(by: loop)
         var shape = target.writeShape
         shape.timestamp = timestamp
         delete(loop, target, shape, leftOut: [], completion: completion)
@@ -26,6 +27,7 @@ package enum ObjectChanges {
     static func delete(
         _ loop: ProxyLoop, _ target: ObjectTarget, held: ObjectReservation.Held, completion: @escaping (Outcome) -> Void
     ) {
+        let target = target.routed(by: loop)
         var shape = target.writeShape
         shape.timestamp = held.timestamp
         shape.reserved = held.replicas
@@ -102,6 +104,7 @@ package enum ObjectChanges {
     ) {
         var baseChanged = false
         let encoded = head.encoded()
+        let target = target.routed(by: loop)
         var shape = target.writeShape
         shape.timestamp = timestamp
         shape.isEventual = target.isEventual

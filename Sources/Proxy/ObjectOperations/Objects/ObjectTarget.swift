@@ -15,6 +15,10 @@ package struct ObjectTarget {
     private let containerPolicy: UInt8
     package let hash: PathHash
     package let containerHash: PathHash
+    /// The table that gets its row. Any of the container's will do, because one that has been replaced forwards it.
+    private var rowTable: PathHash
+    /// Of the container's shards, as far as it is known.
+    var layoutVersion: UInt64 = 0
     /// The rings that the operation works with, also if others come meanwhile.
     private let cluster: Cluster
     /// Devices of the object's primaries.
@@ -57,6 +61,7 @@ package struct ObjectTarget {
         self.policy = policy
         hash = cluster.hasher.hash(account: account, container: container, object: object)
         self.containerHash = containerHash ?? cluster.hasher.hash(account: account, container: container)
+        rowTable = self.containerHash
         primaries = ring.devices(of: hash)
         isEventual = cluster.isEventual(policy)
     }
@@ -85,6 +90,8 @@ package struct ObjectTarget {
         policy = UploadName.policy(of: object) ?? containerPolicy
         hash = cluster.hasher.hash(account: account, container: container, object: object)
         containerHash = other.containerHash
+        rowTable = containerHash
+        layoutVersion = other.layoutVersion
         primaries = cluster.objects[policy]?.devices(of: hash) ?? []
         isEventual = cluster.isEventual(policy)
         opensExpired = other.opensExpired
@@ -98,17 +105,30 @@ package struct ObjectTarget {
         ObjectAddress(device: primaries[index], policy: policy, hash: hash)
     }
 
+    /// Sends its row straight to its shard. Not during a write: all its rows have to go to one table.
+    mutating func route(by loop: ProxyLoop) {
+        guard layoutVersion > 0 || !loop.shards.isEmpty else { return }
+        loop.shards.expect(layoutVersion, loop, account: account, container: container, hash: containerHash)
+        rowTable = loop.shards[containerHash]?.table(of: object) ?? containerHash
+    }
+
+    func routed(by loop: ProxyLoop) -> ObjectTarget {
+        var target = self
+        target.route(by: loop)
+        return target
+    }
+
     /// The container replica that the object replica `index` writes its row to: that of its own device, where there is one.
     package func row(_ index: Int) -> RowTarget? {
-        cluster.containers.primaries(of: containerHash).partner(of: index, in: primaries).map {
-            RowTarget(device: $0, container: containerHash)
+        cluster.containers.primaries(of: rowTable).partner(of: index, in: primaries).map {
+            RowTarget(device: $0, container: rowTable)
         }
     }
 
     /// A write to its replicas and their rows.
     var writeShape: ReplicatedWrite.Shape {
         var shape = ReplicatedWrite.Shape(replicas: primaries.count)
-        let containers = cluster.containers.primaries(of: containerHash)
+        let containers = cluster.containers.primaries(of: rowTable)
         if primaries.count > containers.count {
             shape.rowDevices = primaries.indices.compactMap { containers.partner(of: $0, in: primaries) }
         }

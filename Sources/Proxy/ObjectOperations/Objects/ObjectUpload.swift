@@ -31,7 +31,7 @@ package final class ObjectUpload {
     }
 
     private let loop: ProxyLoop
-    private let target: ObjectTarget
+    private var target: ObjectTarget
     private let condition: Condition?
     private let expectedLength: Int64
     private let seal: ([UInt8], Int64) -> ObjectHead?
@@ -265,6 +265,7 @@ package final class ObjectUpload {
     }
 
     private func write(_ delivery: Delivery) {
+        target.route(by: loop)
         var shape = target.writeShape
         shape.isEventual = target.isEventual
         shape.handedOff = delivery.handedOff

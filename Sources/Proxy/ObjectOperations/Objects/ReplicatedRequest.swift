@@ -111,7 +111,7 @@ extension StorageRequest {
             .readRange,
             .deleteAccount,
             .readTable, .listTable, .status, .workers, .setWorker, .verifyObject, .replication,
-            .prepareMap, .acceptMap, .learnMap, .readMap, .changeMap, .program, .users, .reserveObject, .restoreTable,
+            .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap, .program, .users, .reserveObject, .restoreTable,
             .identity, .savings, .clock:
             return self
         }

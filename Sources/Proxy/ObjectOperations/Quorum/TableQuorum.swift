@@ -83,6 +83,11 @@ package struct TableQuorum: Sendable {
         let head = try head()
         var state = TableState(head: head, sums: agreed?.sums ?? [], lastChange: agreed?.lastChange ?? .never)
         state.areSumsAgreed = majority == 1 || agreed.map { agrees(with: $0) } ?? false
+        if let totals = head?.shardTotals {
+            state.sums = totals.sums
+            state.lastChange = max(state.lastChange, totals.lastChange)
+        }
+        if state.isSharded { state.areSumsAgreed = false }
         if let start = head?.start {
             let heads = try replies.compactMap { $0?.head }.map { encoded throws(WireError) in
                 try TableHead(decoding: encoded)

@@ -1,0 +1,135 @@
+import Ring
+import StorageWire
+
+/// The kind of disk that a device is on.
+package enum DeviceClass: String, CaseIterable, Sendable {
+    case ssd
+    case hdd
+}
+
+/// Which devices each ring uses, and how many partitions it has.
+extension ClusterMap {
+    /// Whether every node can read shards, device classes, large maps and rings that have grown.
+    package var isUpgraded: Bool { nodes.allSatisfy(\.isUpgraded) }
+
+    /// The nodes that hold that back, for a refusal.
+    func requireUpgrade(for subject: String) throws(MapRefusal) {
+        guard !isUpgraded else { return }
+        let names = nodes.filter { !$0.isUpgraded }.map(\.name).joined(separator: ", ")
+        throw MapRefusal("these nodes do not support \(subject): \(names). Upgrade and start them first")
+    }
+
+    /// The devices that take new data, of one class or of all.
+    func usableDevices(_ deviceClass: DeviceClass? = nil) -> [MapDevice] {
+        devices.filter { $0.state == .active && $0.weight > 0 && (deviceClass == nil || $0.deviceClass == deviceClass) }
+    }
+
+    /// The class that a policy's ring is limited to. With too few devices of its class, it uses all.
+    package func effectiveClass(ofPolicy index: Int) -> DeviceClass? {
+        policies[index].deviceClass.flatMap {
+            Double(usableDevices($0).count) >= builders.objects[index].replicas ? $0 : nil
+        }
+    }
+
+    /// Whether there are hard disks, and SSDs that keep the replicas of a listing as far apart as all devices do.
+    private var hasEnoughSSDs: Bool {
+        let (all, fast) = (usableDevices(), usableDevices(.ssd))
+        let replicas = Int(max(builders.account.replicas, builders.container.replicas).rounded(.up))
+        guard isUpgraded, fast.count >= replicas, all.contains(where: { $0.deviceClass == .hdd }) else { return false }
+        func domains(_ devices: [MapDevice]) -> [Int] {
+            let ids = Set(devices.map(\.node))
+            let holders = nodes.filter { ids.contains($0.id) }
+            return [Set(holders.map(\.region)).count, Set(holders.map { [$0.region, $0.zone] }).count, holders.count]
+                .map { min($0, replicas) }
+        }
+        return domains(fast) == domains(all)
+    }
+
+    /// The SSDs' share of all space from which guests' disks get a policy on them.
+    private static let guestShare = 0.05
+
+    /// Gives the devices of other classes no weight in the rings that have a class.
+    mutating func applyClasses(now: Int) throws(MapRefusal) {
+        let wasLimited = listingsAreOnSSDs
+        listingsAreOnSSDs = hasEnoughSSDs
+        func space(_ devices: [MapDevice]) -> Double { devices.reduce(0) { $0 + Double($1.size ?? 0) } }
+        if listingsAreOnSSDs, space(usableDevices(.ssd)) > Self.guestShare * space(usableDevices()),
+            !policies.contains(where: { $0.deviceClass == .ssd })
+        {
+            var extended = self
+            // A name that is taken, for example, must not fail the change.
+            if (try? extended.add(MapPolicy(name: "ssd", deviceClass: .ssd), replicas: nil, now: now)) != nil {
+                self = extended
+            }
+        }
+        do throws(RingBuilderError) {
+            if wasLimited || listingsAreOnSSDs {
+                builders.account = try limiting(builders.account, to: listingsAreOnSSDs ? .ssd : nil)
+                builders.container = try limiting(builders.container, to: listingsAreOnSSDs ? .ssd : nil)
+            }
+            for index in policies.indices where policies[index].deviceClass != nil && !policies[index].isRemoved {
+                builders.objects[index] = try limiting(builders.objects[index], to: effectiveClass(ofPolicy: index))
+            }
+        } catch { throw MapRefusal("\(error)") }
+    }
+
+    func limiting(_ builder: RingBuilder, to deviceClass: DeviceClass?) throws(RingBuilderError) -> RingBuilder {
+        var builder = builder
+        for device in devices {
+            let isUsed = device.state == .active && (deviceClass == nil || device.deviceClass == deviceClass)
+            let weight = isUsed ? device.weight : 0
+            if builder.devices[device.id]?.weight != weight { try builder.setWeight(weight, of: device.id) }
+        }
+        return builder
+    }
+
+    /// Devices keep a digest for so many partitions, and would have to scan for more.
+    private static let maxPartPower = 16
+    private static let slotsPerDevice = 100.0
+
+    /// Doubles the partitions of a ring while a device has too few for an even balance. It moves no data.
+    func grow(_ builder: inout RingBuilder) {
+        guard isUpgraded else { return }
+        let needed = Double(builder.devices.count { $0?.weight ?? 0 > 0 }) * Self.slotsPerDevice
+        while builder.partPower < Self.maxPartPower, Double(builder.partitionCount) * builder.replicas < needed {
+            builder.doublePartitions()
+        }
+    }
+
+    /// The weight of a disk of this size, at the rate of the devices whose sizes are known.
+    package func weight(ofSize size: Int64?) -> Double? {
+        let known = usableDevices().filter { $0.size != nil }
+        guard let size, !known.isEmpty else { return nil }
+        let perByte = known.reduce(0) { $0 + $1.weight } / known.reduce(0) { $0 + Double($1.size ?? 0) }
+        return max(0.01, (perByte * Double(size) * 100).rounded() / 100)
+    }
+}
+
+extension MapNode {
+    package var isUpgraded: Bool { wireVersion >= Int(WireVersion.version11.rawValue) }
+}
+
+/// What a node finds out about the disk under a directory.
+package struct DiskFacts: Equatable, Sendable {
+    package var deviceClass: DeviceClass?
+    /// Bytes. Devices on one file system share its size.
+    package var size: Int64?
+
+    package init(deviceClass: DeviceClass? = nil, size: Int64? = nil) {
+        self.deviceClass = deviceClass
+        self.size = size
+    }
+
+    var members: [JSONMember] {
+        [
+            deviceClass.map { JSONMember("class", .string($0.rawValue)) },
+            size.map { JSONMember("size", .integer(Int($0))) },
+        ]
+        .compactMap { $0 }
+    }
+
+    init(json: JSONValue) {
+        deviceClass = json["class"]?.string.flatMap { DeviceClass(rawValue: $0) }
+        size = json["size"]?.integer.flatMap { $0 > 0 ? Int64($0) : nil }
+    }
+}

@@ -1,0 +1,116 @@
+import ArgumentParser
+import ClusterMap
+import Glibc
+import NIOCore
+import Ring
+import StorageWire
+
+extension PolicyCommand {
+    struct Remove: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Remove a storage policy that no container or object uses.",
+            discussion: """
+                All nodes must be reachable. The first policy and the default one cannot be removed.
+
+                Example: ringfort policy remove --data ./data cold
+                """)
+        @OptionGroup var options: RunningStoreOptions
+        @Argument(help: "The policy's name or one of its aliases.") var name: String
+
+        func run() throws {
+            let result = try options.ask { try PolicyRemoval(client: $0).run(name) }
+            result.print("\(name) is removed", json: options.json)
+        }
+    }
+}
+
+/// Hides a policy from clients, waits for the requests that could still name it, and removes it if it is empty then.
+private struct PolicyRemoval {
+    let client: ClusterClient
+
+    private static let maxWait = TimeAmount.minutes(5)
+    private static let timeout = TimeAmount.seconds(60)
+
+    func run(_ name: String) throws -> ChangeResult {
+        let map = try client.newestMap()
+        guard let index = map.policies.firstIndex(where: { $0.answers(to: name) }) else {
+            throw CommandError("there is no storage policy \(name): `ringfort policy list` shows them")
+        }
+        do { try map.checkRemoval(ofPolicy: index) } catch { throw CommandError(error.description) }
+        try requireEmpty(index, name, map)
+        var hidden = map.policies[index]
+        (hidden.name, hidden.aliases, hidden.isDeprecated) = ("removing-\(index)-\(map.version)", [], true)
+        let version = try client.change(.changePolicy(name: name, hidden)).version
+        do {
+            try wait(for: version)
+            try requireEmpty(index, name, try client.map())
+            return try client.change(.removePolicy(name: hidden.name))
+        } catch {
+            _ = try client.change(.changePolicy(name: hidden.name, map.policies[index]))
+            throw error
+        }
+    }
+
+    private func wait(for version: UInt64) throws {
+        let deadline = NIODeadline.now() + Self.maxWait
+        while true {
+            let map = try client.map()
+            let statuses = try client.statuses(map)
+            guard let late = map.nodes.first(where: { statuses[$0.id]?.ringsVersion ?? 0 < version }) else { return }
+            guard statuses[late.id] != nil, NIODeadline.now() < deadline else {
+                throw CommandError("node \(late.name) does not respond, or still has requests that may use the policy")
+            }
+            usleep(100_000)
+        }
+    }
+
+    private func requireEmpty(_ index: Int, _ name: String, _ map: ClusterMap) throws {
+        let containers = map.builders.container.ring()
+        // Containers first, because those can be named.
+        for (looksAtTables, device) in [true, false].flatMap({ step in map.devices.map { (step, $0) } }) {
+            guard let node = map.node(device.node) else { continue }
+            let id = UInt16(truncatingIfNeeded: device.id)
+            func ask(_ request: ReplicationRequest) -> EventLoopFuture<StorageReply> {
+                client.client.begin(
+                    .replication(request), host: node.host, port: node.storagePort, timeout: Self.timeout)
+            }
+            let silent = CommandError(
+                "device \(node.name)/\(device.name) does not respond, so \(name) may not be empty")
+            var range: HashRange? = looksAtTables ? .all : nil
+            while let wanted = range {
+                let query = TableQuery(device: id, kind: .container, range: wanted, limit: 1_000)
+                guard case .replication(.tables(let page)) = try ask(.tables(query)).wait() else { throw silent }
+                // A device keeps the heads of the tables that it has given away.
+                let own = page.tables.filter {
+                    map.previous != nil || containers.primaries(of: $0.hash).contains(device.id)
+                }
+                for reply in own.map({ ask(.head(TableAddress(device: id, kind: .container, hash: $0.hash))) }) {
+                    guard case .table(let table) = try reply.wait() else { throw silent }
+                    guard let head = try table.head.map({ try TableHead(decoding: $0) }),
+                        head.policy == index && head.put > head.deleted
+                            || table.sums.contains(where: { $0.policy == index })
+                    else { continue }
+                    let path = String(decoding: head.account + [UInt8(ascii: "/")] + head.container, as: UTF8.self)
+                    throw CommandError(
+                        "the container \(path.debugDescription) uses \(name): delete it or its objects first")
+                }
+                range =
+                    page.isWhole
+                    ? nil : page.tables.last?.hash.successor.map { HashRange(first: $0, last: wanted.last) }
+            }
+            var first = looksAtTables ? nil : HashRange.all.first
+            while let from = first {
+                let query = VersionQuery(
+                    device: id, policy: UInt8(index), partPower: 0, partitions: [0], first: from,
+                    limit: VersionQuery.maximumLimit)
+                guard case .replication(.versions(let page)) = try ask(.versions(query)).wait() else { throw silent }
+                guard page.versions.allSatisfy({ $0.kind == .tombstone }) else {
+                    throw CommandError(
+                        "device \(node.name)/\(device.name) still has objects of \(name). Deleted ones go within minutes"
+                    )
+                }
+                first = page.isWhole ? nil : page.versions.last?.hash.successor
+            }
+        }
+    }
+}

@@ -1,0 +1,34 @@
+package import ClusterMap
+import Glibc
+import Setup
+
+extension DiskFacts {
+    /// The classes and sizes of the disks under some directories of this machine. One that does not exist yet counts as
+    /// its parent.
+    ///
+    /// - Parameter present: the node's other devices. A directory on one of their file systems adds no space, and has no size.
+    package static func detect(_ directories: [String], beside present: [String] = []) -> [DiskFacts] {
+        func existing(_ path: String) -> (path: String, fileSystem: dev_t) {
+            var (path, status) = (path, stat())
+            while stat(path, &status) != 0, let slash = path.lastIndex(of: "/"), path != "/" {
+                path = slash == path.startIndex ? "/" : String(path[..<slash])
+            }
+            return (path, status.st_dev)
+        }
+        let found = directories.map(existing)
+        let mounts = MountTable.mounted
+        return found.map { path, fileSystem in
+            var space = statvfs()
+            let isKnown = statvfs(path, &space) == 0 && space.f_blocks > 0
+            // By the mount table, because another device's disk may hang.
+            let isShared = present.contains {
+                mounts.mountPoint(of: $0) == mounts.mountPoint(of: MountTable.resolved(path))
+            }
+            let size =
+                Int64(clamping: space.f_blocks &* space.f_frsize) / Int64(found.count { $0.fileSystem == fileSystem })
+            return DiskFacts(
+                deviceClass: BlockDevice.isRotational(holding: path) ? .hdd : .ssd,
+                size: isKnown && !isShared ? size : nil)
+        }
+    }
+}

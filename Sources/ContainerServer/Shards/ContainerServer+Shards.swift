@@ -1,0 +1,148 @@
+import DeviceLog
+package import NIOCore
+package import Ring
+package import StorageWire
+import Synchronization
+
+/// A replica's part in splits and merges.
+extension ContainerServer {
+    /// Ends on any event loop, when the rows are durable on a majority of the replicas of their current tables.
+    package typealias Forwarder = @Sendable (ForwardedRows) -> EventLoopFuture<Void>
+
+    package func use(forwarder: Forwarder?) { self.forwarder.withLock { $0 = forwarder } }
+
+    func forward(_ rows: ForwardedRows, on eventLoop: any EventLoop) -> EventLoopFuture<Void> {
+        forwarder.withLock { $0 }?(rows).hop(to: eventLoop) ?? eventLoop.makeFailedFuture(StorageFailure(.closing))
+    }
+
+    /// Replies once the row is where listings find it.
+    func forward(_ put: PutRow, call: ServerCall) {
+        let info = try? devices[put.table.device]?.tableInfo(put.table.key).info
+        let head = ShardState.stage(of: info) == .open ? nil : info.flatMap { try? TableHead(decoding: $0) }
+        let rows = ForwardedRows(
+            table: put.table.hash, head: head, rows: [put.row], isPatient: put.isPatient,
+            reserveAccess: put.reserveAccess)
+        reply(to: call, forward(rows, on: call.eventLoop).map { .stored(rowStored: true) })
+    }
+
+    func handle(_ request: ShardRequest, call: ServerCall) {
+        guard !isBehind(request.table, call: call), let log = device(request.table, call: call) else { return }
+        switch request {
+        case .merge(let table, let account, let container, let state, let access):
+            var head = TableHead(account: account, container: container, policy: 0, created: .never, put: .never)
+            head.sharding = state
+            reply(to: call, merge(head, into: table, log, access, on: call.eventLoop).map { .table($0) })
+        case .putRows(let table, let rows, let isPatient, let access):
+            reply(to: call, put(rows, into: table, log, isPatient: isPatient, access, on: call.eventLoop))
+        case .bound(let table, let after, let rows):
+            log.reply(to: call, inBackground: true) { .body(ByteBuffer(bytes: try log.bound(table, after, rows))) }
+        }
+    }
+
+    private func reply(to call: ServerCall, _ result: EventLoopFuture<StorageReply>) {
+        result.recover { .failed($0 as? StorageFailure ?? Self.failure($0 as? DeviceLogError ?? .closed)) }
+            .whenSuccess { call.reply($0) }
+    }
+
+    private func state(
+        of table: TableAddress, _ log: DeviceLog, on eventLoop: any EventLoop
+    ) -> EventLoopFuture<TableReply> {
+        if let state = try? Self.state(of: table, in: log) { return eventLoop.makeSucceededFuture(state) }
+        return log.workers.run(on: eventLoop, inBackground: false) { try Self.state(of: table, in: log) }
+    }
+
+    /// Writes nothing if nothing is new, so that a full or read-only device can confirm a fence.
+    private func merge(
+        _ head: TableHead, into table: TableAddress, _ log: DeviceLog, _ access: ReserveAccess,
+        on eventLoop: any EventLoop
+    ) -> EventLoopFuture<TableReply> {
+        state(of: table, log, on: eventLoop).flatMap { [self] before in
+            guard case .replace = TableDecision(merging: head, into: before.head) else {
+                return eventLoop.makeSucceededFuture(before)
+            }
+            guard log.standing(table.kind.space, table.hash) == .full else {
+                return eventLoop.makeFailedFuture(StorageFailure(.busy, "the partition is not this device's"))
+            }
+            let write = Write.tableInfo(table.key) { info, _ in TableDecision(merging: head, into: info) }
+            return perform([write], on: log, eventLoop, isPatient: false, reserveAccess: access).flatMap { [self] _ in
+                noteChange(of: table)
+                return state(of: table, log, on: eventLoop)
+            }
+        }
+    }
+
+    private func put(
+        _ rows: [TableRow], into table: TableAddress, _ log: DeviceLog, isPatient: Bool, _ access: ReserveAccess,
+        on eventLoop: any EventLoop
+    ) -> EventLoopFuture<StorageReply> {
+        // The head is read last: a row that is found in an open table was there before any fence.
+        let found = log.workers.run(on: eventLoop, inBackground: isPatient) {
+            (try log.missing(rows, in: table), try Self.state(of: table, in: log))
+        }
+        return found.flatMap { [self] missing, before in
+            guard ShardState.stage(of: before.head) == .open else {
+                return eventLoop.makeSucceededFuture(.table(before))
+            }
+            guard log.standing(table.kind.space, table.hash) == .full else {
+                return eventLoop.makeFailedFuture(StorageFailure(.busy, "the partition is not this device's"))
+            }
+            let writes = missing.map { Write.row(table.key, Row($0)) }
+            return perform(writes, on: log, eventLoop, isPatient: isPatient, reserveAccess: access).flatMap {
+                [self] outcomes in
+                if outcomes.contains(.fenced) { return state(of: table, log, on: eventLoop).map { .table($0) } }
+                if !outcomes.isEmpty { noteChange(of: table) }
+                return eventLoop.makeSucceededFuture(.stored(rowStored: true))
+            }
+        }
+    }
+
+    /// A page of the containers on a device that have more rows than `rows`, or have been sharded.
+    package func containers(
+        on device: UInt16, from first: PathHash, withMoreRowsThan rows: Int64, limit: Int, eventLoop: any EventLoop
+    ) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)> {
+        heads(on: device, from: first, limit: limit, eventLoop: eventLoop) { info, stats in
+            guard stats.total.rows > rows || ShardState.isIn(info), let head = try? TableHead(decoding: info),
+                head.sharding?.table ?? ShardLayout.root == ShardLayout.root
+            else { return nil }
+            return head
+        }
+    }
+}
+
+extension TableDecision {
+    init(merging head: TableHead, into info: ByteBuffer?) {
+        guard let info, var merged = try? TableHead(decoding: info) else {
+            self = .replace(head.encoded())
+            return
+        }
+        let before = merged.digest
+        merged.merge(head)
+        self = merged.digest == before ? .refuse(code: 0) : .replace(merged.encoded())
+    }
+}
+
+extension DeviceLog {
+    /// The rows that the table lacks, or has in an older form. Blocks.
+    func missing(_ rows: [TableRow], in table: TableAddress) throws(DeviceLogError) -> [TableRow] {
+        var missing: [TableRow] = []
+        for row in rows {
+            let own = try self.row(table.key, name: row.name)
+            if own.map({ TableFetch.isBetter(row, than: $0) }) ?? true { missing.append(row) }
+        }
+        return missing
+    }
+
+    /// Blocks.
+    fileprivate func bound(_ table: TableAddress, _ after: [UInt8], _ rows: Int) throws(DeviceLogError) -> [UInt8] {
+        var (count, last, bound) = (0, [UInt8](), [UInt8]())
+        try scan(table.key, from: after.isEmpty ? .first : .after(after)) { name, _ in
+            count += 1
+            if count == rows { last = Array(name) }
+            guard count > rows else { return .next }
+            let length = zip(last, name).prefix { $0 == $1 }.count + 1
+            bound = length < name.count ? Array(name[..<length]) : last
+            return .stop
+        }
+        return bound
+    }
+}

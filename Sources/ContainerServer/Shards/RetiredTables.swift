@@ -1,0 +1,66 @@
+import Daemon
+import DeviceLog
+import NIOCore
+import Ring
+import StorageWire
+
+/// Empties the tables of a device that shards have replaced. It forwards each row before it drops it, because the split
+/// read only a majority, and this replica may have rows of failed writes whose objects exist.
+struct RetiredTables: Sendable {
+    let server: ContainerServer
+    let control: WorkerControl
+    let eventLoop: any EventLoop
+
+    /// Returns whether no fenced table has rows left, which could undo a deletion in a shard. Never fails.
+    func run(_ device: UInt16, _ log: DeviceLog) -> EventLoopFuture<Bool> {
+        log.workers.run(on: eventLoop) { try log.fencedTablesWithRows() }.flatMap { tables in
+            guard !tables.isEmpty else { return eventLoop.makeSucceededFuture(true) }
+            let retired = tables.filter { $0.head.sharding?.stage == .retired }
+            return BoundedTasks.run(retired.count, width: 4, on: eventLoop, pause: control.timeToNextStep) {
+                let (hash, head) = retired[$0]
+                let table = TableAddress(device: device, kind: .container, hash: hash)
+                return drain(table, head, log, after: []).recover {
+                    control.note(error: "the rows of a replaced shard could not be forwarded: \($0)")
+                }
+            }.flatMap { log.workers.run(on: eventLoop) { try log.fencedTablesWithRows().isEmpty } }
+        }.recover { _ in false }
+    }
+
+    private func drain(
+        _ table: TableAddress, _ head: TableHead, _ log: DeviceLog, after marker: [UInt8]
+    ) -> EventLoopFuture<Void> {
+        let query = ListTable(table: table, limit: ShardRequest.maxRows, marker: marker, includesDeleted: true)
+        let page = log.workers.run(on: eventLoop) {
+            var page = ListingPage(query)
+            try page.fill(from: log)
+            return try TableFetch.rows(page.entries, count: page.count)
+        }
+        return page.flatMap { rows in
+            guard let last = rows.last, server.devices[table.device] === log else {
+                return eventLoop.makeSucceededVoidFuture()
+            }
+            let forwarded = ForwardedRows(
+                table: table.hash, head: head, rows: rows, isPatient: true, reserveAccess: .limited)
+            let evictions = rows.map { Write.evictRow(table.key, name: $0.name, timestamp: $0.timestamp.rawValue) }
+            return server.forward(forwarded, on: eventLoop)
+                .flatMap { server.perform(evictions, on: log, eventLoop) }
+                .flatMap { _ in drain(table, head, log, after: last.name) }
+        }
+    }
+}
+
+extension DeviceLog {
+    /// Blocks.
+    fileprivate func fencedTablesWithRows() throws(DeviceLogError) -> [(hash: PathHash, head: TableHead)] {
+        var found: [(hash: PathHash, head: TableHead)] = []
+        try tables(.container, from: HashRange.all.first, through: HashRange.all.last) { hash, info, stats in
+            if stats.digest != 0, ShardState.stage(of: info) != .open, let info,
+                let head = try? TableHead(decoding: info)
+            {
+                found.append((hash, head))
+            }
+            return found.count < 1_024
+        }
+        return found
+    }
+}

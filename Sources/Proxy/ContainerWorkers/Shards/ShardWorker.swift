@@ -1,0 +1,75 @@
+package import Daemon
+package import NIOCore
+import Ring
+package import StorageWire
+
+/// Splits and merges the listings of containers, and keeps their totals. It also forwards the rows that reach a
+/// replaced table on this node.
+package final class ShardWorker: @unchecked Sendable {
+    // Unchecked: everything happens on the event loop of `walk`.
+
+    /// Whether every node can read shards.
+    package typealias Gate = @Sendable (any EventLoop) -> EventLoopFuture<Bool>
+
+    /// Counts the rows that are copied.
+    package let control = WorkerControl(name: "sharder", unit: .objects)
+    let walk: ContainerWalk
+    let limits: ShardLimits
+    let gate: Gate
+    private let source: TableSource
+    private var keepers: [PathHash: ShardKeeper] = [:]
+    private var found: Set<PathHash> = []
+
+    /// Containers whose shards are changed at once.
+    private static let maxChanging = 4
+
+    package init(
+        eventLoop: any EventLoop, workers: WorkerPool, limits: ShardLimits, timestamps: TimestampSource,
+        source: TableSource, gate: @escaping Gate
+    ) {
+        self.limits = limits
+        self.source = source
+        self.gate = gate
+        walk = ContainerWalk(
+            control, width: 4, eventLoop: eventLoop, workers: workers, interval: limits.interval,
+            timestamps: timestamps,
+            limits: StoreLimits(), source: source)
+        walk.visitsDeleted = true
+    }
+
+    package func start() {
+        walk.eventLoop.execute { [self] in
+            walk.start(if: { [self] in beginPass() }) { [self] container, state in
+                found.insert(container.hash)
+                let keeper = keepers[container.hash] ?? ShardKeeper(container, self)
+                keepers[container.hash] = keeper
+                return keeper.visit(state)
+            }
+        }
+    }
+
+    package func stop() { walk.eventLoop.execute { [self] in walk.stop() } }
+
+    private func beginPass() -> Bool {
+        keepers = keepers.filter { found.contains($0.key) || $0.value.isRunning }
+        found = []
+        if keepers.values.allSatisfy({ !$0.hasFailed }) { control.noteRecovery() }
+        return true
+    }
+
+    var hasRoomForChange: Bool { keepers.values.count(where: \.isChanging) < Self.maxChanging }
+
+    func refreshCluster() { walk.loop.cluster = source.cluster() }
+
+    /// See `RowDelivery`. From any thread.
+    package func forward(_ rows: ForwardedRows) -> EventLoopFuture<Void> {
+        walk.eventLoop.flatSubmit { [self] in
+            let done = walk.eventLoop.makePromise(of: Void.self)
+            refreshCluster()
+            RowDelivery.run(walk.loop, rows) { failure in
+                if let failure { done.fail(failure) } else { done.succeed() }
+            }
+            return done.futureResult
+        }
+    }
+}

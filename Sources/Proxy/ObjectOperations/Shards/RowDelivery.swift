@@ -1,0 +1,77 @@
+import NIOCore
+import Ring
+import StorageWire
+
+/// Writes rows to a majority of the replicas of the tables that hold their names now. Bound to its event loop.
+final class RowDelivery {
+    private let loop: ProxyLoop
+    private let batch: ForwardedRows
+    private let completion: (StorageFailure?) -> Void
+    private var rows: ArraySlice<TableRow>
+    /// Without one, the rows go to the table that they came from.
+    private var route: ShardRoute?
+    private var refreshes = 0
+
+    private static let maxRefreshes = 8
+
+    private init(_ loop: ProxyLoop, _ batch: ForwardedRows, completion: @escaping (StorageFailure?) -> Void) {
+        self.loop = loop
+        self.batch = batch
+        self.completion = completion
+        rows = batch.rows[...]
+    }
+
+    static func run(_ loop: ProxyLoop, _ batch: ForwardedRows, then: @escaping (StorageFailure?) -> Void) {
+        let delivery = RowDelivery(loop, batch, completion: then)
+        guard let head = batch.head else { return delivery.send() }
+        loop.shards.find(loop, delivery.container(of: head), then: delivery.follow)
+    }
+
+    private func container(of head: TableHead) -> TableTarget {
+        TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
+    }
+
+    private func follow(_ result: Result<ShardRoute, StorageFailure>) {
+        switch result {
+        case .failure(let failure): completion(failure)
+        case .success(let found):
+            route = found
+            send()
+        }
+    }
+
+    private func send() {
+        guard let first = rows.first else { return completion(nil) }
+        let table = route?.table(of: first.name) ?? batch.table
+        var bytes = 0
+        let group = Array(
+            rows.prefix(ShardRequest.maxRows).prefix { row in
+                defer { bytes += row.name.count + row.value.readableBytes }
+                return bytes < ShardRequest.maxBytes && route?.table(of: row.name) ?? table == table
+            })
+        var fenced: TableHead?
+        var older = 0
+        let devices = loop.cluster.containers.devices(of: table)
+        let timeout = batch.isPatient ? loop.limits.commitTimeout : loop.limits.readTimeout
+        loop.askMajority(of: devices, timeout: timeout) { [batch] device in
+            let address = TableAddress(device: device, kind: .container, hash: table)
+            return .replication(.shard(.putRows(address, group, isPatient: batch.isPatient, batch.reserveAccess)))
+        } check: { reply in
+            if case .stored = reply { return nil }
+            if case .table(let state) = reply { fenced = state.head.flatMap { try? TableHead(decoding: $0) } ?? fenced }
+            if reply.asFailure.reason == .unsupported { older += 1 }
+            return reply.asFailure
+        } then: { [self] failure in
+            // Nothing is split while a node runs an older program, and the sender has stored the row itself.
+            if failure == nil || older > 0 && route == nil && fenced == nil {
+                rows = rows.dropFirst(group.count)
+                refreshes = 0
+                return loop.eventLoop.assumeIsolated().execute { [self] in send() }
+            }
+            guard let fenced else { return completion(failure) }
+            refreshes += 1
+            guard refreshes <= Self.maxRefreshes else { return completion(.fenced) }
+            loop.shards.refresh(loop, container(of: fenced), then: follow)
+        }
+    }
+}

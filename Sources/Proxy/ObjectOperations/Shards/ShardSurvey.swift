@@ -1,0 +1,68 @@
+import StorageWire
+
+/// The states of all shards of a container.
+struct ShardSurvey {
+    let layout: ShardLayout
+    /// By table id, with the sources of a copy.
+    private(set) var states: [UInt64: TableState] = [:]
+
+    private static let maxRefreshes = 8
+
+    static func run(
+        _ loop: ProxyLoop, _ container: TableTarget, then: @escaping (Result<ShardSurvey, StorageFailure>) -> Void
+    ) {
+        var refreshes = 0
+        func follow(_ result: Result<ShardRoute, StorageFailure>) {
+            switch result {
+            case .failure(let failure): then(.failure(failure))
+            case .success(let route):
+                run(loop, container, route.layout) { result in
+                    refreshes += 1
+                    guard case .failure(.fenced) = result, refreshes <= maxRefreshes else { return then(result) }
+                    loop.shards.refresh(loop, container, then: follow)
+                }
+            }
+        }
+        loop.shards.find(loop, container, then: follow)
+    }
+
+    /// Fails with `fenced` if the layout is out of date.
+    static func run(
+        _ loop: ProxyLoop, _ container: TableTarget, _ layout: ShardLayout,
+        then: @escaping (Result<ShardSurvey, StorageFailure>) -> Void
+    ) {
+        var survey = ShardSurvey(layout: layout)
+        let sources = layout.sources
+        let tables = sources + Set(layout.segments.map(\.table)).sorted()
+        loop.runAll(tables.count) { index, done in
+            TableRead.run(loop, container.table(tables[index], in: loop.cluster)) { outcome in
+                switch outcome {
+                case .unavailable(let failure): done(failure)
+                case .state(let state):
+                    survey.states[tables[index]] = state
+                    let stage = state.head?.sharding?.stage ?? .open
+                    done(stage == .open || stage == .fenced && index < sources.count ? nil : .fenced)
+                }
+            }
+        } then: {
+            then($0.map { survey })
+        }
+    }
+
+    /// Whether the sums have every acknowledged write.
+    var isExact: Bool { !layout.isCopying && states.values.allSatisfy(\.areSumsAgreed) }
+
+    /// During a copy, the sources count as they were when they were fenced.
+    var totals: ShardState.Totals {
+        var sums: [UInt8: TableSum] = [:]
+        for sum in Set(layout.segments.map { $0.source ?? $0.table }).flatMap({ states[$0]?.sums ?? [] }) {
+            let known = sums[sum.policy] ?? TableSum(policy: sum.policy, rows: 0, bytes: 0, count: 0)
+            sums[sum.policy] = TableSum(
+                policy: sum.policy, rows: known.rows &+ sum.rows, bytes: known.bytes &+ sum.bytes,
+                count: known.count &+ sum.count)
+        }
+        return ShardState.Totals(
+            sums: sums.values.sorted { $0.policy < $1.policy },
+            lastChange: states.values.map(\.lastChange).max() ?? .never)
+    }
+}

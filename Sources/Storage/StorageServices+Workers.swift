@@ -1,0 +1,121 @@
+internal import ContainerServer
+internal import NIOCore
+internal import Proxy
+internal import StorageWire
+
+/// The workers that walk the accounts and containers of a node's devices.
+extension StorageServices {
+    static func reaper(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> AccountReaper {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) {
+            containers.deletedAccounts(on: $0, from: $1, limit: 64, eventLoop: eventLoop)
+        }
+        return AccountReaper(
+            eventLoop: eventLoop, workers: surroundings.workers, logger: surroundings.logger, interval: times.interval,
+            delay: times.delayReaping, timestamps: surroundings.timestamps, source: source)
+    }
+
+    static func sync(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> ContainerSync {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) {
+            containers.containers(on: $0, from: $1, withItem: TableHead.syncTo, limit: 64, eventLoop: eventLoop)
+        }
+        return ContainerSync(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, source: source)
+    }
+
+    static func sweeper(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> UploadSweeper {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) {
+            containers.containers(on: $0, from: $1, withNamesIn: UploadSweeper.marks, limit: 256, eventLoop: eventLoop)
+        }
+        return UploadSweeper(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, source: source)
+    }
+
+    static func lifecycle(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> LifecycleWorker {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) {
+            containers.containers(
+                on: $0, from: $1, withItem: LifecycleWorker.item, byShard: true, limit: 64, eventLoop: eventLoop)
+        }
+        return LifecycleWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, source: source, logger: surroundings.logger)
+    }
+
+    static func notifications(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> NotificationWorker {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) {
+            containers.containers(
+                on: $0, from: $1, withNamesIn: NotificationWorker.names, limit: 256, eventLoop: eventLoop)
+        }
+        return NotificationWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, source: source)
+    }
+
+    static func inventory(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> InventoryWorker {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) {
+            containers.containers(on: $0, from: $1, withItem: InventoryWorker.item, limit: 64, eventLoop: eventLoop)
+        }
+        return InventoryWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, keys: surroundings.objectKeys, source: source)
+    }
+
+    static func bucketReplication(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> ReplicationWorker {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) {
+            containers.containers(on: $0, from: $1, withItem: ReplicationWorker.item, limit: 64, eventLoop: eventLoop)
+        }
+        return ReplicationWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, keys: surroundings.objectKeys, source: source)
+    }
+
+    static func sharder(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> ShardWorker {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) {
+            containers.containers(
+                on: $0, from: $1, withMoreRowsThan: times.shards.busyRows, limit: 64, eventLoop: eventLoop)
+        }
+        return ShardWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, limits: times.shards,
+            timestamps: surroundings.timestamps, source: source, gate: surroundings.mayShard)
+    }
+}
+
+extension StorageServices.Surroundings {
+    fileprivate var timestamps: TimestampSource { TimestampSource(tieBreak: tieBreak, clock: clock) }
+}
+
+extension TableSource {
+    fileprivate init(
+        _ containers: ContainerServer, _ rings: CurrentRings, _ surroundings: StorageServices.Surroundings,
+        page: @escaping Page
+    ) {
+        self.init(
+            devices: { Array(containers.devices.keys) }, page: page,
+            cluster: { [nodes = surroundings.nodes] in rings.now.cluster(nodes) })
+    }
+}

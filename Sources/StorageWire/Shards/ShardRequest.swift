@@ -1,0 +1,84 @@
+import NIOCore
+package import Ring
+
+/// What splits and merges ask of a replica of a table. A replica that may lack writes refuses all of them.
+package enum ShardRequest: Equatable, Sendable {
+    /// Merges a state into the table's head. The reply is `table`, with the head that results.
+    case merge(TableAddress, account: [UInt8], container: [UInt8], ShardState, ReserveAccess)
+    /// Stores the rows that are newer. The reply is `stored`, or `table` with the head if the table is fenced.
+    case putRows(TableAddress, [TableRow], isPatient: Bool, ReserveAccess)
+    /// Asks for a short bound that has so many live rows between it and `after`. The reply is `body`, which is empty if
+    /// no row would follow.
+    case bound(TableAddress, after: [UInt8], rows: Int)
+
+    package static let maxRows = 1_000
+    /// Of names and values in one request.
+    package static let maxBytes = 512 << 10
+
+    package var table: TableAddress {
+        switch self {
+        case .merge(let table, _, _, _, _), .putRows(let table, _, _, _), .bound(let table, _, _): table
+        }
+    }
+
+    func encode(into buffer: inout ByteBuffer) {
+        buffer.write(table)
+        switch self {
+        case .merge(_, let account, let container, let state, let access):
+            buffer.writeMultipleIntegers(UInt8(1), access.rawValue)
+            buffer.writeShortBytes(account)
+            buffer.writeShortBytes(container)
+            state.encode(into: &buffer)
+        case .putRows(_, let rows, let isPatient, let access):
+            buffer.writeMultipleIntegers(UInt8(2), access.rawValue)
+            buffer.write(isPatient)
+            buffer.writeInteger(UInt16(clamping: rows.count))
+            for row in rows { row.encode(into: &buffer) }
+        case .bound(_, let after, let rows):
+            buffer.writeMultipleIntegers(UInt8(3), ReserveAccess.none.rawValue, Int64(rows))
+            buffer.writeShortBytes(after)
+        }
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        let table = try reader.tableAddress()
+        let kind = try reader.integer(UInt8.self)
+        guard table.kind == .container, let access = ReserveAccess(rawValue: try reader.integer()) else {
+            throw .malformed("shard request")
+        }
+        switch kind {
+        case 1:
+            self = .merge(
+                table, account: try reader.shortBytes(), container: try reader.shortBytes(),
+                try ShardState(from: &reader), access)
+        case 2:
+            let isPatient = try reader.flag()
+            var rows: [TableRow] = []
+            for _ in 0..<(try reader.count(limit: Self.maxRows, size: 30)) { rows.append(try TableRow(from: &reader)) }
+            self = .putRows(table, rows, isPatient: isPatient, access)
+        case 3:
+            let rows = Int(try reader.number(atLeast: 1))
+            self = .bound(table, after: try reader.shortBytes(), rows: rows)
+        default: throw .unsupported("shard request \(kind)")
+        }
+    }
+}
+
+/// Rows that reached a table which cannot vouch for them, on their way to the container's current tables.
+package struct ForwardedRows: Sendable {
+    package var table: PathHash
+    /// The table's head, if it is fenced and that is at hand.
+    package var head: TableHead?
+    /// In the order of their names.
+    package var rows: [TableRow]
+    package var isPatient: Bool
+    package var reserveAccess: ReserveAccess
+
+    package init(table: PathHash, head: TableHead?, rows: [TableRow], isPatient: Bool, reserveAccess: ReserveAccess) {
+        self.table = table
+        self.head = head
+        self.rows = rows
+        self.isPatient = isPatient
+        self.reserveAccess = reserveAccess
+    }
+}

@@ -1,0 +1,179 @@
+"""The store with a hung disk, with large buckets, on modelled hard disks and with a large map. Prints JSON lines."""
+
+import argparse
+import contextlib
+import json
+import os
+import pathlib
+import re
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Iterator
+from typing import Any
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parents[1] / "Tests/Integration"))
+from ringfort import BINARY, Store, call, ringfort  # noqa: E402
+
+Figures = dict[str, Any]
+SEEKS_PER_SECOND, BYTES_PER_SECOND = 125, 200e6
+
+
+class Node:
+    """One node whose disks can be told to hang or to behave like hard disks."""
+
+    def __init__(self, store: Store, disks: int) -> None:
+        self.store, self.disks, self.models = store, disks, store.scratch / "models"
+        self.models.mkdir()
+        os.environ["RINGFORT_TEST_DISKS"] = str(self.models)
+        store.arguments += ["--devices", str(disks)]
+        store.start()
+        self.runs = 0
+        self.client = store.client()
+        self.client("PUT", "/c")
+
+    def become(self, mode: str, *numbers: int) -> None:
+        for number in numbers or range(1, self.disks + 1):
+            (self.models / f"d{number}").write_text(mode)
+
+    def load(self, method: str, seconds: int, clients: int = 32, size: int = 8, names: int = 0) -> Figures:
+        """Uses the same `names` in every run, or else new ones."""
+        self.runs += 1
+        command = ["wrk", "-t1", f"-c{clients}", f"-d{seconds}s", "--timeout", "30s", "-s", str(HERE / "load.lua")]
+        command += [f"http://127.0.0.1:{self.store.port}", "--", method, "/v1/AUTH_admin/c", self.client.token]
+        command += ["" if names else f"-{self.runs}", str(size), str(names or 10**7)]
+        output = subprocess.run(command, capture_output=True, text=True, check=True).stdout
+        result: Figures = json.loads(output.partition("@@")[2])
+        return result | {"rate": result["requests"] / result["seconds"]}
+
+    def fill(self, names: int, size: int) -> None:
+        seconds = 4
+        while self.load("PUT", seconds, size=size, names=names)["requests"] < names + 64:
+            seconds *= 2
+
+    def metric(self, pattern: str) -> float:
+        text = call(self.store.port, "GET", "/metrics").body.decode()
+        return sum(float(value) for value in re.findall(rf"^{pattern}\S* (\S+)$", text, re.M))
+
+    def moved_rows(self) -> float:
+        return self.metric('ringfort_worker_done_total{worker="sharder"')
+
+    def cpu_per_request(self, work: Callable[[], float]) -> float:
+        """In microseconds. `work` returns its number of requests."""
+        before = self.metric("process_cpu_seconds_total")
+        requests = work()
+        return (self.metric("process_cpu_seconds_total") - before) / requests * 1e6
+
+    def wait_until_idle(self) -> None:
+        while self.cpu_per_request(lambda: subprocess.run(["sleep", "12"], check=True).returncode + 12) > 150_000:
+            pass
+
+
+@contextlib.contextmanager
+def node(disks: int) -> Iterator[Node]:
+    store = Store()
+    try:
+        yield Node(store, disks)
+    finally:
+        store.kill()
+        store.remove()
+
+
+def hung(_: argparse.Namespace) -> Figures:
+    with node(6) as one:
+        one.load("PUT", 2, size=4096)
+        healthy = one.load("PUT", 5, size=4096)
+        one.become("hang", 6)
+        first, later = one.load("PUT", 5, size=4096), one.load("PUT", 5, size=4096)
+        return {"failed": first["failed"] + later["failed"], "rate_of_healthy": later["rate"] / healthy["rate"]}
+
+
+def costs(one: Node) -> Figures:
+    def pages() -> float:
+        for number in range(300):
+            one.client("GET", f"/c?format=json&limit=1000&marker={number * 7919 * 41 % 10**8:08}")
+        return 300
+
+    one.wait_until_idle()
+    return {
+        "get_us": one.cpu_per_request(lambda: float(one.load("GET", 3, names=10_000)["requests"])),
+        "page_us": one.cpu_per_request(pages),
+        "put_us": one.cpu_per_request(lambda: float(one.load("PUT", 3)["requests"])),
+    }
+
+
+def bucket(options: argparse.Namespace) -> Figures:
+    with node(4) as one:
+        one.fill(10_000, 8)
+        found: Figures = {}
+        written = 0
+        p99: dict[bool, list[float]] = {False: [], True: []}
+        for objects in (options.objects // 10, options.objects):
+            while written < objects:
+                moved = one.moved_rows()
+                result = one.load("PUT", 2)
+                written += result["requests"]
+                p99[one.moved_rows() > moved].append(result["p99_ms"])
+                found["failed"] = found.get("failed", 0) + result["failed"]
+            found[str(objects)] = costs(one)
+        return found | {
+            "p99_ms": statistics.median(p99[False]),
+            "p99_ms_during_a_split": statistics.median(p99[True] or [0]),
+        }
+
+
+def spread(_: argparse.Namespace) -> Figures:
+    rates = {}
+    for disks in (6, 48):
+        with node(disks) as one:
+            one.become("hdd")
+            # Long enough for a busy bucket to be split twice.
+            one.load("PUT", 35, clients=8 * disks, size=65_536)
+            rates[disks] = one.load("PUT", 10, clients=8 * disks, size=65_536)["rate"]
+    return {"rates": rates, "ratio": rates[48] / rates[6]}
+
+
+def cold(_: argparse.Namespace) -> Figures:
+    with node(36) as one:
+        one.fill(60_000, 16_384)
+        one.store.stop()
+        one.store.start()
+        one.client = one.store.client()
+        one.become("hdd")
+        result = one.load("GET", 4, clients=288, names=60_000)
+        return {"failed": result["failed"], "rate_of_seeks": result["rate"] / (36 * SEEKS_PER_SECOND)}
+
+
+def rebuild(_: argparse.Namespace) -> Figures:
+    with node(12) as one:
+        one.fill(24_000, 100_000)
+        one.store.stop()
+        one.store.start()
+        one.become("hdd")
+        (one.store.scratch / "new").mkdir()
+        held = 'ringfort_device_objects{device="d1"'
+        objects, began = one.metric(held), time.monotonic()
+        ringfort("device", "replace", "d1", "--with", one.store.scratch / "new", "--force", "--data", one.store.data)
+        time.sleep(1)
+        while one.metric(held) < objects and time.monotonic() < began + 300:
+            time.sleep(0.2)
+        return {"rate_of_sequential": one.metric(held) * 100_000 / (time.monotonic() - began) / BYTES_PER_SECOND}
+
+
+def large_map(_: argparse.Namespace) -> Figures:
+    command = [os.path.join(os.path.dirname(BINARY), "ringfort-bench"), "--large-map"]
+    figures: Figures = json.loads(subprocess.run(command, capture_output=True, check=True).stdout)
+    return figures
+
+
+PARTS = {part.__name__: part for part in (hung, bucket, spread, cold, rebuild, large_map)}
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--only", nargs="+", choices=PARTS, default=list(PARTS))
+    parser.add_argument("--objects", type=int, default=10_000_000, help="in the large bucket")
+    arguments = parser.parse_args()
+    for name in arguments.only:
+        print(json.dumps({name: PARTS[name](arguments)}), flush=True)

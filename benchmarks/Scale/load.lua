@@ -1,0 +1,22 @@
+-- Arguments after `--`: method, path of the container, token, prefix of the names, bytes of a body, number of names.
+-- PUT writes the names in turn, and GET reads them at random. A name's number is scattered, so that keys are in no order.
+local method, base, headers, prefix, body, count
+local turn = 0
+
+function init(args)
+  method, base, headers, prefix = args[1], args[2], { ["X-Auth-Token"] = args[3] }, args[4]
+  body, count = method == "PUT" and string.rep("x", tonumber(args[5])) or nil, tonumber(args[6])
+  math.randomseed(os.time())
+end
+
+function request()
+  turn = turn + 1
+  local number = method == "PUT" and turn % count or math.random(count) - 1
+  return wrk.format(method, string.format("%s/%08d%s", base, number * 7919 % 99999989, prefix), headers, body)
+end
+
+function done(summary, latency)
+  local errors = summary.errors
+  print(string.format('@@{"requests": %d, "seconds": %f, "failed": %d, "p99_ms": %f}', summary.requests,
+    summary.duration / 1e6, errors.status + errors.timeout + errors.read + errors.write, latency:percentile(99) / 1e3))
+end
