@@ -12,7 +12,9 @@ extension Simulation {
     /// Every answer comes in time, also that there is none.
     func checkTime(_ step: Step, _ what: String) {
         let time = world.now - step.began
-        guard time > Self.longest, step.began > nodes[step.node - 1].running?.life.stoppedUntil ?? .max else { return }
+        // Each of a write's two steps can wait for another hung disk, if faults overlap.
+        let longest = shape.sickDisks && !shape.isSparing ? 2 * Self.longest : Self.longest
+        guard time > longest, step.began > nodes[step.node - 1].running?.life.stoppedUntil ?? .max else { return }
         fail("\(step.action) of \(what) at node \(step.node) took \(time / 1_000_000) ms")
     }
 

@@ -41,6 +41,11 @@ struct SimulationTests {
         #expect(try Simulation(seed: seed, with: [.shards, .small, .short]).run().steps > 0)
     }
 
+    @Test func anUploadThatAFullDiskRefusesLeavesNoCallOpen() throws {
+        let simulation = try Simulation(seed: 17_986_704_090_000_116, with: [.shards, .growth, .sparing, .short])
+        #expect(try simulation.run().steps > 0)
+    }
+
     @Test func compressionKeepsTheGuarantees() throws {
         let runs: [Set<Emphasis>] = [[], [.rot], [.crashes], [.erasure], [.wipes, .rings]]
         var saved: Int64 = 0

@@ -63,6 +63,8 @@ final class Upload: @unchecked Sendable {
             try log.stageBlob(expectedLength: expectedLength, policy: address.policy, reserveAccess: reserveAccess)
         }) { [self] staged in
             blob = staged
+            // The caller does not end a call that has failed.
+            if staged == nil { call.session = nil }
             call.reply(failure.map { .failed($0) } ?? .accepted(bytes: 0))
             if staged != nil { answerChunks() }
         }
