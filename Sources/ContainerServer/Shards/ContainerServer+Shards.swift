@@ -125,11 +125,31 @@ extension DeviceLog {
     /// The rows that the table lacks, or has in an older form. Blocks.
     func missing(_ rows: [TableRow], in table: TableAddress) throws(DeviceLogError) -> [TableRow] {
         var missing: [TableRow] = []
-        for row in rows {
+        for (row, isPresent) in zip(rows, try find(rows, in: table)) where !isPresent {
             let own = try self.row(table.key, name: row.name)
             if own.map({ TableFetch.isBetter(row, than: $0) }) ?? true { missing.append(row) }
         }
         return missing
+    }
+
+    /// Which of some sorted rows a short scan finds as they are. A forwarded page is mostly there already, and looking
+    /// up each of its rows costs far more.
+    private func find(_ rows: [TableRow], in table: TableAddress) throws(DeviceLogError) -> [Bool] {
+        var isPresent = [Bool](repeating: false, count: rows.count)
+        guard rows.count > 1, let last = rows.last else { return isPresent }
+        var (next, budget) = (0, 8 * rows.count)
+        try scan(table.key, from: .at(rows[0].name), until: last.name + [0]) { name, own in
+            while next < rows.count, rows[next].name.lexicographicallyPrecedes(name) { next += 1 }
+            budget -= 1
+            guard next < rows.count, budget > 0 else { return .stop }
+            let row = rows[next]
+            isPresent[next] =
+                row.name.elementsEqual(name) && !row.deleted && row.timestamp.rawValue == own.timestamp
+                && (row.bytes, row.count) == (own.bytes, own.count)
+                && row.value.readableBytesView.elementsEqual(own.value)
+            return .next
+        }
+        return isPresent
     }
 
     /// Blocks.
