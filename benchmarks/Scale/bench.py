@@ -92,8 +92,9 @@ def hung(_: argparse.Namespace) -> Figures:
 
 def costs(one: Node) -> Figures:
     def pages() -> float:
+        client = one.store.client()
         for number in range(300):
-            one.client("GET", f"/c?format=json&limit=1000&marker={number * 7919 * 41 % 10**8:08}")
+            client("GET", f"/c?format=json&limit=1000&marker={number * 7919 * 41 % 10**8:08}")
         return 300
 
     one.wait_until_idle()
