@@ -235,10 +235,10 @@ BUGS += [
         "nil : PLANTED ? $0 : $0.grown(to: ring.partPower)",
     ),
     (
-        "hangs: a hung device is never used again",
+        "hangs: a device that has hung takes no writes again",
         "DeviceLog/Health/DeviceLog+Health.swift",
-        "guard isDue, !state.isProbing,",
-        "guard isDue, !(PLANTED && writes), !state.isProbing,",
+        "queue.refuseWrites(isAvoided)",
+        "queue.refuseWrites(isAvoided || PLANTED)",
     ),
 ]
 
