@@ -72,7 +72,8 @@ extension StorageServices {
     ) -> InventoryWorker {
         let eventLoop = surroundings.group.next()
         let source = TableSource(containers, rings, surroundings) {
-            containers.containers(on: $0, from: $1, withItem: InventoryWorker.item, limit: 64, eventLoop: eventLoop)
+            containers.containers(
+                on: $0, from: $1, withItem: InventoryWorker.item, byShard: true, limit: 64, eventLoop: eventLoop)
         }
         return InventoryWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
@@ -84,7 +85,8 @@ extension StorageServices {
     ) -> ReplicationWorker {
         let eventLoop = surroundings.group.next()
         let source = TableSource(containers, rings, surroundings) {
-            containers.containers(on: $0, from: $1, withItem: ReplicationWorker.item, limit: 64, eventLoop: eventLoop)
+            containers.containers(
+                on: $0, from: $1, withItem: ReplicationWorker.item, byShard: true, limit: 64, eventLoop: eventLoop)
         }
         return ReplicationWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,

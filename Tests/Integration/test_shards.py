@@ -1,6 +1,9 @@
 """Buckets whose listings are split into shards of 8 rows."""
 
 import concurrent.futures
+import csv
+import gzip
+import hashlib
 import json
 import random
 import re
@@ -164,6 +167,42 @@ class ShardTests(unittest.TestCase):
             lambda: len(left()) <= 9 and "Uploads" not in self.bucket.list_multipart_uploads(), "lifecycle has run"
         )
         self.assertEqual(left(), [version for key in "abc" for version in versions[key][:-4:-1]])
+
+    def test_an_inventory_has_a_file_for_each_shard_and_every_version_once(self):
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        names = [f"{folder}/{number}" for folder in "abc" for number in range(15)]
+        self.put(names + names[::4])
+        self.each(lambda name: self.bucket.delete_object(Key=name), names[::7])
+        self.settle(45 + 12 + 7 + 45)
+        lists = Bucket(self.s3, "lists")
+        lists.create_bucket()
+        for name, versions, prefix in (("all", "All", ""), ("current", "Current", "b/")):
+            configuration = {
+                "Id": name, "IsEnabled": True, "IncludedObjectVersions": versions, "Schedule": {"Frequency": "Daily"},
+                "Destination": {"S3BucketDestination": {"Bucket": "arn:aws:s3:::lists", "Format": "CSV"}},
+                **({"Filter": {"Prefix": prefix}} if prefix else {}),
+            }  # fmt: skip
+            self.bucket.put_bucket_inventory_configuration(Id=name, InventoryConfiguration=configuration)
+
+        def rows(name):
+            def stored():
+                return [row["Key"] for row in lists.list_objects_v2(Prefix=f"bucket/{name}/").get("Contents", [])]
+
+            def read(key):
+                return lists.get_object(Key=key)["Body"].read()
+
+            (key,) = eventually(lambda: [key for key in stored() if key.endswith(".json")], "the manifest is there")
+            files = json.loads(read(key))["files"]
+            self.assertGreater(len(files), 1)
+            bodies = [read(file["key"]) for file in files]
+            self.assertEqual([hashlib.md5(body).hexdigest() for body in bodies], [one["MD5checksum"] for one in files])
+            found = csv.reader(b"".join(map(gzip.decompress, bodies)).decode().splitlines())
+            return [(urllib.parse.unquote(row[1]), *row[2:3]) for row in found]
+
+        listing = self.bucket.list_object_versions()
+        versions = [(one["Key"], one["VersionId"]) for one in listing["Versions"] + listing["DeleteMarkers"]]
+        self.assertEqual(sorted(rows("all")), sorted(versions))
+        self.assertEqual(rows("current"), [(name,) for name in sorted(set(names[15:30]) - set(names[::7]))])
 
     def test_an_expired_object_leaves_its_shard(self):
         self.put([f"{number:02}" for number in range(30)])

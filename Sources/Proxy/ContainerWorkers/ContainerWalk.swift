@@ -88,7 +88,7 @@ final class ContainerWalk: @unchecked Sendable {
         loop.cluster = source.cluster()
         var root = TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
         let table = head.sharding.map { root.table($0.table, in: loop.cluster) } ?? root
-        if let shard = head.sharding, shard.isShard { root.share = (table.hash, shard.range) }
+        if let shard = head.sharding, shard.isShard { root.share = (shard.table, table.hash, shard.range) }
         guard !isStopped, let place = table.primaries.firstIndex(of: device) else { return done }
         return table.isHeld(loop, before: place).flatMap { [self, container = root] isHeld in
             guard !isHeld else { return done }
@@ -129,7 +129,21 @@ extension TableTarget {
     var shareHash: PathHash { share?.hash ?? hash }
     /// The names that a worker is to do.
     var shareRange: KeyRange { share?.range ?? KeyRange() }
+    /// The keys that a worker is to do with all their versions; `nil` if its shard has only hidden rows.
+    var shareKeys: KeyRange? { shareRange.objectKeys }
 
     /// `AUTH_photos/cats`, for people.
     var path: String { String(decoding: account + [UInt8(ascii: "/")] + container, as: UTF8.self) }
+}
+
+extension KeyRange {
+    /// The part above all hidden names. These parts of a container's shards cover every key once.
+    var objectKeys: KeyRange? {
+        func isHidden(_ bound: [UInt8]) -> Bool { !VersionName.end.lexicographicallyPrecedes(bound) }
+        guard through.isEmpty || !isHidden(through) else { return nil }
+        return KeyRange(after: isHidden(after) ? [] : after, through: through)
+    }
+
+    /// Whether some name above `bound` may be in the range.
+    func reaches(beyond bound: [UInt8]) -> Bool { through.isEmpty || bound.lexicographicallyPrecedes(through) }
 }

@@ -50,29 +50,33 @@ struct InventoryTable {
 
     /// A file with lines, packed.
     struct File {
-        var name: [UInt8]
+        var number: UInt64
         var size: Int64
         /// 16 bytes.
         var md5: [UInt8]
     }
 
     /// - Parameter began: seconds since 1970.
-    func manifest(_ file: File, began: Int64) -> [UInt8] {
+    func manifest(_ files: [File], began: Int64) -> [UInt8] {
         func text(_ bytes: [UInt8]) -> JSONValue { .string(String(decoding: bytes, as: UTF8.self)) }
-        let files = JSONValue.object([
-            JSONMember("key", text(file.name)), JSONMember("size", .integer(Int(file.size))),
-            JSONMember("MD5checksum", text(ByteText.hex(file.md5))),
-        ])
+        let files = files.map { file in
+            JSONValue.object([
+                JSONMember("key", text(fileName(file.number))), JSONMember("size", .integer(Int(file.size))),
+                JSONMember("MD5checksum", text(ByteText.hex(file.md5))),
+            ])
+        }
         return JSONValue.object([
             JSONMember("sourceBucket", text(bucket)),
             JSONMember("destinationBucket", text(Array("arn:aws:s3:::".utf8) + configuration.bucket)),
             JSONMember("version", .string("2016-11-30")), JSONMember("creationTimestamp", .string("\(began * 1000)")),
             JSONMember("fileFormat", .string("CSV")), JSONMember("fileSchema", .string(schema)),
-            JSONMember("files", .array([files])),
+            JSONMember("files", .array(files)),
         ]).encoded
     }
 
     var place: [UInt8] { configuration.place(ofBucket: bucket) }
+
+    func fileName(_ number: UInt64) -> [UInt8] { place + Array("data/\(String(number, radix: 16)).csv.gz".utf8) }
 
     /// The folder of the manifest: `2026-12-23T01-00Z/`.
     static func folder(_ began: Int64) -> [UInt8] {

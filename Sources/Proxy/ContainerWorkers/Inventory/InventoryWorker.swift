@@ -27,7 +27,7 @@ extension InventoryConfiguration {
 
 /// Writes the lists of their objects that owners of buckets want, once a day or a week: after midnight UTC, and when what is wanted has changed.
 ///
-/// Every node looks for such buckets on its devices; the first primary of a bucket does the work. When it was done is kept with the bucket.
+/// Every node looks for such buckets on its devices; the first primary of a bucket, or of each shard, does the work. When it was done is kept with the bucket.
 package final class InventoryWorker: @unchecked Sendable {
     // Unchecked: everything happens on the event loop of `walk`.
 
@@ -67,6 +67,7 @@ package final class InventoryWorker: @unchecked Sendable {
     package func start() {
         walk.eventLoop.execute { [self] in
             walk.start { [self] bucket, state in
+                guard bucket.shareKeys != nil else { return walk.eventLoop.makeSucceededVoidFuture() }
                 let promise = walk.eventLoop.makePromise(of: Void.self)
                 let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
                 let all = state.head?.inventories ?? []
@@ -76,11 +77,11 @@ package final class InventoryWorker: @unchecked Sendable {
                 }
                 let due = all.filter { inventory in
                     let fingerprint = inventory.fingerprint
-                    let failure = failures[Failure(bucket: bucket.hash, fingerprint: fingerprint)]
+                    let failure = failures[Failure(bucket: bucket.shareHash, fingerprint: fingerprint)]
                     return inventory.isEnabled && failure ?? .distantPast < walk.eventLoop.now
                         && (days[fingerprint].map { !(0..<inventory.interval).contains(now / 86_400 - $0) } ?? true)
                 }
-                write(due[...], bucket, days, now) { promise.succeed() }
+                write(due[...], bucket, days) { promise.succeed() }
                 return promise.futureResult
             }
         }
@@ -92,30 +93,41 @@ package final class InventoryWorker: @unchecked Sendable {
     package func use(_ settings: ProxySettings?) { walk.use(settings) }
 
     private func write(
-        _ due: ArraySlice<InventoryConfiguration>, _ bucket: TableTarget, _ days: [[UInt8]: Int64], _ now: Int64,
+        _ due: ArraySlice<InventoryConfiguration>, _ bucket: TableTarget, _ days: [[UInt8]: Int64],
         then: @escaping () -> Void
     ) {
         guard let inventory = due.first, !walk.isStopped else { return then() }
         let id = String(decoding: inventory.id, as: UTF8.self)
         control.note(activity: "listing \(bucket.path) for \(id)")
         let began = walk.eventLoop.now
+        func fail(_ problem: String) {
+            let rest = TimeAmount.nanoseconds((walk.eventLoop.now - began).nanoseconds * Self.restFactor)
+            if failures.count >= Self.maximumFailures { failures.removeAll() }
+            failures[Failure(bucket: bucket.shareHash, fingerprint: inventory.fingerprint)] = walk.eventLoop.now + rest
+            control.note(error: "\(bucket.path): the inventory \(id) can't be written: \(problem)")
+            write(due.dropFirst(), bucket, days, then: then)
+        }
         find(inventory, bucket) { [self] destination, problem in
-            func end(_ problem: String?) {
-                guard let problem else {
+            guard let destination else { return fail(problem ?? "") }
+            let fingerprint = inventory.fingerprint
+            let list = InventoryList(
+                loop: loop, bucket: bucket, table: InventoryTable(bucket: bucket.container, configuration: inventory),
+                destination: destination,
+                name: "\(bucket.hash.hex)/\(String(decoding: fingerprint, as: UTF8.self))/\(days[fingerprint] ?? 0)")
+            list.advance { [self] result in
+                switch result {
+                case .failure(let problem): fail(problem.text)
+                case .success(nil): write(due.dropFirst(), bucket, days, then: then)
+                case .success(let began?):
                     var days = days
-                    days[inventory.fingerprint] = now / 86_400
+                    days[fingerprint] = began / 86_400
                     _ = control.step(1)
-                    return note(days, bucket) { [self] in write(due.dropFirst(), bucket, days, now, then: then) }
+                    note(days, bucket) { [self] in
+                        list.removePlan()
+                        write(due.dropFirst(), bucket, days, then: then)
+                    }
                 }
-                let rest = TimeAmount.nanoseconds((walk.eventLoop.now - began).nanoseconds * Self.restFactor)
-                if failures.count >= Self.maximumFailures { failures.removeAll() }
-                failures[Failure(bucket: bucket.hash, fingerprint: inventory.fingerprint)] = walk.eventLoop.now + rest
-                control.note(error: "\(bucket.path): the inventory \(id) can't be written: \(problem)")
-                write(due.dropFirst(), bucket, days, now, then: then)
             }
-            guard let destination else { return end(problem) }
-            let table = InventoryTable(bucket: bucket.container, configuration: inventory)
-            InventoryWrite.run(loop, bucket, table, into: destination, began: now, then: end)
         }
     }
 

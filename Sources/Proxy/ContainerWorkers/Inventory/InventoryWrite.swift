@@ -1,20 +1,15 @@
 import Access
+import Ring
 import NIOCore
 import S3Protocol
 import StorageWire
 
-/// Writes one list of a bucket's objects: a packed file, and then the manifest that tells of it. Keeps itself until it is done. Bound to its event loop.
+/// Writes the packed file that lists a range of a bucket's keys. Keeps itself until it is done. Bound to its event loop.
 final class InventoryWrite {
-    private let loop: ProxyLoop
-    private let bucket: TableTarget
-    private let table: InventoryTable
-    /// Of the bucket that gets the list.
-    private let destination: ContainerFacts
-    /// Seconds since 1970.
-    private let began: Int64
+    private let inventory: InventoryList
+    private let keys: KeyRange
     private let packer = GzipWriter()
-    /// Is told what went wrong.
-    private var completion: ((String?) -> Void)?
+    private var completion: ((Result<InventoryTable.File, InventoryProblem>) -> Void)?
     private var upload: ObjectUpload?
     private var isPaused = false
     /// What goes on when the replicas follow again.
@@ -23,45 +18,40 @@ final class InventoryWrite {
     /// Objects of a page.
     private static let page = 1000
 
-    private init(
-        _ loop: ProxyLoop, _ bucket: TableTarget, _ table: InventoryTable, _ destination: ContainerFacts,
-        _ began: Int64,
-        _ completion: @escaping (String?) -> Void
-    ) {
-        self.loop = loop
-        self.bucket = bucket
-        self.table = table
-        self.destination = destination
-        self.began = began
-        self.completion = completion
+    private var loop: ProxyLoop { inventory.loop }
+    private var bucket: TableTarget { inventory.bucket }
+    private var table: InventoryTable { inventory.table }
+
+    private init(_ list: InventoryList, _ keys: KeyRange) {
+        inventory = list
+        self.keys = keys
     }
 
     static func run(
-        _ loop: ProxyLoop, _ bucket: TableTarget, _ table: InventoryTable, into destination: ContainerFacts,
-        began: Int64, then: @escaping (String?) -> Void
+        _ list: InventoryList, keys: KeyRange, then: @escaping (Result<InventoryTable.File, InventoryProblem>) -> Void
     ) {
-        InventoryWrite(loop, bucket, table, destination, began, then).start()
+        let write = InventoryWrite(list, keys)
+        write.completion = then
+        write.start()
     }
 
-    private func end(_ problem: String?) {
-        let completion = completion
-        self.completion = nil
-        if problem != nil { upload?.cancel() }
-        upload = nil
+    private func end(_ problem: String) {
+        let completion = completion.take()
+        upload.take()?.cancel()
         next = nil
-        completion?(problem)
+        completion?(.failure(InventoryProblem(problem)))
     }
 
     private func start() {
-        let number = String(loop.timestamps.next().rawValue, radix: 16)
-        let name = table.place + Array("data/\(number).csv.gz".utf8)
-        guard let target = destination.ownTarget(name, in: loop.cluster) else {
+        let number = loop.timestamps.next().rawValue
+        guard let target = inventory.destination.ownTarget(table.fileName(number), in: loop.cluster) else {
             return end("the storage policy of the destination is not known")
         }
         let metadata = ObjectMetadata(contentType: Array("application/gzip".utf8))
         let upload = ObjectUpload.make(loop, target, metadata, expectedLength: -1) { [self] outcome, _ in
             guard case .stored(_, let md5, let size) = outcome else { return end("\(outcome)") }
-            describe(InventoryTable.File(name: name, size: size, md5: md5))
+            self.upload = nil
+            self.completion.take()?(.success(InventoryTable.File(number: number, size: size, md5: md5)))
         }
         upload.onPause = { [self] isPaused in
             self.isPaused = isPaused
@@ -70,7 +60,7 @@ final class InventoryWrite {
             next()
         }
         self.upload = upload
-        list(after: nil)
+        list(after: keys.after.isEmpty ? nil : .name(keys.after))
     }
 
     // MARK: Lines
@@ -78,6 +68,8 @@ final class InventoryWrite {
     private func list(after marker: VersionListing.Marker?) {
         let (limit, prefix) = (Self.page, table.configuration.prefix)
         var names = ListTable(table: bucket.address(0), limit: limit, prefix: prefix).withoutVersions
+        // Keys have no zero bytes, and this bound also works for the names of their versions.
+        names.endMarker = keys.through.isEmpty ? [] : keys.through + [1]
         guard table.configuration.hasVersions else {
             if case .name(let name)? = marker { names.marker = name }
             return read(names) { [self] entries in
@@ -133,27 +125,6 @@ final class InventoryWrite {
             let goOn = { [self] in list(after: marker) }
             // The stack must not grow with the number of pages.
             if isPaused { next = goOn } else { loop.afterOthers(goOn) }
-        }
-    }
-
-    // MARK: The manifest
-
-    private func describe(_ file: InventoryTable.File) {
-        let manifest = table.manifest(file, began: began)
-        let folder = table.place + InventoryTable.folder(began)
-        let sum = ByteText.hex(BodyDigest.md5(manifest))
-        store(manifest, folder + Array("manifest.json".utf8), "application/json") { [self] in
-            // Whoever waits for a list waits for this one.
-            store(sum, folder + Array("manifest.checksum".utf8), "text/plain") { [self] in end(nil) }
-        }
-    }
-
-    private func store(_ body: [UInt8], _ name: [UInt8], _ type: StaticString, then: @escaping () -> Void) {
-        guard let target = destination.ownTarget(name, in: loop.cluster) else {
-            return end("the storage policy of the destination is not known")
-        }
-        ObjectUpload.store(loop, target, body, type: type) { [self] problem in
-            if let problem { end(problem) } else { then() }
         }
     }
 }

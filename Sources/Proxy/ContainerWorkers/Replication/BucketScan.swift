@@ -1,4 +1,5 @@
 import NIOCore
+import StorageWire
 
 /// Finds the keys that need work and are in no backlog: existing objects, and writes whose proxy died before it queued
 /// them. It compares listings only, and does not contact the remote. Bound to its event loop.
@@ -10,15 +11,17 @@ final class BucketScan {
     private(set) var isComplete = false
 
     /// - Parameter onFailure: gets each key that has a `KeyHistory.failure`.
-    init(_ link: ReplicationLink, onFailure: @escaping (_ key: [UInt8], _ reason: String) -> Void) {
+    init(_ link: ReplicationLink, keys: KeyRange, onFailure: @escaping (_ key: [UInt8], _ reason: String) -> Void) {
         self.link = link
         self.onFailure = onFailure
-        cursor = KeyCursor(link)
+        cursor = KeyCursor(link, keys: keys)
     }
 
     /// Queues up to `limit` keys, and stops early at the deadline. After a failure it continues where it was.
-    func advance(limit: Int, until deadline: NIODeadline, then: @escaping ReplicationCallback<Void>) {
-        guard limit > 0, link.loop.eventLoop.now < deadline else { return then(.success(())) }
+    ///
+    /// Yields what is left of the limit.
+    func advance(limit: Int, until deadline: NIODeadline, then: @escaping ReplicationCallback<Int>) {
+        guard limit > 0, link.loop.eventLoop.now < deadline else { return then(.success(limit)) }
         if let key = due.first {
             return link.queue(key) { [self] result in
                 result.orFail(then) {
@@ -30,7 +33,7 @@ final class BucketScan {
         cursor.next { [self] result in
             result.orFail(then) { keys in
                 isComplete = keys.isEmpty
-                guard !isComplete else { return then(.success(())) }
+                guard !isComplete else { return then(.success(limit)) }
                 due = keys.filter(needsWork).map(\.key)[...]
                 link.loop.turns.take { [self] in advance(limit: limit, until: deadline, then: then) }
             }

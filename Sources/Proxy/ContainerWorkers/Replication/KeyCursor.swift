@@ -45,8 +45,8 @@ final class KeyCursor {
     static let maxVersions = 100_000
     private static let page = 256
 
-    /// - Parameter key: the only key to read; `nil` for all.
-    init(_ link: ReplicationLink, key: [UInt8]? = nil) {
+    /// - Parameter key: the only key to read; `nil` for all of `keys`.
+    init(_ link: ReplicationLink, key: [UInt8]? = nil, keys: KeyRange = KeyRange()) {
         self.link = link
         let table = link.table.address(0)
         let receipts = Receipt.prefix(of: link.destination)
@@ -54,10 +54,15 @@ final class KeyCursor {
         let names =
             key.map { ListTable(table: table, limit: Self.page, endMarker: $0 + [1], prefix: $0) }
             ?? ListTable(table: table, limit: Self.page).withoutVersions
+        func versions(_ prefix: [UInt8], after marker: [UInt8]) -> Listing {
+            func behind(_ key: [UInt8]) -> [UInt8] { key.isEmpty ? [] : prefix + VersionName.prefix(of: key) + [255] }
+            let query = ListTable(table: table, limit: Self.page, marker: marker, prefix: prefix + start)
+            let rows = KeyRange(after: behind(keys.after), through: behind(keys.through))
+            return Listing(query: query.within(rows), offset: prefix.count)
+        }
         listings = [
-            Listing(query: names, offset: nil),
-            Listing(query: ListTable(table: table, limit: Self.page, marker: UploadName.end, prefix: start), offset: 0),
-            Listing(query: ListTable(table: table, limit: Self.page, prefix: receipts + start), offset: receipts.count),
+            Listing(query: names.within(keys), offset: nil), versions([], after: UploadName.end),
+            versions(receipts, after: []),
         ]
     }
 

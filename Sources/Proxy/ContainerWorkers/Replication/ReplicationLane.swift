@@ -3,7 +3,8 @@ import NIOCore
 import S3Protocol
 import StorageWire
 
-/// Works off the backlog of one bucket for one destination, independently of all others. Bound to its event loop.
+/// Works off this node's part of the backlog of one bucket for one destination, independently of all others. Bound to
+/// its event loop.
 ///
 /// It sweeps the backlog from the oldest entry on, again and again. An entry is deleted only after its key is up to
 /// date, so a failure or a crash leaves it for a later sweep.
@@ -17,11 +18,12 @@ final class ReplicationLane {
     private(set) var link: ReplicationLink
     private(set) var backlog = ReplicationLink.Backlog()
     private(set) var retries = RetrySchedule()
-    private(set) var failedKeys = FailedKeys()
     private(set) var isStopped = false
 
     private let worker: ReplicationWorker
-    private let lease: ReplicationLease
+    private let holder: Int
+    /// In the order of their keys, which do not overlap.
+    private var shares: [ReplicationShare] = []
     private let slots: TransferSlots
     private var bucket: RemoteBucket?
     /// Until then the remote bucket counts as reachable and versioned.
@@ -31,11 +33,7 @@ final class ReplicationLane {
     private var marker: [UInt8]?
     /// A listing, a check of the remote or a pause is under way.
     private var isWaiting = false
-    private var running: Set<[UInt8]> = []
-    private var scan: BucketScan?
-    private var nextScan = NIODeadline.distantPast
-    /// Until then a proxy may still follow earlier rules, and leave a write out of the backlog.
-    private var scanStart = NIODeadline.distantPast
+    private var running: [[UInt8]: ReplicationShare] = [:]
     private var nextCount = NIODeadline.distantPast
     private var lastWork: NIODeadline
     private var timer: Scheduled<Void>?
@@ -50,7 +48,6 @@ final class ReplicationLane {
     private static let idleInterval = TimeAmount.seconds(5)
     private static let countInterval = TimeAmount.seconds(15)
     private static let checkInterval = TimeAmount.seconds(60)
-    private static let scanInterval = TimeAmount.hours(24)
 
     private var loop: ProxyLoop { link.loop }
     private var now: NIODeadline { loop.eventLoop.now }
@@ -59,7 +56,7 @@ final class ReplicationLane {
         self.link = link
         self.worker = worker
         self.slots = slots
-        lease = ReplicationLease(link, holder: holder)
+        self.holder = holder
         lastWork = link.loop.eventLoop.now
     }
 
@@ -75,9 +72,44 @@ final class ReplicationLane {
         bucket?.cancel()
     }
 
-    /// Ends running requests once the lease has lapsed, even if the tick that should renew it is stuck.
+    // MARK: Shares
+
+    var failedKeys: Int { shares.reduce(0) { $0 + $1.failedKeys.count } }
+
+    /// Takes on the keys of a table that the worker has found. What it replaces is dropped by a later pass first.
+    func add(table: UInt64, keys: KeyRange) {
+        if let known = shares.first(where: { $0.overlaps(keys) }) {
+            if known.lease.table.table == table { known.isFound = true }
+            return
+        }
+        let share = ReplicationShare(keys, lease: ReplicationLease(link, table: table, holder: holder))
+        shares.insert(share, at: shares.firstIndex { $0.keys.reaches(beyond: keys.after) } ?? shares.endIndex)
+    }
+
+    /// Drops the shares that the last pass did not find, and stops with the last one.
+    func beginPass() {
+        for share in shares where !share.isFound || share.lease.isReplaced { share.lease.removeIfReplaced() }
+        shares.removeAll { !$0.isFound || $0.lease.isReplaced }
+        for share in shares { share.isFound = false }
+        if shares.isEmpty { stop() }
+    }
+
+    private func share(of key: [UInt8]) -> ReplicationShare? {
+        var (low, high) = (0, shares.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if shares[middle].keys.after.lexicographicallyPrecedes(key) { low = middle + 1 } else { high = middle }
+        }
+        guard low > 0 else { return nil }
+        let through = shares[low - 1].keys.through
+        return through.isEmpty || !through.lexicographicallyPrecedes(key) ? shares[low - 1] : nil
+    }
+
+    private var holdsLeases: Bool { running.values.allSatisfy(\.lease.isHeld) }
+
+    /// Ends running requests once a lease has lapsed, even if the tick that should renew it is stuck.
     private func watch() {
-        if !lease.isHeld { bucket?.cancel() }
+        if !holdsLeases { bucket?.cancel() }
         watchdog = loop.eventLoop.assumeIsolated().scheduleTask(in: Self.idleInterval) { [self] in watch() }
     }
 
@@ -86,7 +118,7 @@ final class ReplicationLane {
     private func tick() {
         worker.refreshCluster()
         let phases: [(@escaping ReplicationCallback<Void>) -> Void] = [
-            readRules, count, maintainLease, sweep, advanceScan,
+            readRules, count, maintainLeases, sweep, advanceScans,
         ]
         link.loop.forEach(phases[...]) { [self] phase, next in
             if isStopped { next(.success(())) } else { phase(next) }
@@ -94,7 +126,7 @@ final class ReplicationLane {
             guard !isStopped else { return worker.dropStoppedLanes() }
             if case .failure(let failure) = result { fail(nil, failure) }
             worker.publish(self)
-            if backlog.count > 0 || scan != nil { lastWork = now }
+            if backlog.count > 0 || shares.contains(where: \.isScanning) { lastWork = now }
             let interval = now < lastWork + .minutes(1) ? Self.busyInterval : Self.idleInterval
             timer = loop.eventLoop.assumeIsolated().scheduleTask(in: interval) { [self] in tick() }
         }
@@ -109,10 +141,11 @@ final class ReplicationLane {
                 let facts = state.head.map { ContainerFacts(of: link.facts.hash, head: $0) }
                 guard state.isLive, let changed = facts.flatMap({ ReplicationLink(loop, $0, link.destination) }) else {
                     stop()
-                    lease.remove()
+                    for share in shares { share.lease.remove() }
+                    if state.isSharded { ReplicationLease(link, table: ShardLayout.root, holder: holder).remove() }
                     break
                 }
-                if changed.digest != link.digest { (scan, nextScan) = (nil, .distantPast) }
+                if changed.digest != link.digest { for share in shares { share.scanAgain() } }
                 link = changed
             }
             then(.success(()))
@@ -120,47 +153,53 @@ final class ReplicationLane {
     }
 
     private func count(then: @escaping ReplicationCallback<Void>) {
-        if scan == nil, now >= nextScan {
-            failedKeys.beginScan()
-            scan = BucketScan(link) { [weak self] in self?.failedKeys.note($0, $1) }
-            scanStart = now + ContainerFactsCache.lifetime
-        }
+        for share in shares { share.beginScanIfDue(link, now: now) }
         guard now >= nextCount else { return then(.success(())) }
-        link.countBacklog { [self] result in
+        var busy: Set<ObjectIdentifier> = []
+        link.countBacklog { [self] entry in
+            share(of: entry.key).map { busy.insert(ObjectIdentifier($0)) } != nil
+        } then: { [self] result in
             result.orFail(then) { counted in
                 backlog = counted
-                if counted.count > Self.shortBacklog { nextCount = now + Self.countInterval }
-                if counted.count == 0, running.isEmpty { retries = RetrySchedule() }
+                let isPartial = counted.seen >= ReplicationLink.maxCounted
+                for share in shares { share.hasWork = isPartial || busy.contains(ObjectIdentifier(share)) }
+                if counted.seen > Self.shortBacklog { nextCount = now + Self.countInterval }
+                if busy.isEmpty, !isPartial, running.isEmpty { retries = RetrySchedule() }
                 then(.success(()))
             }
         }
     }
 
-    private func maintainLease(then: @escaping ReplicationCallback<Void>) {
-        let hasWork = backlog.count > 0 || !running.isEmpty
-        lease.maintain(
-            hasWork: hasWork, problem: retries.problem, failed: failedKeys, isScanning: scan != nil, then: then)
+    private func maintainLeases(then: @escaping ReplicationCallback<Void>) {
+        loop.forEach(
+            shares[...],
+            { [self] share, next in
+                share.lease.maintain(
+                    hasWork: share.hasWork || running.values.contains { $0 === share }, problem: retries.problem,
+                    failed: share.failedKeys, isScanning: share.isScanning, then: next)
+            }, then: then)
     }
 
     private func sweep(then: @escaping ReplicationCallback<Void>) {
-        if backlog.count > 0, connect() {
+        if shares.contains(where: { $0.hasWork && $0.lease.isHeld }), connect() {
             if marker == nil, pending.isEmpty { marker = [] }
             pump()
         }
         then(.success(()))
     }
 
-    /// The scan keeps the backlog short, so that new changes do not wait behind all existing objects.
-    private func advanceScan(then: @escaping ReplicationCallback<Void>) {
-        guard let scan, now >= scanStart, worker.control.timeToNextStep() == nil else { return then(.success(())) }
-        let room = Self.shortBacklog - max(0, backlog.count - retries.refusedKeys)
-        scan.advance(limit: room, until: now + Self.busyInterval) { [self] result in
-            if scan.isComplete {
-                (self.scan, nextScan) = (nil, now + Self.scanInterval)
-                failedKeys.endScan()
-            }
-            then(result)
-        }
+    /// The scans keep the backlog short, so that new changes do not wait behind all existing objects.
+    private func advanceScans(then: @escaping ReplicationCallback<Void>) {
+        guard worker.control.timeToNextStep() == nil else { return then(.success(())) }
+        var room = Self.shortBacklog - max(0, backlog.count - retries.refusedKeys)
+        let end = now + Self.busyInterval
+        // What is queued for a shard that cannot be sent yet would take the room of the others.
+        let scanning = shares.filter { $0.isScanning && !$0.lease.awaitsHandover }
+        loop.forEach(
+            scanning[...],
+            { [self] share, next in
+                share.advanceScan(limit: room, now: now, until: end) { next($0.map { room = $0 }) }
+            }, then: then)
     }
 
     // MARK: The remote
@@ -178,7 +217,7 @@ final class ReplicationLane {
             if retries.allows(at: now) { fail(nil, error) }
             return false
         }
-        bucket?.isOpen = { [weak self] in self.map { !$0.isStopped && $0.lease.isHeld } ?? false }
+        bucket?.isOpen = { [weak self] in self.map { !$0.isStopped && $0.holdsLeases } ?? false }
         (retries, checkedUntil) = (RetrySchedule(), .distantPast)
         return true
     }
@@ -195,14 +234,16 @@ final class ReplicationLane {
     private func pump() {
         while let bucket, bucket.isOpen(), !isWaiting, retries.allows(at: now), running.count < Self.maxRunningKeys {
             guard let batch = pending.first else { return readPage() }
-            guard !running.contains(batch.key), retries.allows(batch.key, at: now) else {
+            guard let share = share(of: batch.key), share.lease.isHeld, running[batch.key] == nil,
+                retries.allows(batch.key, at: now)
+            else {
                 pending.removeFirst()
                 continue
             }
             if let delay = worker.control.timeToNextStep() { return pause(delay) }
             guard now < checkedUntil else { return check(bucket) }
             pending.removeFirst()
-            running.insert(batch.key)
+            running[batch.key] = share
             slots.acquire { [self] in link.loop.turns.take { [self] in replicate(batch, to: bucket) } }
         }
     }
@@ -249,13 +290,14 @@ final class ReplicationLane {
 
     private func replicate(_ batch: Batch, to bucket: RemoteBucket) {
         let done: ReplicationCallback<Void> = { [self] result in
-            running.remove(batch.key)
+            let wasOpen = bucket.isOpen()
+            running[batch.key] = nil
             slots.release()
             switch result {
             case .success:
                 retries.succeed(batch.key)
                 _ = worker.control.step(1)
-            case .failure(let failure): if bucket.isOpen() { fail(batch.key, failure) }
+            case .failure(let failure): if wasOpen { fail(batch.key, failure) }
             }
             pump()
         }
@@ -264,7 +306,7 @@ final class ReplicationLane {
         KeyReplication.run(link, bucket, key: batch.key, isRepair: batch.entries.contains(where: \.isRepair)) {
             [self] result in
             result.orFail(done) { reason in
-                failedKeys.note(batch.key, reason)
+                running[batch.key]?.note(batch.key, failure: reason)
                 link.loop.forEach(
                     batch.entries[...], { link.remove($0.name(in: link.destination), then: $1) }, then: done)
             }

@@ -3,9 +3,12 @@ import Ring
 import S3Protocol
 import StorageWire
 
-/// Lets one node at a time send a bucket's changes to a destination, and tells operators how that is going.
+/// Lets one node at a time send the changes of a bucket, or of a shard's keys, to a destination, and tells operators how
+/// that is going.
 ///
-/// It is an object in the store's own account, replaced by conditional writes. Bound to its event loop.
+/// It is an object in the store's own account, replaced by conditional writes. It is renewed only while its table is
+/// not fenced, and a new shard's is first taken after a whole duration, so the leases of a key never overlap.
+/// Bound to its event loop.
 final class ReplicationLease {
     struct Record: Equatable {
         var account: String
@@ -25,9 +28,15 @@ final class ReplicationLease {
 
     private let loop: ProxyLoop
     private let objects: OwnObjects
+    let table: TableTarget
     private let name: String
     private var record: Record
     private var renewed: NIODeadline?
+    /// From then on, the leases of the tables that this one has replaced are over.
+    private let handover: NIODeadline
+    private(set) var awaitsHandover = false
+    /// Its table has been split or merged.
+    private(set) var isReplaced = false
 
     static let container = "replication"
     private static let renewalInterval = TimeAmount.seconds(10)
@@ -37,17 +46,22 @@ final class ReplicationLease {
     /// A lease that ends later than this was written by a wrong clock, and does not count.
     private static let maxLeadSeconds: Int64 = 15 * 60
 
-    init(_ link: ReplicationLink, holder: Int) {
+    /// - Parameter table: `ShardLayout.root`, or a shard that is active already.
+    init(_ link: ReplicationLink, table: UInt64, holder: Int) {
         loop = link.loop
+        self.table = link.table.table(table, in: link.loop.cluster)
+        handover = table == ShardLayout.root ? .distantPast : link.loop.eventLoop.now + .seconds(Self.durationSeconds)
         objects = OwnObjects(link.loop, container: Self.container, policy: 0)
-        name = Self.name(of: link)
+        name = Self.name(of: link, table: table)
         record = Record(
             account: String(decoding: link.facts.head.account, as: UTF8.self),
             bucket: String(decoding: link.facts.head.container, as: UTF8.self), destination: link.destination,
             holder: holder)
     }
 
-    static func name(of link: ReplicationLink) -> String { "\(link.facts.hash.hex)/\(link.destination)" }
+    static func name(of link: ReplicationLink, table: UInt64 = ShardLayout.root) -> String {
+        "\(link.facts.hash.hex)/\(link.destination)" + (table == ShardLayout.root ? "" : "/\(table)")
+    }
 
     var isHeld: Bool { renewed.map { loop.eventLoop.now < $0 + Self.validity } ?? false }
 
@@ -62,8 +76,11 @@ final class ReplicationLease {
         {
             return then(.success(()))
         }
-        objects.get(name, range: { 0..<$0 }) { [self] result in
-            result.mapError { ReplicationFailure($0) }.orFail(then) { stored in
+        guard !isReplaced, !awaitsHandover || began >= handover else { return then(.success(())) }
+        read { [self] result in
+            result.orFail(then) { stored in
+                awaitsHandover = stored == nil && began < handover
+                guard !isReplaced, !awaitsHandover else { return then(.success(())) }
                 let now = Timestamp(ticks: loop.timestamps.wallTicks()).seconds
                 let last = stored.flatMap { Record(stored: $0) }
                 if let other = last, other.holder != record.holder,
@@ -90,6 +107,25 @@ final class ReplicationLease {
                 }
             }
         }
+    }
+
+    /// Reads the stored lease, unless its table turns out to be replaced.
+    private func read(then: @escaping ReplicationCallback<ByteBuffer?>) {
+        TableRead.run(loop, table.table(table.table, in: loop.cluster)) { [self] outcome in
+            switch outcome {
+            case .unavailable(let failure): then(.failure(ReplicationFailure(failure)))
+            case .state(let state):
+                isReplaced = state.head?.sharding.map { $0.stage != .open } ?? !table.isContainer
+                guard !isReplaced else { return then(.success(nil)) }
+                objects.get(name, range: { 0..<$0 }) { then($0.mapError { ReplicationFailure($0) }) }
+            }
+        }
+    }
+
+    /// For a shard that this node no longer has. That of the bucket stays, because reports begin with it.
+    func removeIfReplaced() {
+        guard !table.isContainer else { return }
+        read { [self] _ in if isReplaced { remove() } }
     }
 
     /// For a destination that the bucket no longer has.

@@ -205,20 +205,25 @@ struct ReplicationLink {
     struct Backlog {
         var count = 0
         var oldest: Timestamp?
+        /// All entries that were read, also those that do not count. Reading stops at `maxCounted`.
+        var seen = 0
     }
 
     func countBacklog(
-        after marker: [UInt8] = [], _ counted: Backlog = Backlog(), then: @escaping ReplicationCallback<Backlog>
+        after marker: [UInt8] = [], _ counted: Backlog = Backlog(),
+        where counts: @escaping (BacklogEntry) -> Bool = { _ in true }, then: @escaping ReplicationCallback<Backlog>
     ) {
         let query = ListTable(
             table: table.address(0), limit: Self.countedPage, marker: marker,
             prefix: BacklogEntry.prefix(of: destination))
         list(query) { result in
             result.orFail(then) { page in
-                let first = page.rows.first.flatMap { BacklogEntry($0, in: destination) }
-                let backlog = Backlog(count: counted.count + page.rows.count, oldest: counted.oldest ?? first?.time)
-                guard let next = page.next, backlog.count < Self.maxCounted else { return then(.success(backlog)) }
-                loop.turns.take { countBacklog(after: next, backlog, then: then) }
+                let entries = page.rows.compactMap { BacklogEntry($0, in: destination) }.filter(counts)
+                let backlog = Backlog(
+                    count: counted.count + entries.count, oldest: counted.oldest ?? entries.first?.time,
+                    seen: counted.seen + page.rows.count)
+                guard let next = page.next, backlog.seen < Self.maxCounted else { return then(.success(backlog)) }
+                loop.turns.take { countBacklog(after: next, backlog, where: counts, then: then) }
             }
         }
     }

@@ -6,8 +6,8 @@ import S3Protocol
 package import StorageWire
 import Synchronization
 
-/// Replicates buckets to remotes. It runs a `ReplicationLane` for each destination of the buckets that this node is the
-/// first reachable primary of.
+/// Replicates buckets to remotes. It runs a `ReplicationLane` for each destination of the buckets, or shards, that this
+/// node is the first reachable primary of.
 package final class ReplicationWorker: @unchecked Sendable {
     // Unchecked: everything but the settings and the figures happens on the event loop of `walk`.
 
@@ -31,8 +31,6 @@ package final class ReplicationWorker: @unchecked Sendable {
     /// By the names of their leases, as are the figures.
     private var lanes: [String: ReplicationLane] = [:]
     private let figures = Mutex<[String: Figures]>([:])
-    /// The lanes whose buckets the current pass has found.
-    private var found: Set<String> = []
     private var slots: [String: TransferSlots] = [:]
 
     /// A new configuration is noticed within this time.
@@ -56,7 +54,9 @@ package final class ReplicationWorker: @unchecked Sendable {
     package func start() {
         walk.eventLoop.execute { [self] in
             walk.start(if: { [self] in beginPass() }) { [self] bucket, state in
-                if let head = state.head { open(ContainerFacts(of: bucket.hash, head: head)) }
+                if let head = state.head, let keys = bucket.shareKeys, state.isSharded == (bucket.share != nil) {
+                    open(ContainerFacts(of: bucket.hash, head: head), table: bucket.share?.table, keys: keys)
+                }
                 return walk.eventLoop.makeSucceededVoidFuture()
             }
         }
@@ -79,23 +79,25 @@ package final class ReplicationWorker: @unchecked Sendable {
 
     /// Ends the lanes that the last pass did not find. Returns whether there can be anything to do.
     private func beginPass() -> Bool {
-        for (name, lane) in lanes where !found.contains(name) { lane.stop() }
-        found = []
+        for lane in lanes.values { lane.beginPass() }
         dropStoppedLanes()
         if lanes.values.allSatisfy(\.retries.problem.isEmpty) { control.noteRecovery() }
         return !lanes.isEmpty || !remotes.isEmpty
     }
 
-    private func open(_ facts: ContainerFacts) {
+    private func open(_ facts: ContainerFacts, table: UInt64?, keys: KeyRange) {
         guard !walk.isStopped, let holder = source.devices().min() else { return }
         for link in ReplicationLink.all(walk.loop, facts) {
             let name = ReplicationLease.name(of: link)
-            found.insert(name)
-            guard lanes[name]?.isStopped ?? true else { continue }
+            if let lane = lanes[name], !lane.isStopped {
+                lane.add(table: table ?? ShardLayout.root, keys: keys)
+                continue
+            }
             let shared = slots[link.destination.remote] ?? TransferSlots()
             slots[link.destination.remote] = shared
             let lane = ReplicationLane(link, of: self, holder: Int(holder), slots: shared)
             lanes[name] = lane
+            lane.add(table: table ?? ShardLayout.root, keys: keys)
             lane.start()
         }
     }
@@ -105,7 +107,7 @@ package final class ReplicationWorker: @unchecked Sendable {
     func publish(_ lane: ReplicationLane) {
         let latest = Figures(
             remote: lane.link.destination.remote, backlog: lane.backlog, isFailing: !lane.retries.problem.isEmpty,
-            failedKeys: lane.failedKeys.count)
+            failedKeys: lane.failedKeys)
         figures.withLock { $0[ReplicationLease.name(of: lane.link)] = latest }
     }
 

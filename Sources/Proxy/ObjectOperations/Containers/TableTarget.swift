@@ -12,7 +12,7 @@ package struct TableTarget: Sendable {
     /// Which of a container's tables it is.
     private(set) var table = ShardLayout.root
     /// The shard that a worker is to do, if other nodes do the others.
-    var share: (hash: PathHash, range: KeyRange)?
+    var share: (table: UInt64, hash: PathHash, range: KeyRange)?
 
     /// An account.
     package init(cluster: Cluster, account: [UInt8]) {

@@ -87,9 +87,9 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
 /// Receives the result of a step of replication.
 typealias ReplicationCallback<Value> = (Result<Value, ReplicationFailure>) -> Void
 
-extension Result where Failure == ReplicationFailure {
+extension Result {
     /// Continues with the value, or passes the failure on to `completion`.
-    func orFail<Other>(_ completion: ReplicationCallback<Other>, _ next: (Success) -> Void) {
+    func orFail<Other>(_ completion: (Result<Other, Failure>) -> Void, _ next: (Success) -> Void) {
         switch self {
         case .success(let value): next(value)
         case .failure(let failure): completion(.failure(failure))

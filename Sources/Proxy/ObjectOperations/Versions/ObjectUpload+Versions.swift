@@ -68,10 +68,10 @@ extension ObjectUpload {
     ///
     /// - Parameter then: is told what went wrong.
     static func store(
-        _ loop: ProxyLoop, _ target: ObjectTarget, _ body: [UInt8], type: StaticString,
+        _ loop: ProxyLoop, _ target: ObjectTarget, _ body: [UInt8], type: StaticString, deleteAt: UInt64? = nil,
         then: @escaping (String?) -> Void
     ) {
-        let metadata = ObjectMetadata(contentType: Array("\(type)".utf8))
+        let metadata = ObjectMetadata(contentType: Array("\(type)".utf8), deleteAt: deleteAt)
         var upload: ObjectUpload?
         upload = make(loop, target, metadata, expectedLength: Int64(body.count)) { outcome, _ in
             upload = nil
