@@ -40,6 +40,8 @@ extension DeviceLog {
                 guard case .record(let header) = try scanner.next() else { return (found, following) }
                 if header.kind == .put, header.objectKey.policy == policy, isWanted(header.hash) {
                     found.append((header.hash, header.timestamp))
+                    // Its fetch would otherwise take the disk's head back to where the scanner skipped.
+                    _ = try scanner.content(of: header)
                 }
             }
             return (found, LogPosition(segment: segment, offset: scanner.offset))

@@ -67,6 +67,10 @@ package final class ModelledDisk: FileSystem {
         guard mode == "hdd", !caches || !isCached(file, offset, count ?? 0) else { return }
         let (now, pages) = (Monotonic.nanoseconds(), caches ? places(file, offset, count ?? 0) : [])
         let end = state.withLock { state in
+            // As in the page cache, a read goes to the disk only from its first missing page on.
+            let first = pages.first { !state.cached.recent.contains($0) && !state.cached.older.contains($0) }
+            let skipped = max(0, (first?.page ?? 0) * Int64(directAlignment) - offset)
+            let (offset, count) = (offset + skipped, count.map { $0 - Int(skipped) })
             // A short way ahead, the head waits for the disk to turn. A page that is written again costs nothing more.
             let gap = offset - state.head.offset
             let isNear = count != nil && file == state.head.file && gap >= -Int64(directAlignment)

@@ -22,6 +22,9 @@ struct ChainSearch {
     /// Tests of a step that are left: a bound on the time spent on rings that cannot be balanced.
     private var budget = 8_000_000
 
+    /// Where each device is among the unvisited ones of the current search; -1 if it is not.
+    private var places: [Int] = []
+
     private struct Step {
         var from: Int
         var to: Int
@@ -99,6 +102,8 @@ struct ChainSearch {
             placement.excess(of: $0) <= 0
                 && placement.plan.most[placement.tree.node(of: $0, at: TierTree.deviceLevel)] > 0
         }
+        places = Array(repeating: -1, count: devices)
+        for (place, device) in unvisited.enumerated() { places[device] = place }
         while !layer.isEmpty {
             var next = 0
             while next < layer.count {
@@ -140,7 +145,11 @@ struct ChainSearch {
                 if steps != .free { continue }
                 returnsOnly = false
             }
-            for index in unvisited.indices.reversed() {
+            // A partition can return to only a few devices, so those are looked up instead of testing all.
+            let returns = returnsOnly ? placement.leftDevices(of: partition).map { places[$0] }.sorted() : []
+            for turn in (0..<(returnsOnly ? returns.count : unvisited.count)).reversed() {
+                let index = returnsOnly ? returns[turn] : turn
+                guard unvisited.indices.contains(index) else { break }
                 let target = unvisited[index]
                 if returnsOnly, !placement.isOriginal(target, of: partition) { continue }
                 budget -= 1
@@ -149,6 +158,8 @@ struct ChainSearch {
                 if placement.excess(of: target) < 0 { return target }
                 reached.append(target)
                 unvisited.swapAt(index, unvisited.count - 1)
+                places[unvisited[index]] = index
+                places[target] = -1
                 unvisited.removeLast()
             }
         }
