@@ -75,7 +75,7 @@ let package = Package(
         // Optimized in debug builds too: every upload goes through it.
         .target(
             name: "CDigest", path: "Sources/CSystem/CDigest",
-            cSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))]),
+            cSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))], linkerSettings: [.linkedLibrary("crypto")]),
 
         // Floor 0
         target("JSON", "Base/JSON", []),
@@ -406,7 +406,7 @@ let package = Package(
                 "StorageWire", "Access", "Ring", nioCore, nioPosix, .product(name: "NIOEmbedded", package: "swift-nio"),
                 logging,
             ]),
-        tests("DeviceLogTests", ["DeviceLog", "Ring", nioCore, logging]),
+        tests("DeviceLogTests", ["DeviceLog", "Daemon", "Ring", nioCore, logging]),
         tests("HTTPClientTests", ["HTTPClient", "Daemon"]),
         tests("S3ProtocolTests", ["S3Protocol", "Access", nioCore]),
         tests("HTTPServerTests", ["HTTPServer", nioCore, nioPosix, logging]),

@@ -17,8 +17,8 @@ extension DeviceLog {
         return Double(objects) * share * Double(Self.bytesPerSeek) > Double(bytes)
     }
 
-    /// The next puts from a position on, and where to continue; `nil` at the end. Some may be superseded, and
-    /// compaction may move others out of the way, so this only speeds up a comparison. Blocks.
+    /// The next current puts from a position on, and where to continue; `nil` at the end. Compaction may move some out
+    /// of the way, so this only speeds up a comparison. Blocks.
     package func walk(
         policy: UInt8, from start: LogPosition, limit: Int, isWanted: (PathHash) -> Bool
     ) throws(DeviceLogError) -> (found: [(hash: PathHash, timestamp: UInt64)], next: LogPosition?) {
@@ -38,7 +38,9 @@ extension DeviceLog {
             let scanner = try SegmentScanner(segment: segment, file: file, from: first, end: end, minimumBatch: 0)
             while found.count < limit, scanner.offset - first < Self.pageBytes {
                 guard case .record(let header) = try scanner.next() else { return (found, following) }
-                if header.kind == .put, header.objectKey.policy == policy, isWanted(header.hash) {
+                if header.kind == .put, header.objectKey.policy == policy, isWanted(header.hash),
+                    (try? catalog.object(header.objectKey))?.body == header.location
+                {
                     found.append((header.hash, header.timestamp))
                     // Its fetch would otherwise take the disk's head back to where the scanner skipped.
                     _ = try scanner.content(of: header)

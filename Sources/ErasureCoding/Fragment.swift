@@ -29,11 +29,11 @@ package enum Fragment {
     }
 
     /// The metadata of a fragment: the hash of the object that it belongs to.
-    package static func head(object: PathHash, length: Int64) -> ByteBuffer {
+    package static func head(object: PathHash, length: Int64, type: [UInt8] = []) -> ByteBuffer {
         var hash = ByteBuffer()
         hash.writeMultipleIntegers(object.high, object.low)
         return ObjectHead(
-            account: [], container: [], object: [], size: length, etag: Array(hash.readableBytesView), contentType: []
+            account: [], container: [], object: [], size: length, etag: Array(hash.readableBytesView), contentType: type
         ).encoded()
     }
 

@@ -18,12 +18,20 @@ package struct FragmentedBody: Equatable, Sendable {
 
     /// - Parameter nonce: a timestamp that is used for nothing else.
     package init(object: PathHash, nonce: Timestamp, layout: StripeLayout) {
+        id = Self.id(of: object, nonce: nonce)
+        self.layout = layout
+    }
+
+    package init(id: UInt64, layout: StripeLayout, size: Int64) {
+        (self.id, self.layout, self.size) = (id, layout, size)
+    }
+
+    static func id(of object: PathHash, nonce: Timestamp) -> UInt64 {
         // Indexes use the low bits of a key as its hash. This mixing is one-to-one.
         var value = nonce.rawValue &+ object.low
         value = (value ^ value >> 30) &* 0xBF58_476D_1CE4_E5B9
         value = (value ^ value >> 27) &* 0x94D0_49BB_1331_11EB
-        id = value ^ value >> 31
-        self.layout = layout
+        return value ^ value >> 31
     }
 
     /// Whether a stored body in a policy with erasure coding is a reference. A user's body for which this is true must

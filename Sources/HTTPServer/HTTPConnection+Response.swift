@@ -43,6 +43,18 @@ struct ConnectionOutput {
     /// Bytes handed to the channel so far.
     var handedOver = 0
 
+    /// Valid only while the channel is active. It is kept because asking the channel is slow.
+    var socket: CInt?
+    /// Bytes that went to the socket directly since other connections had their turn.
+    var directBytes = 0
+    /// The channel counts as unwritable until all is sent, because direct writes need that.
+    var awaitsDrain = false
+    /// The handler has been told to pause for the sake of other connections.
+    var isYielding = false
+
+    /// After so many direct bytes, other connections have their turn.
+    static let directPerTurn = 2 << 20
+
     var isLarge: Bool { buffer.readableBytes >= Self.large }
 }
 
@@ -148,6 +160,8 @@ extension HTTPConnection {
     }
 
     private func releaseExchange() {
+        if output.awaitsDrain { setAwaitsDrain(false) }
+        output.directBytes = 0
         exchange?.detach()
         exchange = nil
         handler = nil
@@ -331,5 +345,44 @@ extension HTTPConnection {
     func flushScheduled() {
         output.isFlushScheduled = false
         if !output.isInTurn { flush() }
+    }
+}
+
+// MARK: - Direct writes
+
+extension HTTPConnection {
+    func prepareDirectWrite() -> Bool {
+        guard response.isStarted, response.encoder.isLengthDelimited, loop.configuration.encryption == nil else { return false }
+        if context?.channel.isWritable == true { flush() }
+        guard let context, context.channel.isActive, exchange != nil else { return false }
+        return output.buffer.readableBytes == 0 && times.pendingBytes(context.channel) == 0
+    }
+
+    func writeDirectly(count: Int, _ send: (CInt?) -> ByteBuffer?) {
+        guard let context, response.encoder.piece(count) == .plain else { return cut(.writeStalled) }
+        output.socket = output.socket ?? (try? context.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: CInt.self) { $0 })
+        guard let rest = send(output.socket) else { return cut(.writeStalled) }
+        output.handedOver += count - rest.readableBytes
+        output.directBytes += count
+        if rest.readableBytes > 0 {
+            if !output.awaitsDrain { setAwaitsDrain(true) }
+            output.directBytes = 0
+            hand(rest)
+            flushUnlessInTurn()
+        } else if output.directBytes >= ConnectionOutput.directPerTurn, !output.isYielding {
+            (output.directBytes, output.isYielding) = (0, true)
+            handler?.writabilityChanged(false)
+            loop.eventLoop.assumeIsolated().execute { [self] in
+                output.isYielding = false
+                handler?.writabilityChanged(isWritable)
+            }
+        }
+    }
+
+    private func setAwaitsDrain(_ awaits: Bool) {
+        output.awaitsDrain = awaits
+        let (low, high) = awaits ? (1, 1) : (loop.configuration.writeLowWater, loop.configuration.writeHighWater)
+        // Only a closed channel refuses, and that writes nothing more.
+        try? context?.channel.syncOptions?.setOption(.writeBufferWaterMark, value: .init(low: low, high: high))
     }
 }

@@ -85,6 +85,17 @@ package final class HTTPExchange: @unchecked Sendable {
         active.write(bytes)
     }
 
+    /// Sends what was written so far. Returns whether `writeDirectly` can follow.
+    package func prepareDirectWrite() -> Bool { active?.prepareDirectWrite() ?? false }
+
+    /// Lets `send` write the next `count` bytes of the body to the socket itself, if it is given one. It returns what the
+    /// socket did not take, or `nil` to cut the connection.
+    package func writeDirectly(count: Int, _ send: (_ socket: CInt?) -> ByteBuffer?) {
+        guard let active else { return }
+        sentBytes &+= UInt64(count)
+        active.writeDirectly(count: count, send)
+    }
+
     /// Ends the response. Less than the length that was told cuts the connection.
     package func finish() { active?.finish() }
 

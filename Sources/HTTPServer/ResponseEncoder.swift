@@ -51,6 +51,9 @@ package struct ResponseEncoder: Sendable {
         return false
     }
 
+    /// Whether the body has a `Content-Length`.
+    var isLengthDelimited: Bool { if case .sized = framing { true } else { false } }
+
     /// Writes status line and headers. Without a length the body is chunked, or ends with the connection for 1.0; then
     /// `closes` becomes true. `date` is a whole header line.
     package mutating func start(

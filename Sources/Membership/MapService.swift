@@ -285,7 +285,7 @@ package final class MapService: Sendable {
                 return .mapChanged(ByteBuffer(bytes: result.json.encoded))
             }
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
-            .readRange,
+            .readRange, .linkObject,
             .reserveObject, .restoreTable,
             .putRow, .updateTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status, .replication,
             .workers,

@@ -62,6 +62,7 @@ package final class ObjectServer: StorageHandler {
         case .readObject(let read): self.read(read, call: call)
         case .readBody(let read): readBody(read, call: call)
         case .readRange(let read): readRange(read, call: call)
+        case .linkObject(let link): self.link(link, call: call)
         case .deleteObject(let delete): self.delete(delete, call: call)
         case .updateObject(let update): self.update(update, call: call)
         case .reserveObject(let reserve): self.reserve(reserve, call: call)

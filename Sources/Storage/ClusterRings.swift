@@ -22,6 +22,8 @@ package struct ClusterRings: Sendable {
     package let policies: [MapPolicy]
     /// Whether clients may come by other nodes too. Files don't tell.
     package var hasOtherProxies: Bool
+    /// Whether every node can read copies that share their bodies.
+    package var mayShareBodies = false
 
     package init(
         version: UInt64 = 0, hasher: PathHasher, account: Ring, container: Ring, objects: [Ring],
@@ -56,6 +58,7 @@ package struct ClusterRings: Sendable {
             version: map.version, hasher: hasher, account: rings.account, container: rings.container,
             objects: rings.objects, previous: map.previous, policies: map.policies, devices: Set(map.devices.map(\.id)),
             hasOtherProxies: map.nodes.count(where: \.role.hasAPI) > 1)
+        mayShareBodies = map.isUpgraded
     }
 
     /// The rings before the last change.
@@ -92,14 +95,15 @@ package struct ClusterRings: Sendable {
         Cluster(
             hasher: hasher, accounts: account, containers: container, objects: objectRings,
             policies: policies.enumerated().filter { !$1.isRemoved }.map { StoragePolicy($1, index: UInt8($0)) }, fragments: fragments,
-            nodes: nodes, hasOtherProxies: hasOtherProxies)
+            nodes: nodes, hasOtherProxies: hasOtherProxies, mayShareBodies: mayShareBodies)
     }
 
     /// The container replica that the object replica on a device tells of its writes.
     package func rowTarget(of head: ObjectHead, policy: UInt8, onDevice device: UInt16) -> RowTarget? {
         let hash = hasher.hash(account: head.account, container: head.container, object: head.object)
         let containerHash = hasher.hash(account: head.account, container: head.container)
-        guard objects.indices.contains(Int(policy)) else { return nil }
+        // Links have no names.
+        guard objects.indices.contains(Int(policy)), !head.account.isEmpty else { return nil }
         let objects = objects[Int(policy)].devices(of: hash)
         return container.primaries(of: containerHash).partner(of: objects.firstIndex(of: device) ?? 0, in: objects).map
         {
@@ -134,6 +138,7 @@ extension StoragePolicy {
             isDeprecated: policy.isDeprecated, isEventual: policy.isEventual)
         suitsGuests = policy.deviceClass == .ssd && policy.erasure == nil && !policy.isEventual
         hasClass = policy.deviceClass != nil
+        compresses = policy.compression != nil
     }
 }
 

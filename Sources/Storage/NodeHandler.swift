@@ -63,7 +63,7 @@ package final class NodeHandler: StorageHandler {
     package func handle(_ request: StorageRequest, call: ServerCall) {
         switch request {
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
-            .readRange,
+            .readRange, .linkObject,
             .reserveObject,
             .verifyObject:
             objects.handle(request, call: call)

@@ -135,7 +135,9 @@ package final class DiskSession {
         while let first = pieces.popFirst() {
             var group = [first]
             var bytes = first.range.count
-            while let piece = pieces.first, bytes + piece.range.count <= limits.batchBytes {
+            while let piece = pieces.first, bytes + piece.range.count <= limits.batchBytes,
+                isIdle || group.count < limits.busyMovedPieces || bytes < 2 * limits.smallBatchBytes
+            {
                 group.append(pieces.removeFirst())
                 bytes += piece.range.count
             }

@@ -1,3 +1,4 @@
+import Daemon
 import Glibc
 import Testing
 
@@ -22,7 +23,8 @@ struct BlobFilesTests {
 
     // MARK: Spares
 
-    private let directory = TemporaryDirectory()
+    /// Not in memory, where /tmp may be: a file is reused only if its pages can be dropped.
+    private let directory = TemporaryDirectory(in: "/var/tmp")
 
     private func files(limit: Int64 = 1 << 20) throws -> BlobFiles {
         var configuration = Configuration()
@@ -36,7 +38,55 @@ struct BlobFilesTests {
     private func write(_ length: Int, _ files: BlobFiles) throws -> UInt64 {
         let (id, file) = try files.create()
         try [UInt8](repeating: 7, count: length).withUnsafeBytes { try file.write($0, at: 0) }
+        try file.sync()
         return id
+    }
+
+    @Test func aSharedFileIsNeitherReusedNorCut() throws {
+        let files = try files()
+        let source = try write(5000, files)
+        let link = try files.link(source)
+        #expect(!files.keep(source))
+        #expect(try files.detach(source)?.giveBack(atMost: 4096) == false)
+        #expect(try files.open(link).length() == 5000)
+        #expect(files.keep(link))
+    }
+
+    /// A crash between a link and its record leaves a name whose number is given out again.
+    @Test func aLeftoverLinkIsNotTruncated() throws {
+        let before = try files()
+        let source = try write(5000, before)
+        let link = try before.link(source)
+        let after = BlobFiles(directory: before.directory, fileSystem: POSIXFileSystem(), first: link)
+        let (id, file) = try after.create()
+        #expect(try id == link && file.length() == 0)
+        #expect(try after.open(source).length() == 5000)
+    }
+
+    @Test func aFileThatASocketIsSendingIsNotReused() throws {
+        let files = try files()
+        let id = try write(20_000, files)
+        var sockets: [Int32] = [0, 0]
+        try #require(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &sockets) == 0)
+        defer { for socket in sockets { close(socket) } }
+        do {
+            let file = try files.open(id)
+            let isSent = file.mapped(length: 20_000)?.withCachedBytes(0..<20_000) { $0.send(to: sockets[0]).isEmpty }
+            #expect(isSent == true)
+        }
+        #expect(files.keep(id))
+        #expect(try files.create(length: 20_000).file.length() == 0)
+    }
+
+    @Test func aPageThatVanishesIsNoSignal() throws {
+        let files = try files()
+        let file = try POSIXFileSystem().open(files.path(try write(20_000, files)), .readWrite)
+        let wasGiven = file.mapped(length: 20_000)?.withCachedBytes(0..<20_000) { cached in
+            try? file.truncate(to: 0)
+            #expect(cached.bytes.allSatisfy { $0 == 0 })
+            return !cached.isIntact
+        }
+        #expect(wasGiven == true)
     }
 
     /// The longest that the new blob fills, under a number that was never another blob's.

@@ -65,13 +65,13 @@ struct BlobRemovalTests {
     @Test("stays whole for who still reads it, and goes back afterwards")
     func leavesReaders() throws {
         var (id, file): (UInt64, (any File)?) = try make(megabytes: 8)
-        // Another name, to see what becomes of the file.
-        let other = "\(directory.path)/other"
-        let folder = "\(directory.path)/blobs/\(try #require(try POSIXFileSystem().list(blobs.directory).first))"
-        try FileManager.default.linkItem(
-            atPath: "\(folder)/\(try #require(try POSIXFileSystem().list(folder).first))", toPath: other)
+        // O_PATH shows what becomes of the file, and counts neither as a reader nor as a name.
+        let observer = open(blobs.path(id), 0o10000000)
+        defer { close(observer) }
         func length() throws -> Int {
-            try #require(try FileManager.default.attributesOfItem(atPath: other)[.size] as? Int)
+            var status = stat()
+            try #require(fstat(observer, &status) == 0)
+            return Int(status.st_size)
         }
 
         var removal = BlobRemoval(now: 0)

@@ -6,7 +6,7 @@ import Testing
 
 /// A device that was full takes writes again once objects are deleted.
 struct FullDeviceTests {
-    @Test(arguments: [(50, 8), (700, 10), (4096, 64), (16_384, 256), (1 << 24, 256)])
+    @Test(arguments: [(50, 8), (2800, 10), (16_384, 64), (65_536, 256), (1 << 24, 256)])
     func segmentsFitTheDevice(capacity: Int64, segment: Int) {
         #expect(Configuration().fitted(toCapacity: capacity << 20).segmentSize == segment << 20)
     }

@@ -69,8 +69,8 @@ func bytes(_ text: String) -> ByteBuffer { ByteBuffer(string: text) }
 final class TemporaryDirectory {
     let path: String
 
-    init() {
-        path = FileManager.default.temporaryDirectory.appendingPathComponent("device-log-\(UUID())").path
+    init(in parent: String = FileManager.default.temporaryDirectory.path) {
+        path = "\(parent)/device-log-\(UUID())"
     }
 
     deinit {

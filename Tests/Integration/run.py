@@ -32,7 +32,7 @@ GUARDING_DATA = (
     "test_s3_lifecycle", "test_expiry", "test_stopped", "test_tombstones", "test_compression", "test_audit",
     "test_simulation_membership", "test_secrets", "test_image_stores", "test_cloud_postgresql", "test_cloud_locks",
     "test_cloud_cluster", "test_compute_hosts", "test_clock", "test_full_store", "test_sick_disks", "test_shards",
-    "test_device_classes",
+    "test_device_classes", "test_shared_bodies",
 )  # fmt: skip
 OTHERS_IN_CI = (
     "test_manual_cloud", "test_manual_services", "test_manual_operator", "test_package", "test_network_packets",

@@ -91,6 +91,15 @@ class CompressionTests(unittest.TestCase):
         self.bucket.delete_objects(Delete={"Objects": [{"Key": key} for key in bodies]})
         eventually(lambda: self.saved() == [0] * 3, "no savings without objects")
 
+    def test_a_copy_onto_itself_compresses_an_older_object(self) -> None:
+        self.policy("set", "Policy-0", "--compression", "none")
+        body = text(3 * MIB)
+        self.bucket.put_object(Key="old", Body=body)
+        self.policy("set", "Policy-0", "--compression", "lz4")
+        self.assertEqual(self.client("COPY", "/logs/old", headers={"Destination": "/logs/old"}).status, 201)
+        eventually(lambda: min(self.saved()) > MIB, "every device has compressed it")
+        self.assert_holds("old", body)
+
     def test_damage_is_repaired_with_a_compressed_copy(self) -> None:
         body = text(MIB)
         self.bucket.put_object(Key="o", Body=body)

@@ -44,6 +44,8 @@ package enum Emphasis: String, CaseIterable, Sendable {
     case shards
     /// Ring changes also double the partitions.
     case growth
+    /// Copies are frequent, and share their bodies.
+    case sharing
 }
 
 extension Simulation.Shape {
@@ -71,6 +73,7 @@ extension Simulation.Shape {
         case .hangs: sickDisks = true
         case .shards: (shards, keys) = (true, max(keys, 4))
         case .growth: (grows, ringChanges) = (true, true)
+        case .sharing: (sharesBodies, upgrades, keys) = (true, false, max(keys, 3))
         }
     }
 }

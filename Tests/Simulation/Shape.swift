@@ -59,6 +59,7 @@ extension Simulation {
         var sickDisks = false
         var shards = false
         var grows = false
+        var sharesBodies = false
 
         /// One in three seeds from here on has compression. Lower ones keep the runs for which tests recorded them.
         private static let firstCompressionSeed: UInt64 = 17_985_000_000_000_000
@@ -70,6 +71,8 @@ extension Simulation {
         static func hasShards(seed: UInt64) -> Bool { seed >= firstCompressionSeed && seed % 7 < 3 }
 
         static func grows(seed: UInt64) -> Bool { seed >= firstCompressionSeed && seed % 11 < 3 }
+
+        static func sharesBodies(seed: UInt64) -> Bool { seed >= 17_986_774_000_000_000 && seed % 13 < 4 }
 
         /// As it is, with fewer nodes.
         mutating func reduce(to nodes: Int) {

@@ -480,7 +480,7 @@ final class SimulatedNode: @unchecked Sendable {
     /// Files of bodies on a device, and those of them that one of these objects has.
     func bodies(of keys: [ObjectKey], on device: UInt16) throws -> (files: Int, used: Int) {
         guard let log = running?.logs[device], let disk = disks.first(where: { $0.id == device }) else { return (0, 0) }
-        let used = try keys.count { key in
+        let used = try (keys + log.links().filter { $0.policy == 0 }).count { key in
             guard case .live(let object) = try log.object(key, mayBlock: true) else { return false }
             if case .blob = object.body { return true }
             return false

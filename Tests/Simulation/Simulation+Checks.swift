@@ -130,6 +130,7 @@ extension Simulation {
         try checkContainerReplicas()
         try checkShards()
         try checkFragments()
+        try checkLinks()
     }
 
     /// All replicas have the same in the end, and nobody else has anything.

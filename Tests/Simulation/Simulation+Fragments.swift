@@ -39,7 +39,8 @@ extension Simulation {
                     wanted.insert("fragment \(index) of \(body.hash(of: hash).hex) on device \(primary)")
                 }
             }
-            for (hash, version) in try log.contents(of: Fragment.space(of: 0)) {
+            let links = try log.links().map(\.hash)
+            for (hash, version) in try log.contents(of: Fragment.space(of: 0)) where !links.contains(hash) {
                 let name = version.kind == .live ? "fragment \(version.dataTimestamp - 1)" : "a damaged fragment"
                 found.insert("\(name) of \(hash.hex) on device \(device)")
             }
@@ -73,7 +74,7 @@ extension DeviceLog {
     }
 
     /// A live object of the first storage policy.
-    fileprivate func record(_ hash: PathHash) throws -> ObjectReply? {
+    func record(_ hash: PathHash) throws -> ObjectReply? {
         guard case .live(let stored) = try object(ObjectKey(policy: 0, hash: hash), mayBlock: true),
             case .inline(let body) = stored.body
         else { return nil }

@@ -103,6 +103,7 @@ package final class Simulation {
         if Shape.hasSickDisks(seed: seed) { emphases.insert(.hangs) }
         if Shape.hasShards(seed: seed) { emphases.insert(.shards) }
         if Shape.grows(seed: seed) { emphases.insert(.growth) }
+        if Shape.sharesBodies(seed: seed) { emphases.insert(.sharing) }
         var shape = Shape(with: emphases, using: &world.random)
         if let nodes = excerpt?.nodes { shape.reduce(to: nodes) }
         self.shape = shape
@@ -161,7 +162,7 @@ package final class Simulation {
         _ builders: [RingBuilder], version: UInt64, shape: Shape, after last: ClusterRings? = nil
     ) -> ClusterRings {
         let compression: MapPolicy.Compression? = shape.compresses && version % 2 == 1 ? .lz4 : nil
-        return ClusterRings(
+        var rings = ClusterRings(
             version: version, hasher: PathHasher(prefix: [], suffix: Array("simulation".utf8)),
             account: builders[0].ring(), container: builders[1].ring(), objects: builders[2...].map { $0.ring() },
             previous: last.map {
@@ -171,6 +172,8 @@ package final class Simulation {
                 MapPolicy(name: "first", isDefault: true, erasure: shape.erasure, compression: compression),
                 MapPolicy(name: "eventual", isEventual: true, compression: compression),
             ])
+        rings.mayShareBodies = shape.sharesBodies
+        return rings
     }
 
     private func crash(_ node: SimulatedNode) {
@@ -236,7 +239,7 @@ package final class Simulation {
     /// Lets operations under way come to their end, and replicators finish.
     private func settle() {
         // Fragments of failed uploads are kept for a while.
-        let end = world.now + Self.patience * (shape.erasure == nil ? 1 : 2)
+        let end = world.now + Self.patience * (shape.erasure == nil && !shape.sharesBodies ? 1 : 2)
         // All replicas may have something that is about to change: rows wait for the updater.
         var lastDifference = world.now
         while world.now < end, world.now - lastDifference < Self.quiet {
@@ -304,7 +307,7 @@ package final class Simulation {
         let key = keyOfNow()
         let chance = Int.random(in: 0..<100, using: &world.random)
         if chance < 25 { return list(client, node) }
-        if chance < 29 { return copy(client, world.pick(keys), to: key, node) }
+        if chance < 29 || shape.sharesBodies && chance >= 80 { return copy(client, world.pick(keys), to: key, node) }
         let action: Step.Action =
             switch chance {
             case ..<35: .create(number)
@@ -363,11 +366,12 @@ package final class Simulation {
         let read = begin(client, key, .read, node)
         let next = wait(client, for: node)
         ask(node) { [self] store, done in
-            store.get(key, newest: true) { [self] found in
+            var sources: [BodySource] = []
+            store.get(key, newest: true, onSources: { if self.shape.sharesBodies { sources = $0 } }) { [self] found in
                 done { [self] in end(read, key, found) }
                 guard case .register(let register) = found, register != .absent else { return done(next) }
                 let place = begin(client, other, .copy(body: register.body, type: type), node)
-                store.put(other, register.body, type: type, onETag: { [self] in numbers[$0] = register.body }) {
+                store.put(other, register.body, type: type, sharing: sources, onETag: { [self] in numbers[$0] = register.body }) {
                     [self] outcome in
                     done { [self] in
                         end(place, other, outcome)

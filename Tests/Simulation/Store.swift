@@ -94,14 +94,14 @@ struct Store {
     ///   - patience: after which the client goes away, if there is no answer.
     ///   - onETag: hears what the listing will tell of it.
     func put(
-        _ key: Key, _ number: Int, type: Int = 0, isNew: Bool = false, patience: TimeAmount? = nil,
+        _ key: Key, _ number: Int, type: Int = 0, isNew: Bool = false, patience: TimeAmount? = nil, sharing sources: [BodySource] = [],
         onETag: @escaping ([UInt8]) -> Void,
         _ completion: @escaping (Written) -> Void
     ) {
         guard Self.isSegmented(number), !key.isEventual, patience == nil else {
             return put(
                 target(key), self.body(number), Self.type(type), isSized: number % 3 != 0, isNew: isNew,
-                patience: patience,
+                patience: patience, sharing: sources,
                 onETag: onETag, completion)
         }
         putSegments(number, type: Self.type(type)) { manifest in
@@ -112,7 +112,7 @@ struct Store {
 
     func put(
         _ target: ObjectTarget, _ body: [UInt8], _ type: [UInt8], deleteAt: Int64 = 0, isSized: Bool = true,
-        isNew: Bool, patience: TimeAmount? = nil,
+        isNew: Bool, patience: TimeAmount? = nil, sharing sources: [BodySource] = [],
         onETag: @escaping ([UInt8]) -> Void, _ completion: @escaping (Written) -> Void
     ) {
         let keeper = Keeper<ObjectUpload>()
@@ -141,7 +141,13 @@ struct Store {
             source.isPaused = paused
             source.feed(upload)
         }
-        source.feed(upload)
+        if sources.isEmpty {
+            source.feed(upload)
+        } else {
+            let digest = BodyDigest()
+            digest.update(ByteBuffer(bytes: body))
+            upload.share(sources, etag: digest.finish()) { source.feed(upload) }
+        }
         guard let patience else { return }
         proxy.eventLoop.assumeIsolated().scheduleTask(in: patience) {
             guard let upload = keeper.value else { return }
@@ -151,7 +157,7 @@ struct Store {
         }
     }
 
-    func get(_ key: Key, newest: Bool, _ completion: @escaping (Found) -> Void) {
+    func get(_ key: Key, newest: Bool, onSources: @escaping ([BodySource]) -> Void = { _ in }, _ completion: @escaping (Found) -> Void) {
         let keeper = Keeper<ObjectRead>()
         let end: (Found) -> Void = { [proxy] found in
             proxy.eventLoop.assumeIsolated().execute {
@@ -179,6 +185,7 @@ struct Store {
                     }
                     return
                 }
+                onSources(keeper.value?.sources(of: reply) ?? [])
                 if let body = reply.body { return end(found(body.readableBytesView)) }
                 var bytes: [UInt8] = []
                 func pull(_ range: Range<Int64>) {

@@ -29,6 +29,11 @@ struct SimulationTests {
         #expect(try simulation.run().steps > 0)
     }
 
+    @Test(arguments: [[.wipes], [.erasure, .rings], [.crashes, .compression]] as [Set<Emphasis>])
+    func sharedBodiesLiveAsLongAsTheirCopies(emphases: Set<Emphasis>) throws {
+        #expect(try Simulation(seed: 3, with: emphases.union([.sharing, .small, .short])).run().steps > 0)
+    }
+
     @Test(arguments: [[], [.crashes], [.partitions], [.wipes, .rings], [.hangs], [.growth], [.growth, .erasure]] as [Set<Emphasis>])
     func shardsKeepTheGuarantees(emphases: Set<Emphasis>) throws {
         let simulation = try Simulation(seed: 2, with: emphases.union([.shards, .small, .short]))

@@ -35,7 +35,7 @@ final class EchoHandler: StorageHandler {
         case .chunk(let chunk): take(chunk, call)
         case .commitUpload(let commit): finish(commit, call)
         case .readObject(let read): answer(read, call)
-        case .readRange: call.reply(.absent)
+        case .readRange, .linkObject: call.reply(.absent)
         case .readBody(let read): call.reply(.body(Self.body(from: read.offset, read.length)))
         case .deleteObject(let message): call.reply(.tombstone(message.timestamp))
         case .updateObject(let message): call.reply(.baseMismatch(message.base))

@@ -24,7 +24,7 @@ struct RandomMessages {
 
     init(seed: UInt64) { generator = SeededGenerator(seed: seed) }
 
-    static let requestKinds = 46
+    static let requestKinds = 47
     static let replyKinds = 37
 
     private mutating func putRow() -> PutRow {
@@ -100,6 +100,9 @@ struct RandomMessages {
                         put: timestamp())))
         case 42: .identity(buffer(500))
         case 43: .savings
+        case 46:
+            .linkObject(
+                LinkObject(address: address(), timestamp: timestamp(), source: integer(), base: timestamp(), head: buffer(500)))
         case 45: .clock(confirms: below(2) == 0)
         case 44: .readRange(ReadRange(address: address(), offset: length(), length: below(ReadRange.maximumLength + 1)))
         case 35: .deleteAccount(DeleteAccount(table: table(), timestamp: timestamp(), account: bytes(256)))

@@ -1,4 +1,4 @@
-#include "digest.h"
+#include "lanes.h"
 #include <string.h>
 
 enum { BLOCK = 64, WORDS = 16 };
@@ -54,13 +54,6 @@ static const uint8_t idle[BLOCK];
         to[2 * i] = __builtin_shufflevector(from[i], from[i + WORDS / 2], LOWER_HALVES);                             \
         to[2 * i + 1] = __builtin_shufflevector(from[i], from[i + WORDS / 2], UPPER_HALVES);                         \
     }
-
-#if defined(__x86_64__)
-/// Compiled for several processors; the program takes what the one at hand can do.
-#define FOR_EACH_PROCESSOR __attribute__((target_clones("avx512f", "avx2", "default")))
-#else
-#define FOR_EACH_PROCESSOR
-#endif
 
 /// Takes `blocks` blocks of each message, and moves on by `strides`.
 FOR_EACH_PROCESSOR static void md5_blocks(
@@ -133,18 +126,6 @@ void md5_many(int count, const uint8_t *const *messages, const size_t *lengths, 
         }
     }
 }
-
-/// Half as wide as `Lanes`: with AVX2 that is one register, and each step takes half as long.
-typedef uint32_t Streams __attribute__((vector_size(MD5_STREAMS * sizeof(uint32_t))));
-
-#define LOWER_QUARTERS 0, 8, 1, 9, 2, 10, 3, 11
-#define UPPER_QUARTERS 4, 12, 5, 13, 6, 14, 7, 15
-/// The same as `TRANSPOSE_ROUND` for eight rows of eight, which need three rounds.
-#define TRANSPOSE_EIGHT(from, to)                                                                                    \
-    for (int i = 0; i < 4; i++) {                                                                                    \
-        (to)[2 * i] = __builtin_shufflevector((from)[i], (from)[i + 4], LOWER_QUARTERS);                             \
-        (to)[2 * i + 1] = __builtin_shufflevector((from)[i], (from)[i + 4], UPPER_QUARTERS);                         \
-    }
 
 /// Takes `blocks` blocks of each of `count` messages. The other lanes repeat the first.
 FOR_EACH_PROCESSOR static void stream_blocks(int count, MD5State *states, const uint8_t **messages, size_t blocks) {

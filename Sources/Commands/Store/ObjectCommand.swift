@@ -44,7 +44,14 @@ struct ObjectCommand: ParsableCommand {
             let handoffs = try holdings(
                 Array(ring.handoffs(of: partition).prefix(primaries.count)), ring, hash, policy, questions)
             let fragments = try questions.fragments(of: hash, policy: policy, verifying: false).map(Self.describe)
-            show(path, partition, hash, primaries, handoffs, fragments)
+            let (_, records) = try questions.ask(hash, in: .object(policy: policy)) { device in
+                let address = ObjectAddress(device: device, policy: UInt8(policy), hash: hash)
+                return .readObject(ReadObject(address: address, wanted: .head, isOwn: true))
+            }
+            let shared = try questions.links(of: hash, policy: policy, records: records, verifying: false).map {
+                Holding(device: $0, holds: .object([JSONMember("state", .string($1.rawValue))]), text: $1.rawValue)
+            }
+            show(path, partition, hash, primaries, handoffs, fragments, shared)
         }
 
         struct Holding {
@@ -86,7 +93,8 @@ struct ObjectCommand: ParsableCommand {
             case .object(let object):
                 let time = String(decoding: SwiftTimestamp.header(object.timestamp.ticks), as: UTF8.self)
                 let etag = (try? ObjectHead(decoding: object.head)).map { ByteText.hex($0.etag) } ?? []
-                let bytes = FragmentedBody(of: object)?.size ?? object.bodyLength
+                let bytes =
+                    SharedBody.mayBeIn(object) ? ObjectHead.size(of: object.head) : FragmentedBody(of: object)?.size ?? object.bodyLength
                 return holding(
                     "live",
                     [
@@ -101,7 +109,7 @@ struct ObjectCommand: ParsableCommand {
 
         private func show(
             _ path: StorePath, _ partition: Int, _ hash: PathHash, _ primaries: [Holding], _ handoffs: [Holding],
-            _ fragments: [Holding]
+            _ fragments: [Holding], _ shared: [Holding]
         ) {
             if json {
                 func list(_ holdings: [Holding]) -> JSONValue {
@@ -114,11 +122,12 @@ struct ObjectCommand: ParsableCommand {
                     JSONMember("name", .string("\(path)")), JSONMember("hash", .string(hash.hex)),
                     JSONMember("partition", .integer(partition)), JSONMember("primaries", list(primaries)),
                     JSONMember("handoffs", list(handoffs)),
-                ] + (fragments.isEmpty ? [] : [JSONMember("fragments", list(fragments))]))
+                ] + (fragments.isEmpty ? [] : [JSONMember("fragments", list(fragments))])
+ + (shared.isEmpty ? [] : [JSONMember("shared", list(shared))]))
                 return print(String(decoding: value.encoded, as: UTF8.self))
             }
             print("partition \(partition), hash \(hash.hex)")
-            for (kind, holdings) in [("primary", primaries), ("handoff", handoffs), ("fragment", fragments)] {
+            for (kind, holdings) in [("primary", primaries), ("handoff", handoffs), ("fragment", fragments), ("shared", shared)] {
                 for holding in holdings {
                     let device = holding.device
                     print(

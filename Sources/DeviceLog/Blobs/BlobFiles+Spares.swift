@@ -14,7 +14,8 @@ extension BlobFiles {
         recentlyRead.remove(id)
         // Where nobody can tell whether a file is open elsewhere, none could ever be written again.
         guard !spares.withLock({ $0.isDistrusted(id) }), let file = try? fileSystem.open(path(id), .readWrite),
-            file.isOpenElsewhere != nil, let length = try? file.length(), spares.withLock({ $0.isWelcome(length) })
+            file.isOpenElsewhere != nil, (try? file.linkCount()) == 1, let length = try? file.length(),
+            spares.withLock({ $0.isWelcome(length) })
         else { return false }
         let spare = nextNumber()
         do {
@@ -46,6 +47,11 @@ extension BlobFiles {
         guard let id = spares.withLock({ $0.take(for: length) }) else { return nil }
         guard let file = try? fileSystem.open(path(id), .readWrite), file.isOpenElsewhere == false else {
             retire(id)
+            return nil
+        }
+        // A copy may have linked it just before it was kept, and a socket may still be sending its pages.
+        guard (try? file.linkCount()) == 1, file.dropCache() else {
+            retire(id, isUsable: false)
             return nil
         }
         return (id, file)

@@ -36,8 +36,22 @@ final class BlobFiles: Sendable {
         if let length, let spare = takeSpare(for: length) { return spare }
         let id = nextNumber()
         let file = try inFolder(of: id) { () throws(FileError) in try fileSystem.open(path(id), .create) }
-        if try file.length() > 0 { try file.truncate(to: 0) }
-        return (id, file)
+        guard try file.length() > 0 else { return (id, file) }
+        // What a crash has left may be another name of a live blob, which truncating it would destroy.
+        try fileSystem.remove(path(id))
+        return (id, try fileSystem.open(path(id), .create))
+    }
+
+    /// Gives a blob's file one more number, durably.
+    func link(_ source: UInt64) throws(FileError) -> UInt64 {
+        let id = nextNumber()
+        try fileSystem.removeIfThere(path(id))
+        try inFolder(of: id) { () throws(FileError) in try fileSystem.link(path(source), to: path(id)) }
+        do { try syncFolder(of: id) } catch {
+            retire(id, isUsable: false)
+            throw error
+        }
+        return id
     }
 
     func nextNumber() -> UInt64 {

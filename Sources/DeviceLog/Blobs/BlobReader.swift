@@ -1,3 +1,4 @@
+package import Daemon
 internal import Glibc
 package import NIOCore
 
@@ -7,8 +8,8 @@ package final class BlobReader: Sendable {
     private static let verifiedAtOnce = 1 << 20
 
     package let length: Int64
-    private let file: any File
-    private let description: BlobDescription
+    let file: any File
+    let description: BlobDescription
     private let reportDamage: @Sendable () -> Void
 
     init(
@@ -42,6 +43,21 @@ package final class BlobReader: Sendable {
         }
         buffer.moveReaderIndex(forwardBy: Int(offset - start))
         return buffer.getSlice(at: buffer.readerIndex, length: Int(end - offset)) ?? ByteBuffer()
+    }
+
+    /// Verifies a range of the body in the page cache and sends it from there. Never waits for the disk.
+    ///
+    /// False if that is not possible now, or the bytes are damaged. `read` then has to be used, and tells which.
+    package func send(offset: Int64, length count: Int, to outlet: any CachedBytesOutlet) -> Bool {
+        guard description.storedEnds.isEmpty, outlet.prepareToSend(), let mapped = file.mapped(length: Int(length))
+        else { return false }
+        let start = Int(offset) / blockSize * blockSize
+        let end = min((Int(offset) + count + blockSize - 1) / blockSize * blockSize, Int(length))
+        return mapped.withCachedBytes(start..<end) { cached in
+            guard verifies(cached.bytes, from: start / blockSize), cached.isIntact else { return false }
+            outlet.send(cached.slice(from: Int(offset) - start, count: count))
+            return true
+        }
     }
 
     /// Reads the whole body from the disk, past the page cache, and verifies it. Blocks; about a megabyte of memory.

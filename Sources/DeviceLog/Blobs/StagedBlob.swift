@@ -23,6 +23,8 @@ package final class StagedBlob: Sendable {
         /// A write failed: what is in the file is not what came.
         var isBroken = false
         var compressor: BlobCompressor?
+        /// Of a link to a compressed blob.
+        var storedEnds: [Int64] = []
     }
 
     /// Shorter chunks are copied together: each would hold on to a whole receive buffer.
@@ -60,6 +62,19 @@ package final class StagedBlob: Sendable {
         } catch {
             try? files.remove(id)
             throw error
+        }
+    }
+
+    /// A sealed blob with the same bytes as a stored one, whose file it shares.
+    init(files: BlobFiles, linking source: BlobReader) throws(FileError) {
+        let description = source.description
+        (self.files, file, blockSize, pieceSize, allocated) = (files, source.file, source.blockSize, 0, 0)
+        compresses = !description.storedEnds.isEmpty
+        id = try files.link(description.id)
+        state.withLock {
+            $0 = State(
+                length: source.length, checksums: description.checksums, isNameDurable: true, isSealed: true,
+                storedEnds: description.storedEnds)
         }
     }
 
@@ -299,7 +314,7 @@ package final class StagedBlob: Sendable {
     private func describe(_ state: State) -> BlobDescription {
         BlobDescription(
             id: id, blockSize: UInt32(blockSize), checksums: state.checksums,
-            storedEnds: state.compressor?.storedEnds ?? [])
+            storedEnds: state.compressor?.storedEnds ?? state.storedEnds)
     }
 
     /// A durable record names the file from here on.

@@ -53,7 +53,7 @@ extension DeviceLog {
 }
 
 extension Configuration {
-    private static let minimumSegmentsPerDevice: Int64 = 64
+    private static let minimumSegmentsPerDevice: Int64 = 256
     private static let minimumFittedSegmentSize = 8 << 20
 
     /// This configuration with segments small enough for a device of `capacity` bytes: the default reserve must hold

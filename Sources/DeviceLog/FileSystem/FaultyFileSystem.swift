@@ -212,6 +212,15 @@ package final class FaultyFileSystem: FileSystem {
         }
     }
 
+    package func link(_ path: String, to target: String) throws(FileError) {
+        try attempt { (state) throws(FileError) in
+            try Self.countOperation(&state)
+            guard let id = state.names[path] else { throw FileError(errno: ENOENT) }
+            guard state.names[target] == nil else { throw FileError(errno: EEXIST) }
+            Self.change(.create(target, id), &state)
+        }
+    }
+
     package func remove(_ path: String) throws(FileError) {
         try attempt { (state) throws(FileError) in
             try Self.countOperation(&state)
@@ -319,6 +328,8 @@ package final class FaultyFileSystem: FileSystem {
 
     fileprivate func isOpenElsewhere(_ id: Int) -> Bool { state.withLock { $0.opened[id, default: 0] > 1 } }
 
+    fileprivate func linkCount(_ id: Int) -> Int { state.withLock { $0.names.values.count { $0 == id } } }
+
     fileprivate func close(_ id: Int, _ generation: Int) {
         state.withLock { state in
             if state.generation == generation { state.opened[id, default: 1] -= 1 }
@@ -370,6 +381,8 @@ private final class FaultyFile: File {
     deinit { fileSystem.close(inode, generation) }
 
     var isOpenElsewhere: Bool? { fileSystem.isOpenElsewhere(inode) }
+
+    func linkCount() -> Int { fileSystem.linkCount(inode) }
 
     func length() throws(FileError) -> Int64 { try fileSystem.length(inode, generation) }
 

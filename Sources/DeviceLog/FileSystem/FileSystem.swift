@@ -1,3 +1,4 @@
+package import Daemon
 internal import Glibc
 
 /// A system call of the file system that failed.
@@ -17,6 +18,8 @@ package protocol FileSystem: Sendable {
     func list(_ path: String) throws(FileError) -> [String]
     func open(_ path: String, _ mode: OpenMode) throws(FileError) -> any File
     func rename(_ path: String, to target: String) throws(FileError)
+    /// Gives a file one more name, which must be new.
+    func link(_ path: String, to target: String) throws(FileError)
     /// Removes a file.
     func remove(_ path: String) throws(FileError)
     /// Makes creations, renames and removals in a directory durable.
@@ -72,6 +75,12 @@ package protocol File: AnyObject, Sendable {
     func giveBack(atMost count: Int64) -> Bool?
     /// Whether others have the file open too, by any name; nil where nobody can tell. The file is open for writing.
     var isOpenElsewhere: Bool? { get }
+    /// How many names it has.
+    func linkCount() throws(FileError) -> Int
+    /// Drops its pages from the page cache. False if some stay, because a socket is still sending them.
+    func dropCache() -> Bool
+    /// The first `length` bytes in the page cache, where the file system has one. Never waits for the disk.
+    func mapped(length: Int) -> MappedFile?
 }
 
 /// What `File.writeDirectly` takes is aligned to this: the page, at least as large as the blocks of any disk.
@@ -89,6 +98,12 @@ extension File {
     package func giveBack(atMost count: Int64) -> Bool? { false }
 
     package var isOpenElsewhere: Bool? { nil }
+
+    package func linkCount() throws(FileError) -> Int { throw FileError(errno: EOPNOTSUPP) }
+
+    package func dropCache() -> Bool { true }
+
+    package func mapped(length: Int) -> MappedFile? { nil }
 
     package func startWriteback(at offset: Int64, count: Int) {}
 
@@ -131,6 +146,8 @@ extension Int {
 }
 
 extension FileSystem {
+    package func link(_ path: String, to target: String) throws(FileError) { throw FileError(errno: EOPNOTSUPP) }
+
     package func appendZeros(_ path: String, at offset: Int64, count: Int) throws(FileError) {
         if offset == 0 { try removeIfThere(path) }
         let file = try open(path, .create)

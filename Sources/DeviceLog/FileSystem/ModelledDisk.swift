@@ -98,6 +98,9 @@ package final class ModelledDisk: FileSystem {
     package func rename(_ path: String, to target: String) throws(FileError) {
         try call { (base) throws(FileError) in try base.rename(path, to: target) }
     }
+    package func link(_ path: String, to target: String) throws(FileError) {
+        try call { (base) throws(FileError) in try base.link(path, to: target) }
+    }
     package func remove(_ path: String) throws(FileError) {
         try call { (base) throws(FileError) in try base.remove(path) }
     }
@@ -131,6 +134,7 @@ package final class ModelledDisk: FileSystem {
         init(disk: ModelledDisk, base: any File, id: Int) { (self.disk, self.base, self.id) = (disk, base, id) }
 
         func length() throws(FileError) -> Int64 { try base.length() }
+        func linkCount() throws(FileError) -> Int { try base.linkCount() }
         func allocate(at offset: Int64, count: Int64) throws(FileError) { try base.allocate(at: offset, count: count) }
         func truncate(to length: Int64) throws(FileError) { try base.truncate(to: length) }
 

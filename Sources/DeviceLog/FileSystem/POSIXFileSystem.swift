@@ -1,4 +1,5 @@
 internal import CKernel
+internal import Daemon
 internal import Glibc
 internal import Synchronization
 
@@ -53,6 +54,10 @@ package struct POSIXFileSystem: FileSystem {
 
     package func rename(_ path: String, to target: String) throws(FileError) {
         guard Glibc.rename(path, target) == 0 else { throw FileError(errno: errno) }
+    }
+
+    package func link(_ path: String, to target: String) throws(FileError) {
+        guard Glibc.link(path, target) == 0 else { throw FileError(errno: errno) }
     }
 
     package func remove(_ path: String) throws(FileError) {
@@ -110,6 +115,10 @@ private final class POSIXFile: File {
     private let path: String
     private let directWriter = Mutex<Int32?>(nil)
     private let directReader = Mutex<Int32?>(nil)
+    private let mapping = Mutex<MappedFile?>(nil)
+
+    /// The page cache keeps a file in pieces of at most this size.
+    private static let largestFolio: Int64 = 2 << 20
 
     init(_ path: String, _ flags: Int32) throws(FileError) {
         self.path = path
@@ -196,8 +205,25 @@ private final class POSIXFile: File {
     func giveBack(atMost count: Int64) -> Bool? {
         let isShared = kernel_is_open_elsewhere(descriptor)
         guard isShared <= 0 else { return nil }
-        guard isShared == 0, let length = try? length() else { return false }
-        return ftruncate(descriptor, off_t(max(0, length - count))) == 0 && length > count
+        guard isShared == 0, (try? linkCount()) == 0, let length = try? length() else { return false }
+        // A cut inside a folio would zero bytes that a socket may still be sending.
+        let rest = max(0, length - count) / Self.largestFolio * Self.largestFolio
+        return ftruncate(descriptor, off_t(rest)) == 0 && rest > 0
+    }
+
+    func linkCount() throws(FileError) -> Int {
+        var status = stat()
+        guard fstat(descriptor, &status) == 0 else { throw FileError(errno: errno) }
+        return Int(status.st_nlink)
+    }
+
+    func dropCache() -> Bool { (try? length()).map { kernel_drop_cache(descriptor, off_t($0)) != 0 } ?? false }
+
+    func mapped(length: Int) -> MappedFile? {
+        mapping.withLock { mapping in
+            mapping = mapping ?? MappedFile(descriptor: descriptor, length: length)
+            return mapping
+        }
     }
 
     var isOpenElsewhere: Bool? {

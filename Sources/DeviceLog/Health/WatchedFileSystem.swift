@@ -1,3 +1,4 @@
+internal import Daemon
 internal import Glibc
 
 /// Reports every call that can wait for the disk to a `DiskWatch`.
@@ -26,6 +27,10 @@ struct WatchedFileSystem: FileSystem {
 
     func rename(_ path: String, to target: String) throws(FileError) {
         try watch.time { () throws(FileError) in try base.rename(path, to: target) }
+    }
+
+    func link(_ path: String, to target: String) throws(FileError) {
+        try watch.time { () throws(FileError) in try base.link(path, to: target) }
     }
 
     func remove(_ path: String) throws(FileError) { try watch.time { () throws(FileError) in try base.remove(path) } }
@@ -123,4 +128,7 @@ private final class WatchedFile: File {
     func giveBack(atMost count: Int64) -> Bool? { timed { base.giveBack(atMost: count) } }
     var directDescriptor: Int32? { timed { base.directDescriptor } }
     var isOpenElsewhere: Bool? { timed { base.isOpenElsewhere } }
+    func linkCount() throws(FileError) -> Int { try watch.time { () throws(FileError) in try base.linkCount() } }
+    func dropCache() -> Bool { timed { base.dropCache() } }
+    func mapped(length: Int) -> MappedFile? { base.mapped(length: length) }
 }

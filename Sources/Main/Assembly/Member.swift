@@ -359,7 +359,7 @@ final class MemberDoor: StorageHandler {
         case .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap: map.handle(request, call: call)
         case .program: call.reply(.program(.own))
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
-            .readRange,
+            .readRange, .linkObject,
             .reserveObject, .restoreTable,
             .putRow, .updateTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status, .replication,
             .workers, .setWorker,

@@ -71,7 +71,9 @@ final class ProxyAssembly: Sendable {
             ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking)
         self.api = api
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey)
-        let digestLanes = DigestLanes(workers, maxWorkers: System.coreCount / 2)
+        let digestLanes = DigestLanes(
+            workers, maxWorkers: System.coreCount / 2, patience: .milliseconds(12),
+            takesSHA256: getenv("RINGFORT_TEST_SHA_LANES") == nil ? nil : true)
         let loops = try group.makeIterator().map { eventLoop in
             (
                 eventLoop as any EventLoop,

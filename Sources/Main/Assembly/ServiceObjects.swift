@@ -78,7 +78,7 @@ final class ServiceObjects: BulkStore {
     /// A download under way. Belongs to the event loop.
     private final class Reading: @unchecked Sendable {
         var read: ObjectRead?
-        var transfer: BodyTransfer?
+        var transfer: (any BodyStream)?
 
         func begin(_ range: Range<Int64>, of reply: ObjectReply, to inbox: Inbox) {
             if var bytes = reply.body {

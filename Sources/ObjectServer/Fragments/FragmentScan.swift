@@ -131,7 +131,9 @@ final class FragmentScan: @unchecked Sendable {
         let wantedIndex = Fragment.dataTimestamp(index: partition.index).rawValue
         let suspects = fragments.filter { hash, version in
             let body = PathHash(high: hash.high, low: version.timestamp)
-            return version.dataTimestamp != wantedIndex || partition.recordDigest != nil && !matched.contains(body)
+            guard version.dataTimestamp == wantedIndex else { return true }
+            // The record of a link is in another partition, and `LinkSweep` looks for it.
+            return partition.recordDigest != nil && !matched.contains(body) && !BodyLink.mayBe(hash)
         }
         return (suspects.map(\.hash), next)
     }

@@ -66,7 +66,10 @@ enum BodyUse: Equatable {
         let held = replies.compactMap { $0 }
         let referring = held.compactMap(\.object).filter { record in
             // A reference that cannot be read might be this one.
-            FragmentedBody.isReference(record.body) && (FragmentedBody(of: record)?.id ?? id) == id
+            if SharedBody.isReference(record) {
+                return SharedBody(of: record)?.extents.contains { $0.hash.low == id } ?? true
+            }
+            return FragmentedBody.isReference(record.body) && (FragmentedBody(of: record)?.id ?? id) == id
         }
         if let newest = referring.map(\.dataTimestamp).max() {
             self = .referenced(newest)

@@ -234,13 +234,25 @@ final class Reconstructor: @unchecked Sendable {
         // A damaged copy can only be replaced at its own time or later.
         let timestamp = max(
             sealedAt ?? Fragment.dataTimestamp(index: index), Timestamp(rawValue: subject.own.timestamp))
-        let outcome = rebuilds.run { [self] in
-            FragmentRebuild(
-                subject.key, index: index, timestamp: timestamp, scheme: subject.placement.scheme, from: sources,
-                to: subject.log, server: server, on: eventLoop
-            ).start()
-        }
-        return outcome ?? failed(.busy, "too many fragments wait to be rebuilt")
+        let (head, length, data) = (sources[0].head, sources[0].length, Fragment.dataTimestamp(index: index))
+        return subject.log.workers.run(on: eventLoop, inBackground: false) { [log = subject.log, key = subject.key] in
+            log.twin(of: key, head: head, dataTimestamp: data, length: length)
+        }.assumeIsolated().flatMap { [self] twin -> EventLoopFuture<Outcome> in
+            if let twin {
+                return write(
+                    .restore(
+                        subject.key, timestamp: timestamp.rawValue, dataTimestamp: data.rawValue, metadata: head,
+                        body: twin),
+                    to: subject.log)
+            }
+            let outcome = rebuilds.run { [self] in
+                FragmentRebuild(
+                    subject.key, index: index, timestamp: timestamp, scheme: subject.placement.scheme, from: sources,
+                    to: subject.log, server: server, on: eventLoop
+                ).start()
+            }
+            return outcome ?? failed(.busy, "too many fragments wait to be rebuilt")
+        }.nonisolated()
     }
 
     /// Devices that miss this get the tombstone from the others.

@@ -50,6 +50,11 @@ extension ObjectServer {
 
     private func send(_ read: ReadBody, of body: OpenBody, at place: Int, call: ServerCall) {
         let reader = body.reader
+        if read.length >= OpenBody.shortestUncopied, body.isNext(place), let outlet = read.outlet ?? call.outlet,
+            reader.send(offset: read.offset, length: read.length, to: outlet)
+        {
+            return body.end(place, read.outlet == nil ? nil : .accepted(bytes: read.length), call)
+        }
         do throws(DeviceLogError) {
             body.end(place, .body(try reader.read(offset: read.offset, length: read.length, mayBlock: false)), call)
         } catch .wouldBlock {
@@ -132,7 +137,12 @@ final class OpenBody {
     /// Pieces that may be asked for before the first is answered.
     static let maximumOutstanding = 16
 
+    /// Shorter pieces are cheaper to copy than to send from the page cache.
+    static let shortestUncopied = 128 << 10
+
     var outstanding: Int { begun - answered }
+
+    func isNext(_ place: Int) -> Bool { place == answered }
 
     init(reader: BlobReader, of log: DeviceLog) { (self.reader, self.log) = (reader, log) }
 
@@ -143,13 +153,15 @@ final class OpenBody {
     }
 
     /// The answer to the message at this place.
-    func end(_ place: Int, _ reply: StorageReply, _ call: ServerCall) {
+    ///
+    /// - Parameter reply: `nil` if the call's outlet has sent it.
+    func end(_ place: Int, _ reply: StorageReply?, _ call: ServerCall) {
         guard place == answered else {
             waiting[place] = reply
             return
         }
         answered += 1
-        call.reply(reply)
+        if let reply { call.reply(reply) }
         while let next = waiting.removeValue(forKey: answered) {
             answered += 1
             call.reply(next)

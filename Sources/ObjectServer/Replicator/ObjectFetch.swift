@@ -81,7 +81,12 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
                 object.dataTimestamp = renewal.at
             }
             self.object = object
-            if let body = object.body { submit(.inline(body)) } else { stage(object) }
+            if let body = object.body { return submit(.inline(body)) }
+            run { [log, key, object] in
+                log.twin(of: key, head: object.head, dataTimestamp: object.dataTimestamp, length: object.bodyLength)
+            } then: { [self, object] twin in
+                if let twin { submit(twin) } else { stage(object) }
+            }
         case .body(let bytes):
             server.shares.admit(bytes: bytes.readableBytes, on: eventLoop) { [self] in
                 if !isOver { append(bytes) }

@@ -247,9 +247,11 @@ extension ObjectFetcher {
             case .void(let void):
                 // A deletion that a replicator brought says nothing of its name, but what it is written against does.
                 let head = try ObjectHead(decoding: void.head)
-                guard let target = rowTarget(head) else { return nil }
-                row = PendingUpdate(
-                    PutRow(TableRow(removed: head.object, policy: key.policy, timestamp: timestamp), to: target))
+                row = rowTarget(head).map {
+                    PendingUpdate(PutRow(TableRow(removed: head.object, policy: key.policy, timestamp: timestamp), to: $0))
+                }
+                // A link has no row.
+                guard row != nil || head.account.isEmpty else { return nil }
             case .givenUp:
                 row = try log.tombstoneMetadata(key).flatMap { metadata in
                     guard metadata.readableBytes > 0 else { return nil }

@@ -29,6 +29,8 @@ final class ObjectFetcher: @unchecked Sendable {
     let reconstructor: Reconstructor?
     /// What is on its way, and what becomes of it.
     private var underWay: [Place: Running] = [:]
+    /// The latest fetch among those whose hashes have the same first half.
+    private var lastOfFamily: [Place: EventLoopFuture<ObjectFetch.Outcome>] = [:]
     /// Each device has its own, so that a slow one holds up no other.
     private var gates: [UInt16: Gates] = [:]
     /// Since the start.
@@ -94,14 +96,19 @@ final class ObjectFetcher: @unchecked Sendable {
             return failed(.noDevice, "device \(device) is not on this node")
         }
         let gates = gates(of: device, log)
+        // Links come one after the other, so that they can share the file of the first again.
+        let family = Place(device: device, key: ObjectKey(policy: policy, hash: PathHash(high: version.hash.high, low: 0)))
+        let before = lastOfFamily[family] ?? eventLoop.makeSucceededFuture(.nothing)
         let fetch = (Fragment.isSpace(policy) ? gates.fragments : gates.singles).run { [self] in
-            start(version, place, log, source, reserveAccess)
+            before.flatMap { [self] _ in start(version, place, log, source, reserveAccess) }
         }
         guard let fetch else { return failed(.busy, "too many fetches wait") }
         let outcome = fetch.flatMapErrorThrowing { _ in .failed(StorageFailure(.closing)) }
         underWay[place] = Running(version: version, source: source, outcome: outcome)
-        outcome.whenSuccess { [self] outcome in
+        lastOfFamily[family] = outcome
+        outcome.whenSuccess { [self, future = outcome] outcome in
             underWay[place] = nil
+            if lastOfFamily[family] === future { lastOfFamily[family] = nil }
             if case .stored(let bytes) = outcome { count(bytes) }
         }
         return outcome

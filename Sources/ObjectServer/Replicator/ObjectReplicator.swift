@@ -61,6 +61,7 @@ package final class ObjectReplicator: @unchecked Sendable {
     private let damage: DamageRepair
     private let fragments: FragmentSettings?
     private let fragmentScan: FragmentScan
+    private let linkSweep: LinkSweep?
     private var paces: [UInt16: ClientPace] = [:]
     private let lanes: DeviceLanes
     private var current = Figures()
@@ -103,6 +104,7 @@ package final class ObjectReplicator: @unchecked Sendable {
             reconstructor: fragments.map { Reconstructor(server, settings: $0, now: now, on: eventLoop) }, on: eventLoop)
         self.fragments = fragments
         fragmentScan = FragmentScan(fetcher, control: control)
+        linkSweep = fragments.map { LinkSweep(server, settings: $0, now: now, on: eventLoop) }
         reclaim = TombstoneReclaim(server, settling: reclaimAfter, now: now, on: eventLoop)
         damage = DamageRepair(fetcher, settling: reclaimAfter, logger: logger, rings: rings)
     }
@@ -175,6 +177,9 @@ package final class ObjectReplicator: @unchecked Sendable {
                     damage.retry(damaged[device] ?? [], policy: policy, on: device)
                 }.nonisolated().flatMap { [self] in
                     scanFragments(device, log, space: policy)
+                }.flatMap { [self] in
+                    guard let linkSweep, control.timeToNextStep() == nil else { return eventLoop.makeSucceededVoidFuture() }
+                    return linkSweep.run(device, log, keys: policy, ring)
                 }.flatMap { [self] in
                     guard reclaim.isDue(device, log, policy: policy) else { return eventLoop.makeSucceededVoidFuture() }
                     return reclaim.run(

@@ -179,6 +179,17 @@ class S3ObjectCopy: ObjectCopy {
         bytes.withUnsafeReadableBytes { running?.update($0) }
     }
 
+    override func adopt(_ object: ObjectHead) -> Bool {
+        if let algorithm {
+            let stored = object.object.starts(with: UploadName.parts) ? object.contentType : object.item(S3Item.checksum)
+            guard let known = stored.flatMap({ ObjectChecksum(stored: $0) }), known.algorithm == algorithm, known.isFullObject
+            else { return false }
+            checksum = known
+        }
+        size = object.size
+        return true
+    }
+
     override func amended(_ metadata: ObjectMetadata) -> ObjectMetadata {
         var metadata = metadata
         if let checksum { metadata.set(checksum) }

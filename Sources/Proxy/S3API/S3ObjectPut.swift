@@ -50,6 +50,12 @@ class S3ObjectPut: ObjectPut {
                     S3Error.Detail("MaxSizeAllowed", "\(Self.largest)".utf8),
                 ])
         }
+        // Alone, a body is hashed sooner by two threads.
+        if case .known(let bytes) = payload.length, bytes > loop.limits.inlineBody, loop.digestLanes.takesSHA256,
+            loop.digestLanes.openBodies > 1, payload.deferHash()
+        {
+            digest = BodyDigest(withSHA256: true)
+        }
         self.payload = payload
         return payload
     }
@@ -90,6 +96,7 @@ class S3ObjectPut: ObjectPut {
 
     override func accepts(_ etag: [UInt8]) -> Bool {
         do throws(S3Error) {
+            if let digest { try payload?.check(sha256: digest.sha256 ?? []) }
             try payload?.description.check(md5: etag)
             return true
         } catch {

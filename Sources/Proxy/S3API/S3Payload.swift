@@ -38,6 +38,11 @@ final class S3Payload {
     /// Whether the sender has said what the body is.
     var hasChecksum: Bool { description.md5 != nil || description.algorithm != nil }
 
+    /// See `BodyCheck.deferHash`.
+    func deferHash() -> Bool { check.deferHash() }
+
+    func check(sha256: [UInt8]) throws(S3Error) { try check.check(sha256: sha256) }
+
     /// Takes a piece of the body as it came.
     ///
     /// - Parameter body: is given what is in it.

@@ -147,7 +147,7 @@ final class S3PartPut: S3ObjectPut {
             let given = try givenEncryption(head)
             findUpload { [self] id, upload, target in
                 do throws(S3Error) {
-                    var part = target.beside(newPart(number, of: id, upload))
+                    var part = target.beside(try newPart(number, of: id, upload))
                     encryption = try partEncryption(of: upload, given)
                     part.encryption = encryption
                     let length = try takeBody(for: upload)
@@ -199,8 +199,12 @@ final class S3PartPut: S3ObjectPut {
 
 extension ObjectRequest {
     /// A name for a part, in the storage class that was named when the upload began.
-    fileprivate func newPart(_ number: Int, of id: [UInt8], _ upload: ObjectHead) -> [UInt8] {
-        UploadName.part(number, of: id, in: StoredType(upload.contentType).policy, attempt: loop.timestamps.next())
+    fileprivate func newPart(_ number: Int, of id: [UInt8], _ upload: ObjectHead) throws(S3Error) -> [UInt8] {
+        let policy = StoredType(upload.contentType).policy
+        guard policy.map(loop.cluster.takesObjects) ?? true else {
+            throw S3Error(.invalidStorageClass, "The storage class of this upload has been removed.")
+        }
+        return UploadName.part(number, of: id, in: policy, attempt: loop.timestamps.next())
     }
 
     /// Parts are encrypted as was said when the upload began. Who has the key himself sends it with each.
@@ -232,7 +236,7 @@ final class S3PartCopy: S3ObjectCopy {
             findUpload { [self] id, upload, _ in
                 do throws(S3Error) {
                     encryption = try partEncryption(of: upload, given)
-                    part = newPart(number, of: id, upload)
+                    part = try newPart(number, of: id, upload)
                     algorithm = upload.checksumKind?.algorithm
                     start()
                 } catch {

@@ -14,7 +14,8 @@ package struct BodyCheck {
     private let algorithm: ChecksumAlgorithm?
     private var checksum: RunningChecksum?
     /// Where a hash is promised that is not the checksum anyway.
-    private let hash: RunningDigest?
+    private var hash: RunningDigest?
+    private var isHashDeferred = false
 
     /// - Parameter defaultAlgorithm: for clients that ask for no checksum; nil if then there shall be none.
     package init(_ description: BodyDescription, defaultAlgorithm: ChecksumAlgorithm?) {
@@ -32,6 +33,21 @@ package struct BodyCheck {
     /// Whether anything has to be computed.
     package var isNeeded: Bool { checksum != nil || hash != nil }
 
+    /// Leaves the payload's SHA-256 to the caller, who has to `check` it. False if none is computed for its own sake.
+    package mutating func deferHash() -> Bool {
+        isHashDeferred = hash.take() != nil
+        return isHashDeferred
+    }
+
+    /// - Parameter sha256: of the body, unless this has computed it.
+    /// - Throws: `XAmzContentSHA256Mismatch`.
+    package func check(sha256: [UInt8]?) throws(S3Error) {
+        guard case .sha256(let promised) = payload, let computed = contradiction(of: promised, sha256) else { return }
+        throw S3Error(
+            .xAmzContentSHA256Mismatch,
+            details: [.init("ClientComputedContentSHA256", promised), .init("S3ComputedContentSHA256", computed)])
+    }
+
     package mutating func update(_ piece: ByteBuffer) {
         piece.withUnsafeReadableBytes { bytes in
             checksum?.update(bytes)
@@ -44,13 +60,7 @@ package struct BodyCheck {
     /// - Throws: `XAmzContentSHA256Mismatch` or `BadDigest`.
     package func finish(trailer: Checksum?) throws(S3Error) -> Checksum? {
         let value = checksum?.finish()
-        if case .sha256(let promised) = payload, let computed = contradiction(of: promised, value) {
-            throw S3Error(
-                .xAmzContentSHA256Mismatch,
-                details: [
-                    .init("ClientComputedContentSHA256", promised), .init("S3ComputedContentSHA256", computed),
-                ])
-        }
+        if !isHashDeferred { try check(sha256: value) }
         guard let algorithm, let value else { return nil }
         let computed = Checksum(algorithm, value)
         if let expected = promised ?? trailer, expected != computed {

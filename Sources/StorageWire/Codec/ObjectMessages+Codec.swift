@@ -114,6 +114,24 @@ extension ReadRange {
     }
 }
 
+extension LinkObject {
+    func encode(into buffer: inout ByteBuffer) {
+        buffer.write(address)
+        buffer.write(timestamp)
+        buffer.writeInteger(source)
+        buffer.write(base)
+        buffer.writeSlice(head)
+    }
+
+    init(from reader: inout WireReader) throws(WireError) {
+        address = try reader.objectAddress()
+        timestamp = try reader.timestamp()
+        source = try reader.integer()
+        base = try reader.timestamp()
+        head = try reader.slice()
+    }
+}
+
 extension ReadBody {
     func encode(into buffer: inout ByteBuffer) {
         buffer.writeInteger(offset)

@@ -45,6 +45,7 @@ extension StorageRequest {
         case savings = 48
         case readRange = 49
         case clock = 50
+        case linkObject = 52
     }
 
     private var kind: Kind {
@@ -56,6 +57,7 @@ extension StorageRequest {
         case .readObject: .readObject
         case .readBody: .readBody
         case .readRange: .readRange
+        case .linkObject: .linkObject
         case .deleteObject: .deleteObject
         case .updateObject: .updateObject
         case .putRow: .putRow
@@ -96,6 +98,7 @@ extension StorageRequest {
         case .readObject(let message): message.encode(into: &buffer)
         case .readBody(let message): message.encode(into: &buffer)
         case .readRange(let message): message.encode(into: &buffer)
+        case .linkObject(let message): message.encode(into: &buffer)
         case .deleteObject(let message): message.encode(into: &buffer)
         case .updateObject(let message): message.encode(into: &buffer)
         case .putRow(let message): message.encode(into: &buffer)
@@ -138,6 +141,7 @@ extension StorageRequest {
         case .commitUpload: self = .commitUpload(try CommitUpload(from: &reader))
         case .readObject: self = .readObject(try ReadObject(from: &reader))
         case .readRange: self = .readRange(try ReadRange(from: &reader))
+        case .linkObject: self = .linkObject(try LinkObject(from: &reader))
         case .readBody: self = .readBody(try ReadBody(from: &reader))
         case .deleteObject: self = .deleteObject(try DeleteObject(from: &reader))
         case .updateObject: self = .updateObject(try UpdateObject(from: &reader))

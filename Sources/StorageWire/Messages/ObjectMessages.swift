@@ -1,3 +1,4 @@
+package import Daemon
 package import NIOCore
 package import Ring
 
@@ -144,6 +145,8 @@ package struct ReadBody: Sendable {
     package static let maximumLength = 1 << 20
     package var offset: Int64
     package var length: Int
+    /// Where a device of this process may send the bytes itself. The reply is `accepted` then. It is not encoded.
+    package var outlet: (any CachedBytesOutlet)?
 
     package init(offset: Int64, length: Int) {
         self.offset = offset
@@ -163,6 +166,25 @@ package struct ReadRange: Sendable {
         self.address = address
         self.offset = offset
         self.length = length
+    }
+}
+
+/// Makes a new object with the body of another one of the same partition, without copying it (decision 62).
+package struct LinkObject: Sendable {
+    package var address: ObjectAddress
+    package var timestamp: Timestamp
+    /// The low half of the other object's hash. The high half is that of `address`.
+    package var source: UInt64
+    /// The time that its body must have; `never` for any.
+    package var base: Timestamp
+    package var head: ByteBuffer
+
+    package init(address: ObjectAddress, timestamp: Timestamp, source: UInt64, base: Timestamp, head: ByteBuffer) {
+        self.address = address
+        self.timestamp = timestamp
+        self.source = source
+        self.base = base
+        self.head = head
     }
 }
 

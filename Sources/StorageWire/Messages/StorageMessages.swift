@@ -13,6 +13,7 @@ package enum StorageRequest: Sendable {
     /// Only on a call that `readObject` began and that was answered with an object without its body.
     case readBody(ReadBody)
     case readRange(ReadRange)
+    case linkObject(LinkObject)
     case deleteObject(DeleteObject)
     case updateObject(UpdateObject)
     case reserveObject(ReserveObject)

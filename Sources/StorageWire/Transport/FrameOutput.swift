@@ -51,6 +51,26 @@ struct FrameOutput {
         return true
     }
 
+    /// What comes before the bytes in the frame of a `body` reply.
+    static func head(_ header: FrameHeader, ofBody body: UnsafeRawBufferPointer) -> ByteBuffer {
+        var head = ByteBuffer(repeating: 0, count: FrameHeader.size)
+        _ = StorageReply.body(ByteBuffer()).encode(into: &head)
+        var checksum = CRC32C()
+        head.withUnsafeReadableBytes { checksum.update(UnsafeRawBufferPointer(rebasing: $0[FrameHeader.size...])) }
+        checksum.update(body)
+        var header = header
+        header.payloadLength = head.readableBytes - FrameHeader.size + body.count
+        header.payloadChecksum = checksum.value
+        header.set(in: &head, at: 0)
+        return head
+    }
+
+    /// Appends what the socket did not take of a frame. Nothing else may wait.
+    mutating func append(restOfFrame rest: ByteBuffer) {
+        sealed.append(rest)
+        byteCount += rest.readableBytes
+    }
+
     /// The next bytes to write, `nil` when nothing waits.
     mutating func next() -> ByteBuffer? {
         let buffer: ByteBuffer

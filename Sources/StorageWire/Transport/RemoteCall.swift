@@ -69,7 +69,7 @@ extension StorageRequest {
         case .openUpload: true
         case .readObject(let message): message.wanted == .body
         case .putObject, .chunk, .commitUpload, .readBody, .deleteObject, .updateObject, .putRow, .updateTable,
-            .readRange,
+            .readRange, .linkObject,
             .deleteTable, .deleteAccount, .readTable, .listTable, .status, .workers, .setWorker, .verifyObject,
             .replication, .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap, .program, .users,
             .reserveObject, .restoreTable, .identity, .savings, .clock:

@@ -1,3 +1,4 @@
+import Daemon
 import Logging
 import NIOCore
 
@@ -100,6 +101,15 @@ final class ServerConnection: WireConnectionOwner {
         if isLast { finishIfDrained() }
     }
 
+    fileprivate func prepareToSend() -> Bool { connection?.prepareToSend() ?? false }
+
+    /// The call has an open body, and so goes on.
+    fileprivate func reply(_ bytes: CachedBytes, on call: RemoteServerCall) {
+        guard call.unanswered > 0 else { return }
+        call.unanswered -= 1
+        connection?.send(bytes, FrameHeader(kind: .reply, call: call.id))
+    }
+
     private func refuse(_ id: UInt32, _ failure: StorageFailure) {
         _ = connection?.send(StorageReply.failed(failure), FrameHeader(kind: .reply, flags: .last, call: id))
     }
@@ -144,7 +154,7 @@ extension StorageFailure {
 }
 
 /// A call that came over a connection.
-private final class RemoteServerCall: ServerCall, @unchecked Sendable {
+private final class RemoteServerCall: ServerCall, CachedBytesOutlet, @unchecked Sendable {
     let id: UInt32
     private let mayContinue: Bool
     private var connection: ServerConnection?
@@ -163,6 +173,12 @@ private final class RemoteServerCall: ServerCall, @unchecked Sendable {
     override func reply(_ reply: StorageReply) {
         connection?.reply(reply, on: self)
     }
+
+    override var outlet: (any CachedBytesOutlet)? { self }
+
+    func prepareToSend() -> Bool { connection?.prepareToSend() ?? false }
+
+    func send(_ bytes: CachedBytes) { connection?.reply(bytes, on: self) }
 
     /// Whether the caller may go on with the call: the handler keeps something for it, or the answer invites further messages.
     func staysOpen(after reply: StorageReply) -> Bool {

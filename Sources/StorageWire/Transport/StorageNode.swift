@@ -1,3 +1,4 @@
+package import Daemon
 package import NIOCore
 
 /// Another node, or this one: where storage requests go. In process and over TCP the same messages and the same rules.
@@ -19,7 +20,10 @@ extension StorageNode {
     ) -> EventLoopFuture<StorageReply> {
         let promise = eventLoop.makePromise(of: StorageReply.self)
         let receiver = OneReply(promise)
-        call(request, deadline: eventLoop.now + time, on: eventLoop, receiver: receiver, tag: 0)
+        let call = call(request, deadline: eventLoop.now + time, on: eventLoop, receiver: receiver, tag: 0)
+        if request.mayContinue {
+            promise.futureResult.assumeIsolated().whenSuccess { if $0.invitesMore { call.end() } }
+        }
         // Only links enforce deadlines, and a device of this process can hang too.
         if self is LocalNode, !receiver.hasReply {
             receiver.timeout = eventLoop.scheduleTask(in: time) { promise.succeed(.failed(StorageFailure(.deadline))) }
@@ -95,6 +99,9 @@ package class ServerCall: @unchecked Sendable {
         self.eventLoop = eventLoop
         self.deadline = deadline
     }
+
+    /// Sends the bytes that it is given as a `body` reply. `nil` where the transport cannot do that.
+    package var outlet: (any CachedBytesOutlet)? { nil }
 
     /// Answers the oldest unanswered message of the call. On the event loop only; after the end it does nothing.
     package func reply(_ reply: StorageReply) {

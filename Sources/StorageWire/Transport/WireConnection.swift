@@ -1,3 +1,5 @@
+import Daemon
+import Glibc
 import NIOCore
 
 /// What one end does with a connection: `RemoteLink` calls over it, `ServerConnection` answers.
@@ -42,6 +44,9 @@ final class WireConnection: ChannelInboundHandler {
     private var isPaused = false
     private var isFlushScheduled = false
     private var isFinishing = false
+    /// Of a connection without TLS; valid only while the channel is active.
+    private var clearSocket: CInt?
+    private var hasLookedForSocket = false
     /// Grows with each sign of life of the peer.
     private(set) var signs: UInt = 0
     private var signsSeen: UInt = 0
@@ -83,6 +88,34 @@ final class WireConnection: ChannelInboundHandler {
         guard output.append(reply, header, maximumReply: limits.maximumReply) else { return false }
         appended()
         return true
+    }
+
+    /// Sends what waits. Returns whether the next bytes can then be written to the socket itself.
+    func prepareToSend() -> Bool {
+        guard isEstablished, reason == nil, !isPaused, !isFinishing, let context else { return false }
+        if !hasLookedForSocket {
+            hasLookedForSocket = true
+            let pipeline = context.pipeline.syncOperations
+            let isClear = (try? pipeline.context(handlerType: TLSHandler.self)) == nil
+            clearSocket = isClear ? try? pipeline.withUnsafeTransportIfAvailable(of: CInt.self) { $0 } : nil
+        }
+        guard clearSocket != nil else { return false }
+        flush()
+        return context.channel.isActive && output.byteCount == 0
+            && (try? context.channel.syncOptions?.getOption(.bufferedWritableBytes)) == 0
+    }
+
+    /// Sends a `body` reply from the page cache, right after `prepareToSend`.
+    func send(_ body: CachedBytes, _ header: FrameHeader) {
+        guard let socket = clearSocket else { return }
+        var head = FrameOutput.head(header, ofBody: body.bytes)
+        head.readWithUnsafeReadableBytes { max(0, Glibc.send(socket, $0.baseAddress, $0.count, Int32(MSG_MORE))) }
+        let rest = head.readableBytes == 0 ? body.send(to: socket) : body.bytes
+        guard !rest.isEmpty else { return }
+        // The frame's checksum also covers this copy.
+        head.writeBytes(rest)
+        output.append(restOfFrame: head)
+        appended()
     }
 
     private func appended() {

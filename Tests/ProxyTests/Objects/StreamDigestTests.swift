@@ -1,6 +1,7 @@
 import Access
 import Daemon
 import NIOCore
+import S3Protocol
 import Synchronization
 import Testing
 
@@ -33,6 +34,23 @@ struct StreamDigestTests {
         }
         for await _ in whole {}
         #expect(digest.finish() == BodyDigest.md5(ByteBuffer(bytes: body)), "seed \(seed)")
+    }
+
+    @Test("has the SHA-256 of bodies that share lanes", arguments: 1...8)
+    func sha256InLanes(count: Int) {
+        var random = SeededGenerator(seed: UInt64(count))
+        let digests = (0..<count).map { BodyDigest(withSHA256: $0 != 5) }
+        var expected = digests.map { _ in RunningChecksum(.sha256) }
+        func piece(_ length: Int, of index: Int) -> ByteBuffer {
+            let bytes = (0..<length).map { _ in UInt8.random(in: 0...255, using: &random) }
+            bytes.withUnsafeBytes { expected[index].update($0) }
+            return ByteBuffer(bytes: bytes)
+        }
+        for length in [0, 1, 55, 56, 63, 64, 65, 1000, 4096] {
+            BodyDigest.update(digests, with: digests.indices.map { piece(length, of: $0) }, length: length)
+            for index in digests.indices { digests[index].update(piece(Int.random(in: 0...130, using: &random), of: index)) }
+        }
+        for index in digests.indices { #expect(digests[index].sha256 == (index == 5 ? nil : expected[index].finish())) }
     }
 
     @Test("is right for each of many bodies that share lanes", arguments: [2, 3, 8, 21])

@@ -293,7 +293,7 @@ private final class BothServers: StorageHandler {
     func handle(_ request: StorageRequest, call: ServerCall) {
         switch request {
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
-            .readRange,
+            .readRange, .linkObject,
             .reserveObject, .verifyObject, .replication(.digests), .replication(.versions), .replication(.fetch),
             .replication(.objects), .replication(.range), .replication(.passes), .replication(.reclaim),
             .replication(.walk):

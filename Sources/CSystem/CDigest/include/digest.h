@@ -42,3 +42,21 @@ void md5_end(MD5State state, uint8_t *digest);
 ///
 /// Source: NVM Express NVM Command Set Specification 1.0, 5.2.1.3.4.
 uint64_t crc64_nvme(uint64_t checksum, const uint8_t *bytes, size_t length);
+
+/// A SHA-256 under way.
+typedef struct {
+    uint32_t words[8];
+    uint64_t length;
+    uint8_t rest[64];
+} SHA256State;
+
+SHA256State sha256_begin(void);
+
+/// Adds `length` bytes of its own to each of up to `MD5_STREAMS` messages. Three or more are hashed in vector lanes.
+void sha256_add_to_each(int count, SHA256State *states, const uint8_t *const *bytes, size_t length);
+
+/// The 32 bytes of a message that ends here.
+void sha256_end(SHA256State state, uint8_t *digest);
+
+/// Whether lanes are faster on this processor than one message after the other: it has AVX2 and no SHA instructions.
+int sha256_lanes_pay(void);

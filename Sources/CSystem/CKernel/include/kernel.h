@@ -63,3 +63,21 @@ void kernel_name_thread(const char *name);
 
 /// The calling thread does not interrupt others when it wakes up (SCHED_BATCH).
 void kernel_wait_for_turn(void);
+
+/// Whether all pages of a range of a mapped file are in the page cache (mincore).
+int kernel_is_cached(const void *start, size_t length);
+
+/// Until `kernel_end_guard`, a page of this mapped range that the calling thread cannot read turns into zeros, instead of
+/// ending the process with SIGBUS.
+void kernel_begin_guard(const void *start, size_t length);
+
+/// How often that has happened in any thread.
+unsigned long kernel_guarded_faults(void);
+
+void kernel_end_guard(void);
+
+/// Drops a file's pages from the page cache. Returns whether none is left: a socket may still be sending some.
+int kernel_drop_cache(int fd, off_t length);
+
+/// Sends as much of a file's range as a non-blocking socket takes now (sendfile). Returns 0 after an error.
+size_t kernel_send_file(int socket, int fd, off_t offset, size_t count);

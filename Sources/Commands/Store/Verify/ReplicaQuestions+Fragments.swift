@@ -20,16 +20,7 @@ extension ReplicaQuestions {
             let address = ObjectAddress(device: device, policy: UInt8(policy), hash: hash)
             return .readObject(ReadObject(address: address, wanted: .body, isOwn: true))
         }
-        var (newest, body) = (Timestamp.never, FragmentedBody?.none)
-        for reply in replies {
-            switch reply {
-            case .object(let record) where record.dataTimestamp > newest:
-                (newest, body) = (record.dataTimestamp, FragmentedBody(of: record))
-            case .tombstone(let timestamp) where timestamp >= newest: (newest, body) = (timestamp, nil)
-            default: continue
-            }
-        }
-        guard let body else { return [] }
+        guard let body = Self.newest(replies).flatMap(FragmentedBody.init(of:)) else { return [] }
         let devices = placement.primaries(of: hash).compactMap { placement.ring.devices[Int($0)] }
         let space = Fragment.space(of: UInt8(policy))
         let states = try ask(devices) { device in
@@ -50,10 +41,10 @@ extension ReplicaQuestions {
     }
 
     /// Two devices may have each other's fragments after ring changes, which does no harm.
-    private static func verdict(_ replies: [StorageReply], _ index: Int) -> CopyVerdict {
+    static func verdict(_ replies: [StorageReply], _ index: Int, isFragment: Bool = true) -> CopyVerdict {
         switch replies[index] {
         case .verified, .object:
-            replies.map(dataTimestamp).contains(Fragment.dataTimestamp(index: index)) ? .ok : .missing
+            !isFragment || replies.map(dataTimestamp).contains(Fragment.dataTimestamp(index: index)) ? .ok : .missing
         case .absent, .tombstone: .missing
         case .failed(let failure) where failure.reason == .corrupt: .damaged
         default: .unreachable

@@ -54,9 +54,10 @@ package struct Verification {
             return false
         }
         let fragments = try questions.fragments(of: hash, policy: policy, verifying: true)
+        let links = try questions.links(of: hash, policy: policy, records: replies, verifying: true)
         report.add(
-            Self.text(account, container, object), devices + fragments.map(\.device),
-            verdicts + fragments.map(\.verdict), fragments: fragments.count)
+            Self.text(account, container, object), devices + links.map(\.device) + fragments.map(\.device),
+            verdicts + links.map(\.verdict) + fragments.map(\.verdict), fragments: fragments.count)
         return true
     }
 

@@ -1,4 +1,5 @@
-import HTTPServer
+package import Daemon
+package import HTTPServer
 import NIOCore
 
 /// Sends a body that is put together from bytes at hand and ranges of an object, at the pace of the client.
@@ -114,5 +115,16 @@ final class BodySender {
         let onEnd = onEnd
         self.onEnd = nil
         onEnd?(whole)
+    }
+}
+
+extension HTTPExchange: CachedBytesOutlet {
+    package func prepareToSend() -> Bool { prepareDirectWrite() }
+
+    package func send(_ bytes: CachedBytes) {
+        writeDirectly(count: bytes.bytes.count) { socket in
+            let rest = ByteBuffer(bytes: socket.map(bytes.send) ?? bytes.bytes)
+            return bytes.isIntact ? rest : nil
+        }
     }
 }

@@ -1,5 +1,6 @@
 import S3Protocol
 import Access
+import Daemon
 import HTTPServer
 import NIOCore
 import StorageWire
@@ -12,6 +13,8 @@ class ObjectCopy: ObjectRequest {
     private var stream: (any BodyStream)?
     /// Behind a symbolic link.
     private var linked: LinkedRead?
+    /// Whether `note` has had all bytes, or need not have them.
+    private var isNoted = false
     private(set) var source: (name: ObjectName, object: ObjectHead, timestamp: Timestamp)?
 
     override func disconnected(_ reason: DisconnectReason) {
@@ -144,6 +147,9 @@ class ObjectCopy: ObjectRequest {
     /// Is shown the bytes of the copy, in order.
     func note(_ bytes: ByteBuffer) {}
 
+    /// Takes over what `note` would compute from a stored object with the same bytes. False if that does not tell.
+    func adopt(_ object: ObjectHead) -> Bool { true }
+
     /// The metadata with what is only known when all of them have gone by.
     func amended(_ metadata: ObjectMetadata) -> ObjectMetadata { metadata }
 
@@ -174,41 +180,108 @@ class ObjectCopy: ObjectRequest {
             var metadata = try metadata(of: object, keepsManifest: keepsManifest)
             if range != nil { metadata.removeChecksum() }
             admit(Int64(clamping: size ?? 0), to: target) { [self] in
-                upload(view, reply, range, size, metadata, to: target)
+                let whole = Int64(0)..<(view.size.map { Int64(clamping: $0) } ?? Int64.max)
+                var place = place(target)
+                place.creation = .copy
+                let job = Job(
+                    view: view, reply: reply, range: range.map { Int64($0.lowerBound)..<Int64($0.upperBound) } ?? whole,
+                    metadata: metadata, place: place)
+                findSources(job, object) { [self] sources in
+                    guard read != nil else { return }
+                    guard let sources, sources.suit(place.encryption, customerKey: customerKey) else {
+                        return copyBytes(job, into: beginUpload(job))
+                    }
+                    share(sources, job)
+                }
             }
         } catch {
             stop(error)
         }
     }
 
-    private func upload(
-        _ view: ObjectView, _ reply: ObjectReply, _ range: Range<UInt64>?, _ size: UInt64?, _ metadata: ObjectMetadata,
-        to target: ObjectTarget
-    ) {
-        var place = place(target)
-        place.creation = .copy
+    /// What is copied, and where to.
+    private struct Job {
+        let view: ObjectView
+        let reply: ObjectReply
+        let range: Range<Int64>
+        let metadata: ObjectMetadata
+        let place: ObjectTarget
+    }
+
+    /// - Parameter lock: of bytes that are encrypted already.
+    private func beginUpload(_ job: Job, lock: [UInt8]? = nil) -> ObjectUpload {
+        var place = job.place
+        if lock != nil { place.encryption = nil }
         let upload = ObjectUpload.make(
-            loop, place, metadata, condition: condition, expectedLength: size.map { Int64(clamping: $0) } ?? -1,
-            amend: { [self] in amended($0) },
+            loop, place, job.metadata, condition: condition,
+            expectedLength: job.view.size == nil ? -1 : Int64(job.range.count),
+            amend: { [self] metadata in
+                var metadata = amended(metadata)
+                if let lock { metadata.items.set(MetadataItem(name: S3Item.encryption, value: lock)) }
+                return metadata
+            },
             completion: { [self] outcome, version in
                 versionID = version?.text
                 answer(outcome)
             })
         self.upload = upload
-        if case .own = view.body, let body = reply.body {
-            let start = body.readerIndex + Int(range?.lowerBound ?? 0)
-            let bytes = body.getSlice(at: start, length: Int(size ?? 0)) ?? ByteBuffer()
+        return upload
+    }
+
+    private func copyBytes(_ job: Job, into upload: ObjectUpload) {
+        if case .own = job.view.body, let body = job.reply.body {
+            let start = body.readerIndex + Int(job.range.lowerBound)
+            let bytes = body.getSlice(at: start, length: job.range.count) ?? ByteBuffer()
             note(bytes)
             upload.write(bytes)
             return upload.finish()
         }
-        let whole = Int64(0)..<(view.size.map { Int64(clamping: $0) } ?? Int64.max)
-        let wanted = range.map { Int64($0.lowerBound)..<Int64($0.upperBound) } ?? whole
-        send(view, reply, wanted, into: upload)
+        upload.onPause = { [self] paused in
+            if paused { stream?.pause() } else { stream?.resume() }
+        }
+        pull(job, onChunk: upload.write, then: upload.finish)
     }
 
-    private func send(_ view: ObjectView, _ reply: ObjectReply, _ range: Range<Int64>, into upload: ObjectUpload) {
+    // MARK: Sharing
+
+    private func findSources(_ job: Job, _ object: ObjectHead, then: @escaping (CopySources?) -> Void) {
+        guard let read, job.place.mayShareBodies, job.view.size != nil, job.range.count > loop.limits.inlineBody,
+            job.metadata.policy == nil, job.place.policy == StoredType(object.contentType).policy ?? read.storedPolicy
+        else { return then(nil) }
+        // That is how an object from before compression was turned on gets compressed.
+        let isOntoItself = source?.name.container == job.place.container && source?.name.object == job.place.object
+        guard !(isOntoItself && job.place.compresses) else { return then(nil) }
+        switch job.view.body {
+        case .own where job.range.count == object.size && job.reply.body == nil:
+            then(CopySources(object, job.reply, read))
+        case .segments(let segments):
+            guard let upload = job.view.upload else { return then(nil) }
+            CopySources.parts(loop, segments(), of: upload, beside: read.target, range: job.range, then: then)
+        case .own, .text: then(nil)
+        }
+    }
+
+    private func share(_ sources: CopySources, _ job: Job) {
+        let lock = sources.objects[0].item(S3Item.encryption)
+        let upload = beginUpload(job, lock: lock)
+        func link(etag: [UInt8]) {
+            isNoted = true
+            upload.share(sources.bodies, etag: etag) { [self] in
+                if lock != nil { upload.cancel() }
+                copyBytes(job, into: lock == nil ? upload : beginUpload(job))
+            }
+        }
+        if sources.objects.count == 1, adopt(sources.objects[0]) { return link(etag: sources.objects[0].etag) }
+        // The copy's ETag and checksum are those of all its bytes, which have to be read for that.
+        let hash = BodyHash(loop) { [weak self] paused in
+            if paused { self?.stream?.pause() } else { self?.stream?.resume() }
+        }
+        pull(job, onChunk: hash.add) { [self] in hash.finish { [self] in if read != nil { link(etag: $0) } } }
+    }
+
+    private func pull(_ job: Job, onChunk: @escaping (ByteBuffer) -> Void, then: @escaping () -> Void) {
         guard let read else { return }
+        let (view, reply, range) = (job.view, job.reply, job.range)
         var sent: Int64 = 0
         let source = stream(
             view, reply, read, range,
@@ -217,20 +290,17 @@ class ObjectCopy: ObjectRequest {
                 guard sent <= Int64(gateway.constraints.maxFileSize) else {
                     return stop(OperationError(.tooLarge, "Your request is too large."))
                 }
-                note(chunk)
-                upload.write(chunk)
+                if !isNoted { note(chunk) }
+                onChunk(chunk)
             },
             onEnd: { [self] whole in
                 stream = nil
                 guard whole, view.size == nil || sent == Int64(range.count) else {
                     return stop(OperationError(.conflict))
                 }
-                upload.finish()
+                then()
             })
         stream = source
-        upload.onPause = { [self] paused in
-            if paused { stream?.pause() } else { stream?.resume() }
-        }
         source.open { [self] isThere in
             guard isThere else { return stop(OperationError(.conflict)) }
             stream?.resume()

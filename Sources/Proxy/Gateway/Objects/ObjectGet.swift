@@ -290,7 +290,7 @@ class ObjectGet: ObjectRequest {
         let sender = BodySender(
             pieces, inline: inline(view, reply), exchange: exchange,
             open: { [unowned self] range, onChunk, onEnd in
-                stream(view, reply, read, range, onChunk: onChunk, onEnd: onEnd)
+                stream(view, reply, read, range, outlet: exchange, onChunk: onChunk, onEnd: onEnd)
             },
             onEnd: { [unowned self] in sent($0, status) })
         self.sender = sender

@@ -12,6 +12,8 @@ class ObjectPut: ObjectRequest {
     private var hasEnded = false
     private var early: ByteBuffer?
     private var received: UInt64 = 0
+    /// Hashes the body, if a subclass wants more of it than the ETag. To be set before `begin`.
+    var digest: BodyDigest?
 
     override func body(_ chunk: ByteBuffer) {
         received += UInt64(chunk.readableBytes)
@@ -89,6 +91,7 @@ class ObjectPut: ObjectRequest {
                 answer(outcome)
             })
         upload.timestamp = signedTime
+        upload.digest = digest
         upload.onPause = { [self] paused in
             if paused { exchange.pauseBody() } else { exchange.resumeBody() }
         }

@@ -1,4 +1,5 @@
 import Access
+import Daemon
 import HTTPServer
 import NIOCore
 import Ring
@@ -131,15 +132,21 @@ extension ObjectRequest {
         view.isLarge = true
         view.upload = whole.upload
         guard head.method != .head || part != nil else { return then(.success(view)) }
+        func show(_ manifest: ParsedManifest) {
+            view.body = .segments { manifest.source }
+            if let part { view.part = Self.part(part, of: manifest.text) }
+            then(.success(view))
+        }
+        let hash = read.target.hash
+        if let known = loop.manifests.manifest(of: hash, etag: object.etag, written: reply.dataTimestamp) { return show(known) }
         read.gather(reply) { [self] bytes in
             guard let bytes else {
                 log(Self.damagedManifest)
                 return then(.failure(OperationError(.unavailable)))
             }
-            let manifest = Array(bytes.readableBytesView)
-            view.body = .segments { StaticSegments(manifest) }
-            if let part { view.part = Self.part(part, of: manifest) }
-            then(.success(view))
+            let manifest = ParsedManifest(Array(bytes.readableBytesView))
+            loop.manifests.add(manifest, of: hash, etag: object.etag, written: reply.dataTimestamp)
+            show(manifest)
         }
     }
 
@@ -198,14 +205,16 @@ extension ObjectRequest {
     /// The bytes of what was found, in order.
     func stream(
         _ view: ObjectView, _ reply: ObjectReply, _ read: ObjectRead, _ range: Range<Int64>,
-        onChunk: @escaping (ByteBuffer) -> Void, onEnd: @escaping (Bool) -> Void
+        outlet: (any CachedBytesOutlet)? = nil, onChunk: @escaping (ByteBuffer) -> Void, onEnd: @escaping (Bool) -> Void
     ) -> any BodyStream {
         guard case .segments(let source) = view.body else {
-            return read.pull(range, of: reply, onChunk: onChunk, onEnd: onEnd)
+            return read.pull(range, of: reply, outlet: outlet, onChunk: onChunk, onEnd: onEnd)
         }
         let find = LinkedRead.finder(partsOf: view.upload, at: read.target) { [self] in reach($0, .read, then: $1) }
-        return SegmentStream(
+        let stream = SegmentStream(
             loop, source(), range: range, of: view.account, find: find, key: customerKey, onChunk: onChunk, onEnd: onEnd
         )
+        stream.outlet = outlet
+        return stream
     }
 }

@@ -14,10 +14,13 @@ package final class Cluster: Sendable {
     package let nodes: any NodeDirectory
     /// Whether others may remember for a while what is changed here.
     let hasOtherProxies: Bool
+    /// Whether every node can read copies that share their bodies.
+    let mayShareBodies: Bool
 
     package init(
         hasher: PathHasher, accounts: Ring, containers: Ring, objects: [UInt8: Ring], policies: [StoragePolicy],
-        fragments: [UInt8: FragmentPlacement] = [:], nodes: any NodeDirectory, hasOtherProxies: Bool = true
+        fragments: [UInt8: FragmentPlacement] = [:], nodes: any NodeDirectory, hasOtherProxies: Bool = true,
+        mayShareBodies: Bool = false
     ) {
         self.hasher = hasher
         self.accounts = accounts
@@ -27,6 +30,7 @@ package final class Cluster: Sendable {
         self.policies = policies
         self.nodes = nodes
         self.hasOtherProxies = hasOtherProxies
+        self.mayShareBodies = mayShareBodies
     }
 
     package var defaultPolicy: StoragePolicy { policies.first { $0.isDefault } ?? policies[0] }
@@ -42,6 +46,11 @@ package final class Cluster: Sendable {
     }
 
     func isEventual(_ index: UInt8) -> Bool { policies.first { $0.index == index }?.isEventual ?? false }
+
+    /// Whether a policy is there, and `policy remove` has not hidden it.
+    func takesObjects(_ index: UInt8) -> Bool {
+        policies.contains { $0.index == index && !($0.isDeprecated && $0.name.hasPrefix("removing-")) }
+    }
 
     /// The policy that a client named, in any case.
     func policy(named name: [UInt8]) -> StoragePolicy? {
@@ -81,6 +90,7 @@ package struct StoragePolicy: Equatable, Sendable {
     package var hasClass = false
     /// Whether it keeps replicas on SSDs, with strong consistency.
     package var suitsGuests = false
+    package var compresses = false
 
     package init(
         index: UInt8, name: String, aliases: [String] = [], isDefault: Bool = false, isDeprecated: Bool = false,

@@ -62,6 +62,7 @@ package final class ProxyLoop {
 
     let listings = ListingQueue()
     let shards = ShardRoutes()
+    var manifests = ManifestCache()
 
     /// The hash of a container's path, which most requests want and few of them first.
     func hash(account: [UInt8], container: [UInt8]) -> PathHash {

@@ -61,6 +61,8 @@ package final class FragmentRead: DeadlineQueue.Entry {
         sourceOfFragment = Array(repeating: nil, count: layout.scheme.fragments)
     }
 
+    var extent: SharedBody.Extent { SharedBody.Extent(hash: hash, size: size, origin: hash.low, layout: layout) }
+
     /// Opens enough fragments, without reading their data. `completion` gets `nil` on success.
     func open(completion: @escaping (StorageFailure?) -> Void) {
         onOpen = completion

@@ -53,6 +53,12 @@ protocol SegmentSource: AnyObject {
     /// Called when a source that said `wait` has more.
     var onMore: (() -> Void)? { get set }
     func next() -> SegmentStep
+    /// Before the first `next`: passes over segments that end before an offset, where that is cheap. Returns their bytes.
+    func skip(to offset: Int64) -> Int64
+}
+
+extension SegmentSource {
+    func skip(to offset: Int64) -> Int64 { 0 }
 }
 
 enum SegmentStep: Equatable {

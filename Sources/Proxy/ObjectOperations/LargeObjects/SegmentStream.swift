@@ -1,4 +1,5 @@
 import Access
+import Daemon
 package import NIOCore
 import StorageWire
 
@@ -58,7 +59,9 @@ package final class SegmentStream: BodyStream {
     private var levels: [Level] = []
     private var ahead = CircularBuffer<Piece>()
     private var bytesAhead: Int64 = 0
-    private var transfer: BodyTransfer?
+    private var transfer: (any BodyStream)?
+    /// See `ObjectRead.pull`.
+    var outlet: (any CachedBytesOutlet)?
     private var isPaused = true
     private var isFilling = false
     private var isSending = false
@@ -163,7 +166,7 @@ package final class SegmentStream: BodyStream {
             self?.fill()
             self?.goOn()
         }
-        levels.append(Level(source: source, range: range, depth: depth))
+        levels.append(Level(source: source, offset: source.skip(to: range.lowerBound), range: range, depth: depth))
     }
 
     /// A large segment is enough ahead, and so are many small ones.
@@ -297,7 +300,7 @@ package final class SegmentStream: BodyStream {
 
     private func pull(_ piece: Piece, _ found: LinkedRead.Found) {
         let transfer = found.read.pull(
-            piece.range, of: found.reply, onChunk: { [unowned self] in onChunk?($0) },
+            piece.range, of: found.reply, outlet: outlet, onChunk: { [unowned self] in onChunk?($0) },
             onEnd: { [unowned self] isWhole in
                 self.transfer = nil
                 guard isWhole else {

@@ -19,19 +19,34 @@ package final class BodyDigest: RunningMD5, @unchecked Sendable {
     // Unchecked: one user at a time. An upload hands it to one worker after another, never to two at once.
     private var state = md5_begin()
 
-    package init() {}
+    /// Of the same bytes, while they are in the processor's cache anyway.
+    private var sha256State: SHA256State?
+
+    package init(withSHA256: Bool = false) { sha256State = withSHA256 ? sha256_begin() : nil }
 
     package func update(_ bytes: ByteBuffer) {
+        guard sha256State == nil else { return Self.update([self], with: [bytes], length: bytes.readableBytes) }
         bytes.withUnsafeReadableBytes { md5_add(&state, $0.baseAddress, $0.count) }
+    }
+
+    /// 32 bytes, if it was made `withSHA256`.
+    var sha256: [UInt8]? {
+        sha256State.map { state in
+            [UInt8](count: 32) { sha256_end(state, $0.baseAddress?.assumingMemoryBound(to: UInt8.self)) }
+        }
     }
 
     /// Adds the first `length` bytes of one piece to each of at most `MD5_STREAMS` digests.
     static func update(_ digests: [BodyDigest], with pieces: [ByteBuffer], length: Int) {
         var states = digests.map(\.state)
         var pointers: [UnsafePointer<UInt8>?] = []
-        SmallDigests.withPointers(to: pieces[...], &pointers) {
-            md5_add_to_each(Int32(digests.count), &states, $0, length)
+        let signed = digests.indices.filter { digests[$0].sha256State != nil }
+        var signedStates = digests.compactMap(\.sha256State)
+        SmallDigests.withPointers(to: pieces[...], &pointers) { pointers in
+            md5_add_to_each(Int32(digests.count), &states, pointers, length)
+            sha256_add_to_each(Int32(signed.count), &signedStates, signed.map { pointers[$0] }, length)
         }
+        for (index, state) in zip(signed, signedStates) { digests[index].sha256State = state }
         for (digest, state) in zip(digests, states) { digest.state = state }
     }
 

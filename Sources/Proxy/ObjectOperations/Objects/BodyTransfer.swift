@@ -49,10 +49,13 @@ package final class BodyTransfer: BodyStream {
         onEnd = nil
     }
 
-    package func received(_ bytes: ByteBuffer) {
+    package func received(_ bytes: ByteBuffer) { advance(by: bytes.readableBytes, bytes) }
+
+    /// - Parameter bytes: `nil` if the source has sent them to the client itself.
+    func advance(by count: Int, _ bytes: ByteBuffer? = nil) {
         guard onEnd != nil, !isWaitingForSource else { return }
-        received += Int64(bytes.readableBytes)
-        onChunk?(bytes)
+        received += Int64(count)
+        if let bytes { onChunk?(bytes) }
         if received >= end { finish(true) } else { requestMore() }
     }
 

@@ -1,16 +1,19 @@
 internal import CDigest
 package import Daemon
-import NIOCore
+import Glibc
+package import NIOCore
 import Synchronization
 
 /// Hashes the bodies of concurrent uploads together. One core hashes eight in one and a half times the time of one.
 ///
-/// A body gets a worker of its own while fewer than `maxWorkers` hash; after that it joins one of them. No body waits
-/// for others to arrive.
+/// A body gets a worker of its own while fewer than `maxWorkers` hash; after that it joins one of them. While many
+/// uploads run, a worker may wait a moment for more of them, because their disks take longer than that anyway.
 package final class DigestLanes: Sendable {
     private struct State {
         var waiting: [StreamDigest] = []
         var workers = 0
+        /// Bodies that are being received.
+        var open = 0
     }
 
     let workers: WorkerPool
@@ -22,7 +25,19 @@ package final class DigestLanes: Sendable {
     /// Slices after which other work, and bodies that found no lane, get their turn.
     private static let slicesPerTurn = 16
 
-    package init(_ workers: WorkerPool, maxWorkers: Int = 1) {
+    /// Microseconds between two looks for company.
+    private static let lookInterval: UInt32 = 1000
+    /// With so many pieces, an upload's window is almost used up.
+    private static let urgentPieces = 3
+
+    /// Whether SHA-256 is computed here too, and not as the bytes arrive.
+    let takesSHA256: Bool
+    private let maxLooks: Int
+
+    /// - Parameter patience: how long a worker may wait for more bodies.
+    package init(_ workers: WorkerPool, maxWorkers: Int = 1, patience: TimeAmount = .zero, takesSHA256: Bool? = nil) {
+        self.takesSHA256 = takesSHA256 ?? (sha256_lanes_pay() != 0)
+        maxLooks = Int(patience.nanoseconds / 1000) / Int(Self.lookInterval)
         self.workers = workers
         self.maxWorkers = max(1, maxWorkers)
     }
@@ -37,7 +52,25 @@ package final class DigestLanes: Sendable {
             state.workers += 1
             return true
         }
-        if getsWorker { workers.submit { [self] _ in hash([stream]) } }
+        guard getsWorker else { return }
+        workers.submit { [self] _ in
+            awaitCompany(for: stream)
+            hash([stream])
+        }
+    }
+
+    var openBodies: Int { state.withLock { $0.open } }
+
+    func noteOpen(_ change: Int) { state.withLock { $0.open += change } }
+
+    private func awaitCompany(for stream: StreamDigest) {
+        for _ in 0..<maxLooks {
+            let (waiting, open) = state.withLock { ($0.waiting, $0.open) }
+            guard 1 + waiting.count < min(MD5_STREAMS, open / 2 / maxWorkers),
+                ([stream] + waiting).allSatisfy({ $0.waitingPieces < Self.urgentPieces })
+            else { return }
+            usleep(Self.lookInterval)
+        }
     }
 
     private func hash(_ streams: [StreamDigest]) {

@@ -1,4 +1,5 @@
 import Access
+package import Daemon
 import ErasureCoding
 package import NIOCore
 import Ring
@@ -51,6 +52,8 @@ package final class ObjectRead: DeadlineQueue.Entry {
     private var elsewhere: (read: ObjectRead, reply: ObjectReply?)?
     /// Gives the bytes of an erasure-coded body.
     private var fragments: FragmentRead?
+    /// Gives the bytes of a copy.
+    private var shared: SharedRead?
     private var hasFollowed = false
 
     private static let pause = TimeAmount.milliseconds(50)
@@ -104,6 +107,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
         elsewhere = nil
         fragments?.end()
         fragments = nil
+        shared.take()?.end()
         loop.unwatch(self)
         transfer?.cancel()
         transfer = nil
@@ -116,12 +120,15 @@ package final class ObjectRead: DeadlineQueue.Entry {
 
     /// Pulls bytes of a large body in order. `onChunk` is given pieces; `onEnd` whether all came.
     ///
-    /// - Parameter reply: what `found` gave.
+    /// - Parameters:
+    ///   - reply: what `found` gave.
+    ///   - outlet: where `onChunk` sends its bytes at once. Some may go there directly instead.
     package func pull(
-        _ range: Range<Int64>, of reply: ObjectReply, onChunk: @escaping (ByteBuffer) -> Void,
-        onEnd: @escaping (Bool) -> Void
-    ) -> BodyTransfer {
+        _ range: Range<Int64>, of reply: ObjectReply, outlet: (any CachedBytesOutlet)? = nil,
+        onChunk: @escaping (ByteBuffer) -> Void, onEnd: @escaping (Bool) -> Void
+    ) -> any BodyStream {
         var onChunk = onChunk
+        let outlet = cipher == nil ? outlet : nil
         if let cipher {
             var offset = range.lowerBound
             onChunk = { [onChunk] chunk in
@@ -131,17 +138,33 @@ package final class ObjectRead: DeadlineQueue.Entry {
             }
         }
         if let elsewhere, let reply = elsewhere.reply {
-            return elsewhere.read.pull(range, of: reply, onChunk: onChunk, onEnd: onEnd)
+            return elsewhere.read.pull(range, of: reply, outlet: outlet, onChunk: onChunk, onEnd: onEnd)
         }
         if let fragments { return fragments.pull(range, onChunk: onChunk, onEnd: onEnd) }
+        if let shared { return shared.pull(range, outlet: outlet, onChunk: onChunk, onEnd: onEnd) }
         let transfer = BodyTransfer(
             range: range, window: loop.limits.downloadWindow,
             request: { [unowned self] message in
+                var message = message
+                message.outlet = outlet
                 fanOut?.follow(.readBody(message), index: source, timeout: loop.limits.readTimeout)
             },
             switchSource: { [unowned self] in askOther(than: reply.dataTimestamp) }, onChunk: onChunk, onEnd: onEnd)
         self.transfer = transfer
         return transfer
+    }
+
+    /// The storage policy that has the bytes of what was found.
+    var storedPolicy: UInt8 { elsewhere?.read.storedPolicy ?? target.policy }
+
+    /// Where the bytes of what was found are stored.
+    package func sources(of reply: ObjectReply) -> [BodySource] {
+        if let elsewhere, let reply = elsewhere.reply { return elsewhere.read.sources(of: reply) }
+        if let shared { return shared.body.extents.map { BodySource(policy: target.policy, extent: $0) } }
+        if let fragments { return [BodySource(policy: target.policy, extent: fragments.extent)] }
+        let extent = SharedBody.Extent(
+            hash: target.hash, size: reply.bodyLength, origin: reply.dataTimestamp.rawValue, layout: nil)
+        return [BodySource(policy: target.policy, extent: extent, base: reply.dataTimestamp)]
     }
 
     /// Gives all bytes of what was found in one piece, or `nil` when they can't be had: for manifests, which are short enough.
@@ -295,7 +318,26 @@ package final class ObjectRead: DeadlineQueue.Entry {
         {
             return openFragments(of: reply, placement, completion)
         }
+        if case .found(let reply) = outcome, wanted == .body, SharedBody.isReference(reply), let completion {
+            return openLinks(of: reply, completion)
+        }
         completion?(outcome)
+    }
+
+    /// Responds as if the body were in the record, once its first link is open.
+    private func openLinks(of record: ObjectReply, _ completion: @escaping (Outcome) -> Void) {
+        guard let body = SharedBody(of: record) else {
+            return completion(.unavailable(StorageFailure(.corrupt, "the reference to the shared body is not valid")))
+        }
+        var whole = record
+        (whole.bodyLength, whole.body) = (body.size, nil)
+        let read = SharedRead(loop, target: target, body: body)
+        shared = read
+        read.open(0) { [unowned self, unowned read, whole] failure in
+            guard let failure else { return completion(.found(whole)) }
+            guard read.sawDeletion, !hasFollowed else { return completion(.unavailable(failure)) }
+            startOver(completion)
+        }
     }
 
     /// Responds as if the body were in the record, once enough of its fragments are open.
@@ -322,6 +364,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
         elsewhere?.read.end()
         elsewhere = nil
         fragments = nil
+        shared.take()?.end()
         self.completion = completion
         lastChance = loop.eventLoop.now + Self.patience
         retries = nil
@@ -359,6 +402,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
         guard let transfer, index == source else { return }
         switch reply {
         case .body(let bytes): transfer.received(bytes)
+        case .accepted(let count): transfer.advance(by: count)
         case .object(let object) where object.dataTimestamp == wantedData: transfer.sourceReady()
         default: transfer.sourceFailed()
         }

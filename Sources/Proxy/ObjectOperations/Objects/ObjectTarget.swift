@@ -80,15 +80,22 @@ package struct ObjectTarget {
         return target
     }
 
+    /// A link in the same storage policy. It has no name and no row.
+    func link(_ hash: PathHash) -> ObjectTarget { ObjectTarget(self, object: [], link: hash) }
+
+    var mayShareBodies: Bool { cluster.mayShareBodies && !isEventual }
+
+    var compresses: Bool { cluster.policies.contains { $0.index == policy && $0.compresses } }
+
     /// Another object of the same container.
-    private init(_ other: ObjectTarget, object: [UInt8]) {
+    private init(_ other: ObjectTarget, object: [UInt8], link: PathHash? = nil) {
         cluster = other.cluster
         account = other.account
         container = other.container
         self.object = object
         containerPolicy = other.containerPolicy
-        policy = UploadName.policy(of: object) ?? containerPolicy
-        hash = cluster.hasher.hash(account: account, container: container, object: object)
+        policy = link == nil ? UploadName.policy(of: object) ?? containerPolicy : other.policy
+        hash = link ?? cluster.hasher.hash(account: account, container: container, object: object)
         containerHash = other.containerHash
         rowTable = containerHash
         layoutVersion = other.layoutVersion
@@ -120,7 +127,8 @@ package struct ObjectTarget {
 
     /// The container replica that the object replica `index` writes its row to: that of its own device, where there is one.
     package func row(_ index: Int) -> RowTarget? {
-        cluster.containers.primaries(of: rowTable).partner(of: index, in: primaries).map {
+        guard !object.isEmpty else { return nil }
+        return cluster.containers.primaries(of: rowTable).partner(of: index, in: primaries).map {
             RowTarget(device: $0, container: rowTable)
         }
     }

@@ -53,6 +53,8 @@ package final class ObjectUpload {
     private var stream: UploadStream?
     /// Set when the body is erasure-coded.
     private var fragments: FragmentWrite?
+    /// Set when the body is that of other objects.
+    private var links: LinkWrite?
     private var size: Int64 = 0
     private var write: ReplicatedWrite?
     private var reservation: ObjectReservation?
@@ -80,6 +82,9 @@ package final class ObjectUpload {
     var cipher: BodyCipher?
     /// Makes the ETag, where the body is one of several that somebody wants the MD5 of. To be set before the first byte.
     package var series: SeriesMD5?
+
+    /// Makes the ETag in place of a digest of its own. To be set before the first byte.
+    var digest: BodyDigest?
 
     /// The next bytes of the body.
     package func write(_ chunk: ByteBuffer) {
@@ -109,12 +114,29 @@ package final class ObjectUpload {
             stream?.finish()
             return
         }
-        if let series {
-            series.update(body)
-            return hashed(body, etag: series.finish())
+        if let given: any RunningMD5 = series ?? digest {
+            given.update(body)
+            return hashed(body, etag: given.finish())
         }
         guard body.readableBytes <= SmallDigests.longest else { return hashed(body, etag: BodyDigest.md5(body)) }
         loop.smallDigests.add(body, for: self)
+    }
+
+    /// Takes stored bodies in place of `write` and `finish`, without copying them.
+    ///
+    /// - Parameter otherwise: called if that is not possible. The upload is then as it was before.
+    package func share(_ sources: [BodySource], etag: [UInt8], otherwise: @escaping () -> Void) {
+        guard let links = LinkWrite(loop, sources, for: target) else { return otherwise() }
+        self.links = links
+        links.start { [self] isLinked in
+            guard isLinked else {
+                self.links.take()?.end()
+                return otherwise()
+            }
+            size = links.body.size
+            guard let head = seal(etag, size) else { return end(.refused) }
+            putSmall(head: head, body: links.body.encoded(), etag: etag)
+        }
     }
 
     /// Goes on with a small body.
@@ -138,7 +160,7 @@ package final class ObjectUpload {
         func ask(
             _ device: UInt16, _ row: RowTarget?, _ timestamp: Timestamp, place: Int, _ condition: PutCondition = .none
         ) {
-            guard fragments?.willSendRecord() ?? true else {
+            guard fragments?.willSendRecord() ?? links?.willSendRecord() ?? true else {
                 return end(.unavailable(StorageFailure(.deadline, "the record is too late for its fragments")))
             }
             let put = PutObject(
@@ -199,7 +221,7 @@ package final class ObjectUpload {
                 write?.receive(reply, from: index)
             }
         }
-        stream.open(hashedBy: series ?? BodyDigest())
+        stream.open(hashedBy: series ?? digest ?? BodyDigest())
     }
 
     private func commit(_ stream: UploadStream, etag: [UInt8]) {
@@ -303,6 +325,7 @@ package final class ObjectUpload {
         if case .stored(let timestamp, _, _) = outcome {
             stream?.detach()
             fragments?.seal(recordedAt: timestamp)
+            links?.seal(recordedAt: timestamp)
         }
         completion?(outcome)
         release()
@@ -317,6 +340,7 @@ package final class ObjectUpload {
         stream?.end()
         fragments?.end()
         fragments = nil
+        links.take()?.end()
         fanOut?.detach()
         // The closures of the write hold the body, and this upload.
         write = nil

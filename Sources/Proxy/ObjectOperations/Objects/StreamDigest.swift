@@ -26,7 +26,12 @@ final class StreamDigest: Sendable {
         laneDigest = digest as? BodyDigest
         self.lanes = lanes
         self.note = note
+        lanes.noteOpen(1)
     }
+
+    deinit { lanes.noteOpen(-1) }
+
+    var waitingPieces: Int { queue.withLock { $0.pieces.count } }
 
     func add(_ piece: ByteBuffer) {
         let isNext = queue.withLock { queue in

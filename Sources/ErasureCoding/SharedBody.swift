@@ -1,0 +1,128 @@
+package import NIOCore
+package import Ring
+package import StorageWire
+
+/// What the record of a copy has in place of its body: the links that hold the bytes, in order.
+///
+/// Format: Documentation/formats/shared-body.md.
+package struct SharedBody: Equatable, Sendable {
+    /// One whole stored body.
+    package struct Extent: Equatable, Sendable {
+        /// The key of its replicas or fragments.
+        package var hash: PathHash
+        package var size: Int64
+        /// See `BodyLink`.
+        package var origin: UInt64
+        /// Set if it is stored as fragments.
+        package var layout: StripeLayout?
+
+        package init(hash: PathHash, size: Int64, origin: UInt64, layout: StripeLayout?) {
+            self.hash = hash
+            self.size = size
+            self.origin = origin
+            self.layout = layout
+        }
+    }
+
+    package let extents: [Extent]
+
+    package static let maxExtents = 1024
+    private static let magic: UInt32 = 0x5246_5342  // "RFSB"
+    private static let version: UInt8 = 1
+    private static let (headBytes, extentBytes) = (5, 38)
+
+    package init(_ extents: [Extent]) { self.extents = extents }
+
+    package var size: Int64 { extents.reduce(0) { $0 &+ $1.size } }
+
+    /// Whether it can be stored: a reference is known by being shorter than the size in its head.
+    package var isValid: Bool {
+        (1...Self.maxExtents).contains(extents.count) && extents.allSatisfy { (1..<1 << 50).contains($0.size) }
+            && size > Self.headBytes + extents.count * Self.extentBytes
+    }
+
+    /// Whether the body of a record, which need not be at hand, may be a reference.
+    package static func mayBeIn(_ record: ObjectReply) -> Bool {
+        (headBytes + extentBytes...headBytes + maxExtents * extentBytes).contains(Int(clamping: record.bodyLength))
+            && ObjectHead.size(of: record.head) > record.bodyLength
+    }
+
+    /// For a record that was fetched with its body.
+    package static func isReference(_ record: ObjectReply) -> Bool {
+        mayBeIn(record) && record.body?.peekInteger() == magic
+    }
+
+    /// `nil` for any other record.
+    package init?(of record: ObjectReply) {
+        guard Self.isReference(record), var body = record.body,
+            body.readMultipleIntegers(as: (UInt32, UInt8).self)?.1 == Self.version
+        else { return nil }
+        var extents: [Extent] = []
+        while let (high, low, size, origin, data, parity, unit) = body.readMultipleIntegers(
+            as: (UInt64, UInt64, Int64, UInt64, UInt8, UInt8, UInt32).self)
+        {
+            var extent = Extent(hash: PathHash(high: high, low: low), size: size, origin: origin, layout: nil)
+            if data > 0 {
+                guard let scheme = ErasureScheme(data: Int(data), parity: Int(parity)),
+                    (1...ReadBody.maximumLength).contains(Int(unit))
+                else { return nil }
+                extent.layout = StripeLayout(scheme, unit: Int(unit))
+            }
+            extents.append(extent)
+        }
+        self.extents = extents
+        guard body.readableBytes == 0, isValid, size == ObjectHead.size(of: record.head) else { return nil }
+    }
+
+    package func encoded() -> ByteBuffer {
+        var buffer = ByteBuffer()
+        buffer.writeMultipleIntegers(Self.magic, Self.version)
+        for extent in extents {
+            let scheme = extent.layout?.scheme
+            buffer.writeMultipleIntegers(
+                extent.hash.high, extent.hash.low, extent.size, extent.origin, UInt8(scheme?.data ?? 0),
+                UInt8(scheme?.parity ?? 0), UInt32(extent.layout?.unit ?? 0))
+        }
+        return buffer
+    }
+}
+
+/// An immutable object without a name that keeps a body for one copy. It is in the partition of that body, so that
+/// devices can give both the same file.
+package struct BodyLink: Equatable, Sendable {
+    /// The hash of the copy.
+    package let owner: PathHash
+    /// Tells the first body from others of its object: the time of a replica's, or the id of the fragments.
+    package let origin: UInt64
+
+    /// The top bits of the second half of each link's hash, so that the index shows which objects may be links.
+    private static let (mark, markShift): (UInt64, UInt64) = (0xB0D1, 48)
+
+    package init(owner: PathHash, origin: UInt64) {
+        self.owner = owner
+        self.origin = origin
+    }
+
+    /// `nil` for the head of anything else.
+    package init?(head encoded: ByteBuffer) {
+        guard let head = try? ObjectHead(decoding: encoded), head.account.isEmpty, head.contentType.count == 8,
+            let owner = Fragment.object(ofHead: encoded),
+            let origin: UInt64 = ByteBuffer(bytes: head.contentType).peekInteger()
+        else { return nil }
+        self.init(owner: owner, origin: origin)
+    }
+
+    package func head(length: Int64) -> ByteBuffer {
+        Fragment.head(object: owner, length: length, type: withUnsafeBytes(of: origin.bigEndian) { Array($0) })
+    }
+
+    /// A new key beside a stored body.
+    ///
+    /// - Parameter nonce: a timestamp that is used for nothing else.
+    package func hash(beside body: PathHash, nonce: Timestamp) -> PathHash {
+        let id = FragmentedBody.id(of: owner, nonce: nonce)
+        return PathHash(high: body.high, low: Self.mark << Self.markShift | id & (1 << Self.markShift - 1))
+    }
+
+    package static func mayBe(_ hash: PathHash) -> Bool { hash.low >> markShift == mark }
+}
