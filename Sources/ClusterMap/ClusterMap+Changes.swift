@@ -132,8 +132,8 @@ extension ClusterMap {
         guard usedTokens.count < Limit.usedTokens else {
             throw MapRefusal("\(Limit.usedTokens) tokens were used lately: wait until a day after some have expired")
         }
-        let needsUpgrade = policies.contains { $0.deviceClass != nil || $0.isRemoved }
-        guard node.isUpgraded || !needsUpgrade else { throw MapRefusal("\(node.name) runs an older version: upgrade it first") }
+        // An upgraded cluster may have shards and shared bodies, which an older node would misread.
+        guard node.isUpgraded || !isUpgraded else { throw MapRefusal("\(node.name) runs an older version: upgrade it first") }
         if nodes.count == 1 { try gather(nodes[0]) }
         var node = node
         // A node that does not say where it is, is somewhere else than the others.

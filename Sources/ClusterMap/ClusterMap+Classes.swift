@@ -24,11 +24,23 @@ extension ClusterMap {
         devices.filter { $0.state == .active && $0.weight > 0 && (deviceClass == nil || $0.deviceClass == deviceClass) }
     }
 
-    /// The class that a policy's ring is limited to. With too few devices of its class, it uses all.
+    /// The class that a policy's ring is limited to. With too few devices of its class, or on too few nodes, it uses all.
     package func effectiveClass(ofPolicy index: Int) -> DeviceClass? {
-        policies[index].deviceClass.flatMap {
-            Double(usableDevices($0).count) >= builders.objects[index].replicas ? $0 : nil
+        let policy = policies[index]
+        return policy.deviceClass.flatMap {
+            shortage(of: $0, for: policy, builders.objects[index].replicas) == nil ? $0 : nil
         }
+    }
+
+    /// What a policy needs of a class and the cluster lacks. Erasure coding has its own warnings about nodes.
+    func shortage(of deviceClass: DeviceClass, for policy: MapPolicy, _ replicas: Double) -> String? {
+        let (own, needed) = (usableDevices(deviceClass), Int(replicas.rounded(.up)))
+        guard own.count >= needed else {
+            return "\(needed) devices of the class \(deviceClass.rawValue), and the cluster has \(own.count)"
+        }
+        let (nodes, wanted) = (Set(own.map(\.node)).count, min(needed, Set(usableDevices().map(\.node)).count))
+        guard policy.erasure == nil, nodes < wanted else { return nil }
+        return "devices of the class \(deviceClass.rawValue) on \(wanted) nodes, and the cluster has them on \(nodes)"
     }
 
     /// Whether there are hard disks, and SSDs that keep the replicas of a listing as far apart as all devices do.

@@ -143,11 +143,7 @@ extension ClusterMap {
         guard !policy.isRemoved else { throw MapRefusal("\(policy.name) cannot be removed this way") }
         guard let deviceClass = policy.deviceClass else { return }
         try requireUpgrade(for: "device classes")
-        let count = usableDevices(deviceClass).count
-        guard Double(count) >= replicas else {
-            throw MapRefusal(
-                "\(policy.name) needs \(Int(replicas.rounded(.up))) devices of the class \(deviceClass.rawValue), and the cluster has \(count)")
-        }
+        if let shortage = shortage(of: deviceClass, for: policy, replicas) { throw MapRefusal("\(policy.name) needs \(shortage)") }
     }
 
     package func checkRemoval(ofPolicy index: Int) throws(MapRefusal) {

@@ -66,12 +66,13 @@ package struct Settling: Sendable {
         -> String?
     {
         let devices = Settling(map, statuses: statuses).devices
-        if statuses[device.node] != nil, devices.contains(where: { $0.device == device && $0.status?.isSick != false }) {
+        if statuses[device.node] != nil, devices.contains(where: { $0.device == device && $0.status == nil }) {
             return nil
         }
         for other in devices where other.device != device {
             let name = "device \(other.node.name)/\(other.device.name)"
-            guard let status = other.status, !status.isSick else { return "\(name) does not answer" }
+            guard let status = other.status else { return "\(name) does not answer" }
+            guard !status.isSick else { return "\(name) is \(status.state)" }
             guard statuses[other.node.id]?.ringsVersion == map.version, status.behindPartitions == 0 else {
                 return "\(name) is behind"
             }

@@ -57,7 +57,7 @@ package final class ContainerServer: StorageHandler {
         case .replication(.deletedRows(let rows)): deletedRows(rows, call: call)
         case .replication(.reclaimRows(let rows)): reclaimRows(rows, call: call)
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,
-            .readRange,
+            .readRange, .linkObject,
             .reserveObject,
             .status, .replication, .workers, .setWorker, .verifyObject, .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart,
             .changeMap, .program, .users, .identity, .savings, .clock:

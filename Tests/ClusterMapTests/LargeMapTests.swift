@@ -67,6 +67,19 @@ struct LargeMapTests {
         #expect(map.weight(ofSize: 3 << 40) == 300)
     }
 
+    @Test func aClassDoesNotGatherAPolicysReplicasOnFewNodes() throws {
+        var map = try Self.map(nodes: 5, fast: 3)
+        let fast = map.usableDevices(.ssd)
+        let neighbor = try #require(map.devices.first { $0.node == fast[0].node && $0 != fast[0] })
+        map = try Self.apply(.setClass(id: neighbor.id, .ssd), to: map)
+        #expect(map.effectiveClass(ofPolicy: 1) == .ssd)
+        map = try Self.apply(.setClass(id: fast[2].id, .hdd), to: map)
+        #expect(map.effectiveClass(ofPolicy: 1) == nil)
+        #expect(throws: MapRefusal.self) {
+            try map.add(MapPolicy(name: "fast", deviceClass: .ssd), replicas: nil, now: 1)
+        }
+    }
+
     @Test func aPolicyThatNeedsEveryDeviceDoesNotKeepALostNode() throws {
         var map = try Self.apply(.addPolicy(MapPolicy(name: "wide"), replicas: 9), to: Self.map(nodes: 4))
         #expect(throws: MapRefusal.self) { try Self.apply(.drainNode(name: "n4"), to: map) }

@@ -81,6 +81,24 @@ class ClassTests(unittest.TestCase):
         self.assertTrue(self.holders("container") & HDDS)
         self.assertEqual(hot.get_object(Key="o")["Body"].read(), body)
 
+    def test_what_names_a_removed_policy_fails_visibly(self):
+        self.command("policy", "add", "cold", "--class", "ANY")
+        self.command("settings", "set", "s3.lifecycle-day", 1)
+        bucket = Bucket(self.s3, "bucket")
+        bucket.create_bucket()
+        upload = bucket.create_multipart_upload(Key="k", StorageClass="COLD")["UploadId"]
+        rule = {"Status": "Enabled", "Filter": {"Prefix": ""}, "Transitions": [{"Days": 1, "StorageClass": "COLD"}]}
+        bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule]})
+        # As an interrupted removal leaves it.
+        self.command("policy", "set", "cold", "--rename", "removing-cold", "--deprecated")
+        for _ in range(2):
+            with self.assertRaisesRegex(ClientError, "InvalidStorageClass"):
+                bucket.upload_part(Key="k", UploadId=upload, PartNumber=1, Body=b"part")
+            self.command("policy", "remove", "cold", check=False)
+        self.assertEqual(list(self.policies()), ["Policy-0"])
+        bucket.put_object(Key="o", Body=bytes(200_000))
+        eventually(lambda: "COLD" in self.command("workers", "list").stdout, "the worker reports the transition")
+
     def test_an_empty_policy_can_be_removed(self):
         self.command("policy", "add", "wide", "--erasure", "5+2", "--alias", "other")
         self.command("policy", "add", "later")

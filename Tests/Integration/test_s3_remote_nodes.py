@@ -66,10 +66,11 @@ class ShardTests(JoinTestCase):
             clients[number % 3].put_object(Bucket="photos", Key=f"o{number * 7 % 120:03}", Body=b"%d" % number)
         bucket.delete_object(Key="o001")
 
-        def is_idle():
+        def states():
             reports = ringfort_json("replication", "status", "--data", self.nodes[1].data)["destinations"]
-            return [(report["backlog"], report["scanning"]) for report in reports] == [(0, False)]
+            return [(report["backlog"], report["scanning"]) for report in reports]
 
-        eventually(is_idle, "every shard is sent", 150, pause=2)
+        eventually(states, "the destination is reported", 20)
+        eventually(lambda: states() == [(0, False)], "every shard is sent", 150, pause=2)
         self.assertEqual(contents(copy), contents(bucket))
         self.assertGreater(sum(metric(node, "backlog", "other") is not None for node in self.nodes), 1)

@@ -204,6 +204,15 @@ class ShardTests(unittest.TestCase):
         self.assertEqual(sorted(rows("all")), sorted(versions))
         self.assertEqual(rows("current"), [(name,) for name in sorted(set(names[15:30]) - set(names[::7]))])
 
+    def test_counts_follow_while_the_sharder_is_paused(self):
+        self.put([f"{number:02}" for number in range(30)])
+        self.settle(30)
+        ringfort("workers", "pause", "sharder", "--data", self.store.data)
+        moved = self.moved_rows()
+        self.put([f"later/{number:02}" for number in range(30)])
+        eventually(lambda: int(self.swift("HEAD").headers["X-Account-Object-Count"]) == 60, "the account counts them")
+        self.assertEqual(self.moved_rows(), moved)
+
     def test_an_expired_object_leaves_its_shard(self):
         self.put([f"{number:02}" for number in range(30)])
         self.settle(30)

@@ -144,6 +144,16 @@ class SickDiskTests(SickDiskTestCase):
         self.assert_all_is_there()
         self.assertNotIn("d6", self.findings())
 
+    def test_one_of_several_slow_disks_is_not_replaced_without_force(self):
+        for disk in ("d5", "d6"):
+            self.become("crawl", disk)
+        self.each("PUT", {f"/c0/slow{number}": SMALL for number in range(40)})
+        eventually(lambda: self.findings().count("is very slow") == 2, "doctor names both disks")
+        (self.disks / "new").mkdir()
+        done = self.command("device", "replace", "d6", "--with", self.disks / "new", check=False)
+        self.assertIn("may have the last copy of something", done.stderr)
+        self.assertEqual(list((self.disks / "new").iterdir()), [])
+
     def test_a_damaged_index_is_rebuilt_while_the_node_serves(self):
         self.node.stop()
         self.node.start()

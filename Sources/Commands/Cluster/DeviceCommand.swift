@@ -253,4 +253,6 @@ struct DeviceCommand: ParsableCommand {
     }
 }
 
-extension DeviceClass: ExpressibleByArgument {}
+extension DeviceClass: ExpressibleByArgument {
+    package init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+}

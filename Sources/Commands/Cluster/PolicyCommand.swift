@@ -181,6 +181,8 @@ struct PolicyCommand: ParsableCommand {
     enum Class: String, ExpressibleByArgument, CaseIterable {
         case ssd, hdd, any
 
+        init?(argument: String) { self.init(rawValue: argument.lowercased()) }
+
         var limit: DeviceClass? { DeviceClass(rawValue: rawValue) }
     }
 

@@ -10,7 +10,8 @@ extension PolicyCommand {
         static let configuration = CommandConfiguration(
             abstract: "Remove a storage policy that no container or object uses.",
             discussion: """
-                All nodes must be reachable. The first policy and the default one cannot be removed.
+                All nodes must be reachable. It waits up to five minutes for running requests, and the policy is \
+                called removing-NAME meanwhile; if it is interrupted, run it again. The first policy and the default one cannot be removed.
 
                 Example: ringfort policy remove --data ./data cold
                 """)
@@ -33,23 +34,30 @@ private struct PolicyRemoval {
 
     func run(_ name: String) throws -> ChangeResult {
         let map = try client.newestMap()
-        guard let index = map.policies.firstIndex(where: { $0.answers(to: name) }) else {
+        // An interrupted removal has left it hidden.
+        let indices = [name, Self.hiddenName(name)].map { name in map.policies.firstIndex { $0.answers(to: name) } }
+        guard let index = indices[0] ?? indices[1] else {
             throw CommandError("there is no storage policy \(name): `ringfort policy list` shows them")
         }
         do { try map.checkRemoval(ofPolicy: index) } catch { throw CommandError(error.description) }
         try requireEmpty(index, name, map)
         var hidden = map.policies[index]
-        (hidden.name, hidden.aliases, hidden.isDeprecated) = ("removing-\(index)-\(map.version)", [], true)
-        let version = try client.change(.changePolicy(name: name, hidden)).version
+        (hidden.name, hidden.aliases, hidden.isDeprecated) = (Self.hiddenName(name), [], true)
+        let isHidden = hidden == map.policies[index]
+        let version =
+            isHidden ? map.version : try client.change(.changePolicy(name: map.policies[index].name, hidden)).version
         do {
             try wait(for: version)
             try requireEmpty(index, name, try client.map())
             return try client.change(.removePolicy(name: hidden.name))
         } catch {
-            _ = try client.change(.changePolicy(name: hidden.name, map.policies[index]))
+            if !isHidden { _ = try client.change(.changePolicy(name: hidden.name, map.policies[index])) }
             throw error
         }
     }
+
+    /// Proxies know a policy that is being removed by this prefix.
+    private static func hiddenName(_ name: String) -> String { String("removing-\(name)".prefix(32)) }
 
     private func wait(for version: UInt64) throws {
         let deadline = NIODeadline.now() + Self.maxWait

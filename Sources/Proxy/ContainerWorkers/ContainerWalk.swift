@@ -20,6 +20,8 @@ final class ContainerWalk: @unchecked Sendable {
     private let interval: TimeAmount
     private var visit: Visit?
     var visitsDeleted = false
+    /// For a worker that pauses only a part of its work itself.
+    var ignoresPause = false
 
     /// - Parameters:
     ///   - width: containers that are visited at once.
@@ -73,10 +75,12 @@ final class ContainerWalk: @unchecked Sendable {
         passes.stop()
     }
 
+    private func timeToNextStep() -> TimeAmount? { ignoresPause ? nil : control.timeToNextStep() }
+
     private func visitContainers(of device: UInt16, from first: PathHash) -> EventLoopFuture<Void> {
         guard !isStopped else { return done }
         return source.page(device, first).hop(to: eventLoop).flatMap { [self] page in
-            BoundedTasks.run(page.tables.count, width: width, on: eventLoop, pause: control.timeToNextStep) {
+            BoundedTasks.run(page.tables.count, width: width, on: eventLoop, pause: timeToNextStep) {
                 [self] in look(at: page.tables[$0], from: device)
             }.flatMap { [self] in page.next.map { visitContainers(of: device, from: $0) } ?? done }
         }.flatMapErrorThrowing { [control] error in

@@ -170,7 +170,7 @@ package struct ClusterHealth {
                 findings.append(
                     .problem(
                         "too-few-of-class",
-                        "Policy \(policy.name) has too few \(wanted.rawValue) devices, and uses all devices instead.",
+                        "Policy \(policy.name) has too few \(wanted.rawValue) devices, or on too few nodes, and uses all devices instead.",
                         fix:
                             "Add some (\(command("device add PATH"))), or run \(command("policy set \(policy.name) --class any"))."
                     ))

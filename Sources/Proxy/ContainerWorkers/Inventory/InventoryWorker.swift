@@ -81,7 +81,8 @@ package final class InventoryWorker: @unchecked Sendable {
                     return inventory.isEnabled && failure ?? .distantPast < walk.eventLoop.now
                         && (days[fingerprint].map { !(0..<inventory.interval).contains(now / 86_400 - $0) } ?? true)
                 }
-                write(due[...], bucket, days) { promise.succeed() }
+                let configured = state.head?.metadata.first { $0.name == Self.item }?.timestamp ?? .never
+                write(due[...], bucket, days, configured) { promise.succeed() }
                 return promise.futureResult
             }
         }
@@ -92,8 +93,9 @@ package final class InventoryWorker: @unchecked Sendable {
     /// What operators have set for the proxies from now on.
     package func use(_ settings: ProxySettings?) { walk.use(settings) }
 
+    /// - Parameter configured: when the bucket's inventories were last changed. Lists from before are not continued.
     private func write(
-        _ due: ArraySlice<InventoryConfiguration>, _ bucket: TableTarget, _ days: [[UInt8]: Int64],
+        _ due: ArraySlice<InventoryConfiguration>, _ bucket: TableTarget, _ days: [[UInt8]: Int64], _ configured: Timestamp,
         then: @escaping () -> Void
     ) {
         guard let inventory = due.first, !walk.isStopped else { return then() }
@@ -105,7 +107,7 @@ package final class InventoryWorker: @unchecked Sendable {
             if failures.count >= Self.maximumFailures { failures.removeAll() }
             failures[Failure(bucket: bucket.shareHash, fingerprint: inventory.fingerprint)] = walk.eventLoop.now + rest
             control.note(error: "\(bucket.path): the inventory \(id) can't be written: \(problem)")
-            write(due.dropFirst(), bucket, days, then: then)
+            write(due.dropFirst(), bucket, days, configured, then: then)
         }
         find(inventory, bucket) { [self] destination, problem in
             guard let destination else { return fail(problem ?? "") }
@@ -113,18 +115,18 @@ package final class InventoryWorker: @unchecked Sendable {
             let list = InventoryList(
                 loop: loop, bucket: bucket, table: InventoryTable(bucket: bucket.container, configuration: inventory),
                 destination: destination,
-                name: "\(bucket.hash.hex)/\(String(decoding: fingerprint, as: UTF8.self))/\(days[fingerprint] ?? 0)")
+                name: "\(bucket.hash.hex)/\(String(decoding: fingerprint, as: UTF8.self))/\(configured.rawValue)-\(days[fingerprint] ?? 0)")
             list.advance { [self] result in
                 switch result {
                 case .failure(let problem): fail(problem.text)
-                case .success(nil): write(due.dropFirst(), bucket, days, then: then)
+                case .success(nil): write(due.dropFirst(), bucket, days, configured, then: then)
                 case .success(let began?):
                     var days = days
                     days[fingerprint] = began / 86_400
                     _ = control.step(1)
                     note(days, bucket) { [self] in
                         list.removePlan()
-                        write(due.dropFirst(), bucket, days, then: then)
+                        write(due.dropFirst(), bucket, days, configured, then: then)
                     }
                 }
             }

@@ -66,6 +66,8 @@ package final class LifecycleWorker: @unchecked Sendable {
         /// Seconds since 1970.
         let now: Int64
         var isWhole = true
+        /// Of a transition that is due, if no policy has that name.
+        private(set) var unknownClass: [UInt8]?
         var hasVersions: Bool { facts.hasVersions }
 
         /// The names to go through. All versions of an object belong to the shard that has the first.
@@ -89,7 +91,9 @@ package final class LifecycleWorker: @unchecked Sendable {
         ///
         /// - Parameter policy: that its bytes have gone to before.
         func move(to storageClass: [UInt8]?, from policy: UInt8?, in cluster: Cluster) -> UInt8? {
-            guard let storageClass, hasMoves(in: cluster), let wanted = cluster.policy(ofClass: storageClass) else {
+            guard let storageClass, hasMoves(in: cluster) else { return nil }
+            guard let wanted = cluster.policy(ofClass: storageClass) else {
+                unknownClass = storageClass
                 return nil
             }
             return wanted.index == policy ?? head.policy ? nil : wanted.index
@@ -117,6 +121,9 @@ package final class LifecycleWorker: @unchecked Sendable {
         expireObjects(turn, after: []) { [self] in
             expireVersions(turn) { [self] in
                 abortUploads(turn, after: []) { [self] in
+                    if let name = turn.unknownClass.map({ String(decoding: $0, as: UTF8.self).debugDescription }) {
+                        control.note(error: "\(bucket.path): objects cannot move to \(name), which is no storage policy")
+                    }
                     if done.count >= Self.maximumMemories { done.removeAll() }
                     if turn.isWhole { done[bucket.shareHash] = (now / day, text) }
                     promise.succeed()

@@ -176,7 +176,13 @@ final class ReplicationLane {
             { [self] share, next in
                 share.lease.maintain(
                     hasWork: share.hasWork || running.values.contains { $0 === share }, problem: retries.problem,
-                    failed: share.failedKeys, isScanning: share.isScanning, then: next)
+                    failed: share.failedKeys, isScanning: share.isScanning
+                ) { [self] result in
+                    // A shard without a majority must not stop the others.
+                    guard case .failure(let failure) = result, shares.count > 1 else { return next(result) }
+                    worker.control.note(error: "\(link.table.path) to \(link.destination): \(failure)")
+                    next(.success(()))
+                }
             }, then: then)
     }
 

@@ -30,6 +30,7 @@ final class ReplicationLease {
     private let objects: OwnObjects
     let table: TableTarget
     private let name: String
+    private let bucketName: String
     private var record: Record
     private var renewed: NIODeadline?
     /// From then on, the leases of the tables that this one has replaced are over.
@@ -53,6 +54,7 @@ final class ReplicationLease {
         handover = table == ShardLayout.root ? .distantPast : link.loop.eventLoop.now + .seconds(Self.durationSeconds)
         objects = OwnObjects(link.loop, container: Self.container, policy: 0)
         name = Self.name(of: link, table: table)
+        bucketName = Self.name(of: link)
         record = Record(
             account: String(decoding: link.facts.head.account, as: UTF8.self),
             bucket: String(decoding: link.facts.head.container, as: UTF8.self), destination: link.destination,
@@ -80,7 +82,13 @@ final class ReplicationLease {
         read { [self] result in
             result.orFail(then) { stored in
                 awaitsHandover = stored == nil && began < handover
-                guard !isReplaced, !awaitsHandover else { return then(.success(())) }
+                guard !isReplaced else { return then(.success(())) }
+                guard !awaitsHandover else {
+                    // Reports know a destination by the bucket's own lease, which nobody takes any more.
+                    return objects.put(bucketName, [record.stored], replacing: nil, reserveAccess: .limited) { _ in
+                        then(.success(()))
+                    }
+                }
                 let now = Timestamp(ticks: loop.timestamps.wallTicks()).seconds
                 let last = stored.flatMap { Record(stored: $0) }
                 if let other = last, other.holder != record.holder,

@@ -134,7 +134,9 @@ final class ShardKeeper {
             return end()
         }
         worker.gate(loop.eventLoop).hop(to: loop.eventLoop).assumeIsolated().whenComplete { [self] isOpen in
-            guard (try? isOpen.get()) == true, beginChange() else { return end() }
+            guard (try? isOpen.get()) == true, worker.control.timeToNextStep() == nil, beginChange() else {
+                return end()
+            }
             switch plan {
             case .merge(let indices): announce(layout.merging(indices, into: newID()), survey)
             case .split(let index, let rows, let pieces):

@@ -35,6 +35,8 @@ package final class ShardWorker: @unchecked Sendable {
             timestamps: timestamps,
             limits: StoreLimits(), source: source)
         walk.visitsDeleted = true
+        // Quotas need the totals.
+        walk.ignoresPause = true
     }
 
     package func start() {
