@@ -1,7 +1,7 @@
 # The benchmarks, on the release build. See benchmarks/README.md.
 .PHONY: bench-network bench-compute bench-failover bench-databases bench-metering bench-orchestration bench
 .PHONY: bench-cluster bench-listings bench-s3 bench-compression bench-s3-peers bench-builds bench-images bench-volumes
-.PHONY: bench-dashboard bench-peers bench-identity bench-scale
+.PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-s3-daily
 
 # New ports on a real OVN, against ovn-nbctl and at two sizes; then load balancers. As root. `make bench-network ARGS="--ports 2000"`.
 bench-network: release
@@ -76,6 +76,11 @@ bench-compression: release
 bench-s3-peers: release
 	scripts/install-dependencies peers
 	/usr/bin/python3 benchmarks/S3Peers/compare.py $(ARGS)
+
+# Signed payloads, versions, copies, ranges and TLS, beside MinIO and SeaweedFS. `make bench-s3-daily ARGS="--peers DIRECTORY"`.
+bench-s3-daily: release
+	scripts/install-dependencies peers
+	/usr/bin/python3 benchmarks/S3Peers/daily.py $(ARGS)
 
 # The speed of the development build as a share of the package's, as root.
 bench-builds: release build-program

@@ -9,6 +9,7 @@ import os
 import re
 import shutil
 import signal
+import ssl
 import subprocess
 import sys
 import time
@@ -32,11 +33,18 @@ class Programs(NamedTuple):
 class System:
     """One running store."""
 
-    def __init__(self, name: str, port: int, folder: Path) -> None:
-        self.name, self.port, self.folder = name, port, folder
+    def __init__(self, name: str, port: int, folder: Path, has_tls: bool = False) -> None:
+        self.name, self.port, self.folder, self.has_tls = name, port, folder, has_tls
+        self.url = f"{'https' if has_tls else 'http'}://127.0.0.1:{port}"
         self.access, self.secret = ACCESS, SECRET
         self.processes: list[subprocess.Popen[bytes]] = []
         folder.mkdir(parents=True)
+        # Under the names that MinIO looks for.
+        self.certificate, self.key = folder / "public.crt", folder / "private.key"
+        if has_tls:
+            command = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=bench -addext subjectAltName=IP:127.0.0.1"
+            files = ["-keyout", str(self.key), "-out", str(self.certificate)]
+            subprocess.run([*command.split(), *files], check=True, capture_output=True)
 
     def spawn(self, *command: object, env: dict[str, str] | None = None) -> None:
         log = open(self.folder / "log", "ab")
@@ -71,24 +79,63 @@ class System:
 
     def signed(self, method: str, paths: Iterable[str], extra: str = "") -> Iterator[str]:
         """Presigned request targets. `extra` must sort after the signature's own parameters."""
-        now = datetime.datetime.now(datetime.timezone.utc)
-        stamp, scope = now.strftime("%Y%m%dT%H%M%SZ"), now.strftime("%Y%m%d") + f"/{REGION}/s3/aws4_request"
-        key = ("AWS4" + self.secret).encode()
-        for part in scope.split("/"):
-            key = hmac.digest(key, part.encode(), "sha256")
+        stamp, scope, sign = self.signer()
         query = (
             f"X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential={quote(f'{self.access}/{scope}', safe='')}"
             f"&X-Amz-Date={stamp}&X-Amz-Expires=86400&X-Amz-SignedHeaders=host{extra}"
         )
         for path in paths:
             canonical = f"{method}\n{path}\n{query}\nhost:127.0.0.1:{self.port}\n\nhost\nUNSIGNED-PAYLOAD"
+            yield f"{path}?{query}&X-Amz-Signature={sign(canonical)}"
+
+    def signer(self) -> tuple[str, str, Callable[[str], str]]:
+        """The time, the scope, and what signs a canonical request."""
+        now = datetime.datetime.now(datetime.timezone.utc)
+        stamp, scope = now.strftime("%Y%m%dT%H%M%SZ"), now.strftime("%Y%m%d") + f"/{REGION}/s3/aws4_request"
+        key = ("AWS4" + self.secret).encode()
+        for part in scope.split("/"):
+            key = hmac.digest(key, part.encode(), "sha256")
+
+        def sign(canonical: str) -> str:
             text = f"AWS4-HMAC-SHA256\n{stamp}\n{scope}\n{hashlib.sha256(canonical.encode()).hexdigest()}"
-            yield f"{path}?{query}&X-Amz-Signature={hmac.digest(key, text.encode(), 'sha256').hex()}"
+            return hmac.digest(key, text.encode(), "sha256").hex()
+
+        return stamp, scope, sign
+
+    def heads(
+        self, method: str, targets: Iterable[tuple[str, str, dict[str, str]]], body: bytes = b""
+    ) -> Iterator[str]:
+        """Request heads with a signed payload and "|" for CRLF. A target is a path, a canonical query and headers."""
+        (stamp, scope, sign), digest = self.signer(), hashlib.sha256(body).hexdigest()
+        common = {"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": digest, "x-amz-date": stamp}
+        for path, query, more in targets:
+            headers = dict(sorted((common | more).items()))
+            lines, names = [f"{name}:{value}" for name, value in headers.items()], ";".join(headers)
+            signature = sign("\n".join([method, path, query, *lines, "", names, digest]))
+            credential = f"Credential={self.access}/{scope}, SignedHeaders={names}, Signature={signature}"
+            lines.append(f"authorization:AWS4-HMAC-SHA256 {credential}")
+            lines += [f"content-length:{len(body)}"] * (method == "PUT")
+            yield "|".join([f"{method} {path}{'?' * bool(query)}{query} HTTP/1.1", *lines, "", ""])
+
+    def connect(self) -> http.client.HTTPConnection:
+        if not self.has_tls:
+            return http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
+        context = ssl.create_default_context(cafile=self.certificate)
+        return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=120, context=context)
+
+    def send(self, method: str, path: str, headers: dict[str, str]) -> None:
+        """A request without a body, whose headers are signed. It must succeed."""
+        lines = next(self.heads(method, [(path, "", headers)])).split("|")[1:-2]
+        connection = self.connect()
+        connection.request(method, path, headers={line.partition(":")[0]: line.partition(":")[2] for line in lines})
+        response = connection.getresponse()
+        if b"<Error>" in response.read() or response.status != 200:
+            sys.exit(f"{method} {path} in {self.name} has failed")
 
     def request(
         self, method: str, path: str, body: bytes = b"", extra: str = "", headers: dict[str, str] | None = None
     ) -> tuple[int, bytes]:
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
+        connection = self.connect()
         connection.request(method, next(self.signed(method, [path], extra)), body, headers or {})
         response = connection.getresponse()
         return response.status, response.read()
@@ -108,6 +155,8 @@ def until(check: Callable[[], T], what: str) -> T:
 
 def start_ringfort(s: System, programs: Programs, *options: str) -> None:
     (s.folder / "log").write_text("")
+    if s.has_tls:
+        options += ("--tls-cert", str(s.certificate), "--tls-key", str(s.key))
     s.spawn(programs.ringfort, "up", "--data", s.folder / "data", "--port", s.port, "--storage-port", 0, *options)
     until(lambda: "ready " in (s.folder / "log").read_text(), s.name)
     values = dict(re.findall(r"export (\w+)=(.*)", (s.folder / "data/credentials.env").read_text()))
@@ -146,6 +195,7 @@ def start_minio(s: System, programs: Programs) -> None:
         programs.peers / "minio",
         "server",
         "--quiet",
+        f"--certs-dir={s.folder}",
         "--address",
         f"127.0.0.1:{s.port}",
         f"{s.folder}/d{{1...4}}",
