@@ -16,6 +16,8 @@ package final class DeviceLog: Sendable {
     let catalog: Catalog
     let files: SegmentFiles
     let blobs: BlobFiles
+    /// See `shareTwin`.
+    let recentTwins = Mutex<[ObjectKey: [ObjectKey]]>([:])
     let reader: RecordReader
     let queue: WriteQueue
     let stream: CommitStream

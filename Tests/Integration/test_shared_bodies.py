@@ -154,6 +154,20 @@ class SharedBodyTests(unittest.TestCase):
             self.assertEqual(self.get(self.other, str(number)), BODY)
         eventually(lambda: self.command("verify", "admin/other", check=False).returncode == 0, "it is repaired")
 
+    def test_a_new_disk_shares_the_copies_of_a_key_that_is_often_replaced(self):
+        for number in range(80):
+            self.bucket.put_object(Key="source", Body=BODY[number : 300_000 + number])
+            self.other.copy_object(Key=f"old-{number}", CopySource="bucket/source")
+        for number in range(4):
+            self.other.copy_object(Key=str(number), CopySource="bucket/source")
+        eventually(lambda: len(self.blobs()) == 85 * self.files_of_a_body, "every device has the links")
+        where = ringfort_json("object", "where", "admin/other/0", "--data", self.store.data)
+        new = self.store.data / "devices/new"
+        new.mkdir()
+        self.command("device", "replace", where["shared"][0]["device"]["device"], "--with", new, "--force")
+        self.command("rebalance", "status", "--watch", "--timeout", 100, timeout=120)
+        self.assertEqual(len({path.stat().st_ino for path in new.glob("blobs/*/*")}), 80)
+
 
 class ErasureCodedTests(SharedBodyTests):
     policy, files_of_a_body = ("--erasure", "3+2", "--compression", "lz4"), 5

@@ -8,6 +8,7 @@ extension DeviceLog {
     private static let maxSharedBytes: Int64 = 64 << 30
     /// Objects that are looked at, and those that are read, in the search for one with the same body.
     private static let (maxRelatives, maxTwins) = (64, 3)
+    private static let maxFamilies = 4096
 
     /// The body of a stored object, for another one. Blocks.
     package func share(_ body: StoredBody) throws(DeviceLogError) -> WriteBody {
@@ -28,11 +29,21 @@ extension DeviceLog {
     }
 
     /// Shares the file of a sound object whose hash begins as that of `key`, if `isTwin` knows one. Blocks.
-    package func shareTwin(of key: ObjectKey, isTwin: (PathHash, StoredObject) -> Bool) -> WriteBody? {
-        var relatives: [ObjectKey] = []
+    ///
+    /// - Parameter origin: the same for all objects with one body. The last ones that asked with it are looked at first,
+    ///   because a key that is often replaced and copied has more relatives than the search reads.
+    package func shareTwin(of key: ObjectKey, origin: UInt64, isTwin: (PathHash, StoredObject) -> Bool) -> WriteBody? {
+        let family = ObjectKey(policy: key.policy, hash: PathHash(high: key.hash.high, low: origin))
+        var relatives = recentTwins.withLock { recent in
+            if recent.count >= Self.maxFamilies { recent = [:] }
+            let known = recent[family] ?? []
+            // The first has probably arrived by now, and the last has the file with room for more users.
+            recent[family] = known.prefix(1) + [key]
+            return known.reversed().filter { $0 != key }
+        }
         let (first, last) = (PathHash(high: key.hash.high, low: 0), PathHash(high: key.hash.high, low: .max))
         try? versions(policy: key.policy, from: first, through: last) { other, version in
-            if other != key, version.kind == .live { relatives.append(other) }
+            if other != key, version.kind == .live, !relatives.contains(other) { relatives.append(other) }
             return relatives.count < Self.maxRelatives
         }
         var tries = 0

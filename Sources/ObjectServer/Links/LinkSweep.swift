@@ -54,6 +54,9 @@ final class LinkSweep: @unchecked Sendable {
         on eventLoop: any EventLoop
     ) {
         self.server = server
+        var settings = settings
+        // A sweep of many links often comes after the tombstone has gone, and a restart forgets how long ago.
+        settings.lostRecordAge = min(settings.lostRecordAge, .hours(24))
         self.settings = settings
         self.now = now
         self.eventLoop = eventLoop
@@ -123,7 +126,11 @@ final class LinkSweep: @unchecked Sendable {
         let record = ObjectKey(policy: Fragment.policy(ofSpace: space.keys) ?? space.keys, hash: link.owner)
         let replicas = settings.placement(record.policy)?.replicas.primaries(of: link.owner).deviceIDs ?? []
         guard let first = replicas.first else { return eventLoop.makeSucceededVoidFuture() }
-        return server.ask(first, record, .version, within: Self.timeout, on: eventLoop).flatMap { [self] held in
+        let version = server.ask(first, record, .version, within: Self.timeout, on: eventLoop).flatMap { [self] held in
+            guard held == nil, let last = replicas.last else { return eventLoop.makeSucceededFuture(held) }
+            return server.ask(last, record, .version, within: Self.timeout, on: eventLoop)
+        }
+        return version.flatMap { [self] held in
             // Its index is enough to tell that nothing has changed.
             guard let held, held.object == nil || held.order.body != link.sealedAt else {
                 return eventLoop.makeSucceededVoidFuture()
@@ -132,9 +139,17 @@ final class LinkSweep: @unchecked Sendable {
             let age = age(of: link.key.hash, in: space)
             let records = replicas.map { server.ask($0, record, .body, within: Self.timeout, on: eventLoop) }
             return EventLoopFuture.whenAllSucceed(records, on: eventLoop).flatMap { [self] records in
-                act(on: BodyUse(of: link.key.hash.low, records), link, age: age, space, ring)
+                act(on: Self.use(of: link, records), link, age: age, space, ring)
             }
         }
+    }
+
+    /// A majority with a newer version is enough. Waiting for a node that is down could outlast the tombstones.
+    private static func use(of link: Link, _ records: [HeldObject?]) -> BodyUse {
+        let use = BodyUse(of: link.key.hash.low, records)
+        guard use == .unknown, let sealedAt = link.sealedAt else { return use }
+        let newer = records.compactMap { $0?.order.body }.filter { $0 > sealedAt }
+        return newer.count > records.count / 2 ? .unreferenced(newer[0]) : use
     }
 
     private func act(on use: BodyUse, _ link: Link, age: TimeAmount, _ space: Space, _ ring: Ring) -> EventLoopFuture<

@@ -41,7 +41,7 @@ extension DeviceLog {
             BodyLink(head: head)?.origin ?? (isFragment ? hash.low : dataTimestamp)
         }
         let wanted = origin(key.hash, head, dataTimestamp.rawValue)
-        return shareTwin(of: key) { hash, object in
+        return shareTwin(of: key, origin: wanted) { hash, object in
             // Two ordinary objects are relatives only by chance.
             (BodyLink(head: head) ?? BodyLink(head: object.metadata)) != nil && object.bodyLength == length
                 && origin(hash, object.metadata, object.dataTimestamp) == wanted

@@ -109,6 +109,8 @@ final class WireConnection: ChannelInboundHandler {
     func send(_ body: CachedBytes, _ header: FrameHeader) {
         guard let socket = clearSocket else { return }
         var head = FrameOutput.head(header, ofBody: body.bytes)
+        // Its checksum may be that of a page of zeros.
+        guard body.isIntact else { return close(.unreachable("a cached page could not be read")) }
         head.readWithUnsafeReadableBytes { max(0, Glibc.send(socket, $0.baseAddress, $0.count, Int32(MSG_MORE))) }
         let rest = head.readableBytes == 0 ? body.send(to: socket) : body.bytes
         guard !rest.isEmpty else { return }
