@@ -118,7 +118,7 @@ let package = Package(
         target(
             "PlatformKit", "Platform/Kit",
             [
-                "JSON", "Access", "Daemon", "SQL", "HTTPServer", nioCore, logging,
+                "JSON", "Encoding", "Cryptography", "Access", "Daemon", "SQL", "HTTPServer", nioCore, logging,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ]),
         target(
@@ -229,7 +229,10 @@ let package = Package(
 
         target(
             "ControlNode", "Platform/ControlNode",
-            ["Access", "Addressing", "JSON", "Encoding", "Daemon", "DiskImages", "HTTPClient", "PlatformKit"]),
+            [
+                "Access", "Addressing", "JSON", "Encoding", "Daemon", "DiskImages", "HTTPClient", "SQL", "PlatformKit",
+                logging,
+            ]),
 
         target(
             "CloudBackups", "Platform/CloudBackups",

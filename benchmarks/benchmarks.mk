@@ -16,6 +16,7 @@ bench-compute: release
 	.venv/bin/python benchmarks/Compute/api.py
 	.venv/bin/python benchmarks/Compute/scale.py
 	.venv/bin/python benchmarks/Compute/burst.py
+	.venv/bin/python benchmarks/Compute/hosts.py
 	.venv/bin/python benchmarks/Compute/boot.py $(ARGS)
 	.venv/bin/python benchmarks/Compute/idle.py
 	.venv/bin/python benchmarks/Compute/launch.py

@@ -98,6 +98,9 @@ extension ClusterMap {
         case .setControlPlane(let node, let joins):
             try setControlPlane(joins, of: node)
             return false
+        case .moveControlRole(let from, let to):
+            try moveControlRole(from: from, to: to)
+            return false
         case .setMaintenance(let name, let isOn):
             try setMaintenance(isOn, of: name)
             return false

@@ -8,8 +8,51 @@ package enum ControlRole: String, Sendable {
     package static let maxMembers = 3
 }
 
+extension MapNode {
+    /// Whether it is a hypervisor that leaves the OpenStack services to the control nodes.
+    package var isAgentOnly: Bool { controlRole == .client && cloudDatabase == nil }
+
+    package var hasCloudPort: Bool { cloudDatabase != nil || controlRole != nil }
+}
+
 extension ClusterMap {
     package var controlMembers: [MapNode] { nodes.filter { $0.controlRole == .member } }
+
+    /// The clients in the order in which they take a free place: first those in a zone without a member.
+    package var controlCandidates: [MapNode] {
+        let (members, clients) = (controlMembers, nodes.filter { $0.controlRole == .client && !$0.isInMaintenance })
+        let isNewZone = { (node: MapNode) in Self.zoneCount(members + [node]) > Self.zoneCount(members) }
+        return clients.filter(isNewZone) + clients.filter { !isNewZone($0) }
+    }
+
+    /// The exchanges of a member for a client that would put the members into more zones.
+    package var spreadingMoves: [(from: MapNode, to: MapNode)] {
+        let members = controlMembers
+        guard members.count == ControlRole.maxMembers, Self.zoneCount(members) < members.count else { return [] }
+        return controlCandidates.flatMap { client in
+            members.reversed().filter { member in
+                Self.zoneCount(members.filter { $0 != member } + [client]) > Self.zoneCount(members)
+            }.map { ($0, client) }
+        }
+    }
+
+    private static func zoneCount(_ nodes: [MapNode]) -> Int { Set(nodes.map { [$0.region, $0.zone] }).count }
+
+    mutating func moveControlRole(from: String, to: String) throws(MapRefusal) {
+        try requireUpgrade(for: "moving a control node's role")
+        let members = controlMembers
+        guard let old = nodes.firstIndex(where: { $0.id == from && $0.controlRole == .member }),
+            members.count == ControlRole.maxMembers
+        else { throw MapRefusal("only one of three control nodes can give its role up") }
+        guard let new = nodes.firstIndex(where: { $0.id == to && $0.controlRole == .client }) else {
+            throw MapRefusal("the role can only go to another node that has --cloud-port and is no control node")
+        }
+        guard !nodes[new].isInMaintenance else { throw MapRefusal("\(nodes[new].name) is in maintenance") }
+        (nodes[old].controlRole, nodes[new].controlRole) = (.client, .member)
+        guard Self.zoneCount(controlMembers) >= Self.zoneCount(members) else {
+            throw MapRefusal("the control nodes would be in fewer zones than now")
+        }
+    }
 
     /// A member stays one until it leaves. The first node that joins takes the one with the cloud's rows along.
     mutating func setControlPlane(_ joins: Bool, of id: String) throws(MapRefusal) {

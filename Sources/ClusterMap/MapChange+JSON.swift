@@ -53,6 +53,8 @@ extension MapChange {
                 ])
         case .setControlPlane(let node, let joins):
             return object("set-control-plane", [JSONMember("node", .string(node)), JSONMember("joins", .bool(joins))])
+        case .moveControlRole(let from, let to):
+            return object("move-control-role", [JSONMember("from", .string(from)), JSONMember("to", .string(to))])
         case .setMaintenance(let name, let isOn):
             return object("set-maintenance", [JSONMember("name", .string(name)), JSONMember("on", .bool(isOn))])
         case .describeNode(let id, let wireVersion, let classes):
@@ -133,6 +135,9 @@ extension MapChange {
         case ("set-control-plane", _):
             guard let node = text("node"), case .bool(let joins)? = json["joins"] else { return nil }
             self = .setControlPlane(node: node, joins: joins)
+        case ("move-control-role", _):
+            guard let from = text("from"), let to = text("to") else { return nil }
+            self = .moveControlRole(from: from, to: to)
         case ("set-maintenance", _):
             guard let name = text("name"), case .bool(let isOn)? = json["on"] else { return nil }
             self = .setMaintenance(name: name, isOn)

@@ -37,6 +37,8 @@ package enum MapChange: Equatable, Sendable {
     case setCloudDatabase(node: String, CloudDatabase?, force: Bool)
     /// The node gets a `ControlRole`, which is `member` while there are fewer than three, or gives its role up.
     case setControlPlane(node: String, joins: Bool)
+    /// A member and a client, by their ids, exchange their roles.
+    case moveControlRole(from: String, to: String)
     case setMaintenance(name: String, Bool)
     /// A node tells what it speaks, and the classes of those of its devices that have none, by their ids.
     case describeNode(id: String, wireVersion: Int, classes: [Int: DeviceClass])

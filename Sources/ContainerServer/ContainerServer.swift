@@ -60,7 +60,7 @@ package final class ContainerServer: StorageHandler {
             .readRange, .linkObject,
             .reserveObject,
             .status, .replication, .workers, .setWorker, .verifyObject, .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart,
-            .changeMap, .program, .users, .identity, .savings, .clock:
+            .changeMap, .program, .users, .identity, .nodeCall, .savings, .clock:
             call.reply(.failed(StorageFailure(.malformed, "not for a container server")))
         }
     }

@@ -40,7 +40,7 @@ struct Ringfort: ParsableCommand {
     private static var subcommands: [any ParsableCommand.Type] {
         var all: [any ParsableCommand.Type] = [InitCommand.self, UpCommand.self, TokenCommand.self, JoinCommand.self]
         all += clusterCommands + storeCommands
-        all += [CloudCommand.self, IdentityCommand.self, VolumeCommand.self, HostCommand.self]
+        all += [CloudCommand.self, ControlCommand.self, IdentityCommand.self, VolumeCommand.self, HostCommand.self]
         return all + cloudCommands + [StorageCommand.self, ProxyCommand.self]
     }
 

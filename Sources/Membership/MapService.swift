@@ -289,7 +289,7 @@ package final class MapService: Sendable {
             .reserveObject, .restoreTable,
             .putRow, .updateTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status, .replication,
             .workers,
-            .setWorker, .verifyObject, .program, .users, .identity, .savings, .clock:
+            .setWorker, .verifyObject, .program, .users, .identity, .nodeCall, .savings, .clock:
             call.reply(.failed(StorageFailure(.malformed, "not about the cluster map")))
         }
     }

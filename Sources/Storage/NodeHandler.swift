@@ -82,7 +82,7 @@ package final class NodeHandler: StorageHandler {
             let ids = devices.withLock { $0.logs.keys.sorted() }
             call.reply(.savings(ids.map { DeviceSavings(device: $0, bytes: bytesSavedByCompression(on: $0)) }))
         case .program, .identity, .workers, .setWorker, .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap,
-            .users, .clock:
+            .users, .clock, .nodeCall:
             process(request, call)
         }
     }

@@ -1,3 +1,4 @@
+import Hypervisor
 import JSON
 import PlatformKit
 import SQL
@@ -170,6 +171,33 @@ final class FailoverTests {
         #expect(running.allSatisfy { node("a").host.boots[$0] == boots[$0] })
         #expect(try cloud.servers().allSatisfy { $0.returnsTo == nil })
         #expect(try cloud.inconsistencies() == [])
+    }
+
+    @Test(arguments: ["b", "c"])
+    func aRefusedMigrationTriesTheNextHost(refusing: String) throws {
+        let id = try launch(on: "a")
+        node(refusing).host.refusesMigrations = true
+        try cloud.act(on: id, "os-migrateLive", Scenario.liveMigration)
+        pass(20)
+        #expect(try !["a", refusing].contains(server(id).host))
+        for other in cloud.nodes { other.host.refusesMigrations = true }
+        let before = try migrationCount()
+        try cloud.act(on: id, "os-migrateLive", Scenario.liveMigration)
+        pass(60)
+        #expect(try migrationCount() <= before + 2)
+        #expect(try cloud.inconsistencies() == [])
+    }
+
+    @Test func serversLeaveAHostThatStaysBusyIfTheOperatorWantsThat() throws {
+        for _ in 0..<4 { _ = try launch(on: "a") }
+        node("a").host.load.cpuPercent = 90
+        node("b").host.load.cpuPercent = 70
+        pass(120)
+        cloud.balancesServers = true
+        pass(9 * 60 - 10)
+        #expect(try migrationCount() == 0)
+        pass(130)
+        #expect(try cloud.servers().compactMap(\.host).sorted() == ["a", "a", "a", "c"])
     }
 
     @Test func maintenanceNamesTheServersThatCannotLeave() throws {

@@ -9,7 +9,11 @@ struct ModelCluster: ClusterView {
 
     var voters: [String] { cloud.nodes.prefix(5).map(\.name) }
     var restartsServers: Bool { cloud.restartsServers }
+    var balancesServers: Bool { cloud.balancesServers }
+    var usesCommonCPU: Bool { true }
     var nodesInMaintenance: Set<String> { cloud.nodesInMaintenance }
+
+    func vacantNodes(among nodes: [String]) -> Set<String> { [] }
 
     func silentNodes(among nodes: [String]) -> Set<String> {
         let cutOff = Set(cloud.nodes.filter(\.isCutOff).map(\.name))
@@ -36,7 +40,7 @@ struct ModelLink: ControlPlane {
 
     func register(_ resources: HostResources) throws { try open.register(resources) }
     func heartbeat(_ load: HostLoad) throws -> Bool { try open.heartbeat(load) }
-    func summaries() throws -> [GuestSummary] { try open.summaries() }
+    func summaries(mustBeCurrent: Bool) throws -> [GuestSummary] { try open.summaries(mustBeCurrent: mustBeCurrent) }
     func confirm(_ assignment: GuestAssignment, isRunning: Bool, hasSameDevices: Bool) throws {
         try open.confirm(assignment, isRunning: isRunning, hasSameDevices: hasSameDevices)
     }

@@ -4,7 +4,9 @@ import TestWorld
 /// A hypervisor as `HypervisorDriver` describes it, without QEMU.
 final class ModelHost: HypervisorDriver, @unchecked Sendable {
     let isHostStopping = false
-    let load = HostLoad()
+    var load = HostLoad()
+    /// As with a processor that lacks a feature of the guest's.
+    var refusesMigrations = false
     private(set) var domains: [String: GuestStatus] = [:] {
         didSet { cloud.notePortChange() }
     }
@@ -123,7 +125,7 @@ final class ModelHost: HypervisorDriver, @unchecked Sendable {
         guard let state = domains[guest]?.state else { throw HypervisorError.noSuchGuest }
         guard state == .running || state == .paused else { throw HypervisorError.wrongState(state) }
         guard let destination = cloud.nodes.first(where: { $0.name == address && $0.isUp && !$0.isCutOff })?.host,
-            destination.domains[guest]?.state == .incoming
+            destination.domains[guest]?.state == .incoming, !destination.refusesMigrations
         else { throw HypervisorError.failed("the destination does not expect the guest") }
         set(guest, to: .migrated)
         destination.boots[guest] = boots[guest]

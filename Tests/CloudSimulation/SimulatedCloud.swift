@@ -43,6 +43,7 @@ final class SimulatedCloud: @unchecked Sendable {
     var databases: SimulatedDatabases?
     /// What the cluster map would say.
     var restartsServers = true
+    var balancesServers = false
     var freeShare = 1.0
     var nodesInMaintenance: Set<String> = []
     private var isOVNPending = false

@@ -19,6 +19,7 @@ final class SimulatedNode: @unchecked Sendable {
         let world: World
         let compute: ComputeService
         let volumes: BlockStorageService
+        let agent: HostAgent
     }
 
     let name: String
@@ -85,10 +86,14 @@ final class SimulatedNode: @unchecked Sendable {
         let housekeeping = Compute.Housekeeping(context: compute.context)
         housekeeping.listen()
         let chores =
-            housekeeping.chores + compute.hostChores + BlockStorage.Housekeeping(context: volumes.context).chores
+            housekeeping.chores + [
+                Chore("compute-addresses", everySeconds: 60) { [compute] _ in
+                    try compute.refreshAddresses(of: compute.ownHost)
+                }
+            ] + BlockStorage.Housekeeping(context: volumes.context).chores
         cloud.run(agent.chores, in: process)
         cloud.run(chores, in: process) { [unowned self] in !isCutOff }
-        run = Run(process: process, world: world, compute: compute, volumes: volumes)
+        run = Run(process: process, world: world, compute: compute, volumes: volumes, agent: agent)
         try cloud.stacks?.start(on: self)
         try cloud.databases?.start(on: self)
     }
@@ -142,10 +147,10 @@ final class SimulatedNode: @unchecked Sendable {
 
     /// Carries a command to another host's agent, and sometimes loses the request or the response.
     private func send(_ command: JSONValue, to host: String) throws -> JSONValue {
-        guard let other = cloud.nodes.first(where: { $0.name == host }), let compute = other.run?.compute,
+        guard let other = cloud.nodes.first(where: { $0.name == host }), let agent = other.run?.agent,
             !other.isCutOff, !isCutOff, !cloud.isUnlucky()
         else { throw Fault(503, "lost") }
-        let response = compute.receive(command: command)
+        let response = agent.receive(command: command)
         guard !cloud.isUnlucky() else { throw Fault(503, "lost") }
         return response
     }

@@ -31,6 +31,17 @@ struct ControlRoleTests {
         #expect(map.nodes.map(\.controlRole) == [nil, .member, .member, .member])
     }
 
+    @Test mutating func rolesMoveToMoreZonesAndNeverToFewer() throws {
+        for id in Self.ids.prefix(3) { try apply(.setControlPlane(node: id, joins: true)) }
+        for id in Self.ids { try apply(.describeNode(id: id, wireVersion: 11, classes: [:])) }
+        for (index, zone) in [1, 1, 3, 2].enumerated() { map.nodes[index].zone = zone }
+        #expect(map.spreadingMoves.map { [$0.from.name, $0.to.name] } == [["n2", "n3"], ["n1", "n3"]])
+        try apply(.moveControlRole(from: Self.ids[1], to: Self.ids[2]))
+        #expect(map.controlMembers.map(\.name) == ["n1", "n3", "n4"] && map.spreadingMoves.isEmpty)
+        let back = try? map.applying(.moveControlRole(from: Self.ids[2], to: Self.ids[1]), id: "other", now: 1_000_002)
+        #expect(back == nil)
+    }
+
     @Test mutating func onlyOneMemberIsInMaintenanceAtATime() throws {
         for id in Self.ids.prefix(3) { try apply(.setControlPlane(node: id, joins: true)) }
         for name in ["n1", "n1", "n3"] { try apply(.setMaintenance(name: name, true)) }

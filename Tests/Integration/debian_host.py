@@ -2,6 +2,7 @@
 
 import contextlib
 import ctypes
+import json
 import os
 import pathlib
 import shutil
@@ -9,6 +10,7 @@ import signal
 import subprocess
 import tempfile
 
+from machines import LINKS, run
 from ringfort import ROOT
 from test_join import eventually
 
@@ -28,6 +30,7 @@ class DebianHost:
         self.plug_in = plug_in
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-host-", dir="/var/tmp"))
         self.root = self.scratch / "root"
+        self.name, self.data = suite, self.root / "var/lib/ringfort"
         self.process = self.systemd = None
         self.groups = [hierarchy / self.scratch.name for hierarchy in HIERARCHIES]
         subprocess.run(["cp", "--archive", "--reflink=auto", (ROOTS / suite).resolve(), self.root], check=True)
@@ -79,6 +82,19 @@ class DebianHost:
     def output(self, script):
         return self.run(script).stdout.strip()
 
+    # As those of `machines.Machine`
+
+    def ringfort(self, *words):
+        return self.output(f"ringfort {' '.join(words)}")
+
+    def status(self):
+        done = self.run("ringfort status --json", check=False)
+        return json.loads(done.stdout) if done.returncode == 0 else None
+
+    def tail(self):
+        script = "hostname; journalctl --lines=25 --unit=ringfort; tail -n 15 /var/lib/ringfort/control/*.log"
+        return self.run(script, check=False).stdout
+
     @contextlib.contextmanager
     def network(self, name=None):
         """Sockets that this thread opens meanwhile belong to the machine's network, or to a namespace that it has."""
@@ -120,3 +136,24 @@ class DebianHost:
     def remove(self):
         self.cut_power()
         shutil.rmtree(self.scratch)
+
+
+def new_machine(suite, number):
+    """On the switches of `machines.make_switches`."""
+
+    def plug_in(host):
+        inside = ("nsenter", "-t", host.systemd, "-n")
+        for link in LINKS:
+            cable = f"store-{number}-{link}"
+            subprocess.run(["ip", "link", "delete", cable], capture_output=True)
+            far_end = ("peer", f"eth{link}", "netns", host.systemd, "address", f"02:00:00:00:0{link}:0{number}")
+            run("ip", "link", "add", cable, "master", f"switch{link}", "up", "type", "veth", *far_end)
+            run("ethtool", "-K", cable, "tx", "off")
+            run(*inside, "ethtool", "-K", f"eth{link}", "tx", "off")
+        run(*inside, "ip", "address", "add", f"10.0.0.{number}/24", "dev", "eth0")
+        run(*inside, "ip", "link", "set", "eth0", "up")
+
+    host = DebianHost(suite, plug_in)
+    host.name = f"store-{number}"
+    (host.root / "etc/hostname").write_text(host.name + "\n")
+    return host

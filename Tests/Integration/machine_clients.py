@@ -10,7 +10,7 @@ import boto3
 import botocore.config
 import botocore.exceptions
 from machine_cloud import Unavailable
-from machines import VIRTUAL_IP, wait_until
+from machines import READY_SECONDS, VIRTUAL_IP, wait_until
 
 
 class Client:
@@ -41,11 +41,12 @@ class Client:
     def end(self):
         """Interrupts `work`."""
 
-    def wait_for_success(self):
+    def wait_for_success(self, seconds=READY_SECONDS):
         began = time.monotonic()
         wait_until(
             lambda: self.failure or (self.times and self.times[-1] > began),
             f"{type(self).__name__} succeeds",
+            seconds,
             pause=0.1,
         )
         if self.failure:

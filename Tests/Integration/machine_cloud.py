@@ -10,7 +10,7 @@ import tempfile
 
 import requests
 from guests import BOOT_SECONDS, GUEST, Shell
-from machines import EXTERNAL_NETWORK, VIRTUAL_IP, Machine, make_switches, run, wait_until
+from machines import EXTERNAL_NETWORK, LINKS, VIRTUAL_IP, Machine, make_switches, run, wait_until
 
 FLAVOR = "nano"
 
@@ -26,6 +26,8 @@ class Unavailable(Exception):
 
 class MachineCloud:
     """Starts with one machine. KEEP=DIR in the environment keeps the machines' logs there."""
+
+    scheme, authority = "http", True
 
     def __init__(self, disk_size=None):
         self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-machines-", dir="/var/tmp"))
@@ -46,17 +48,21 @@ class MachineCloud:
                     shutil.copy(log, pathlib.Path(kept, machine.name))
             machine.remove()
         shutil.rmtree(self.scratch, ignore_errors=True)
+        for link in LINKS:
+            run("ip", "link", "delete", f"switch{link}")
 
-    def add_machine(self, number=None, through=None):
+    def add_machine(self, number=None, through=None, is_witness=False):
         """The first one creates the cloud, and each further one joins with the options that `token create` shows."""
         machine = Machine(self.scratch, number or len(self.machines) + 1, self.disk_size)
-        own = ("--listen", machine.address, *hypervisor_options(machine))
+        own = ("--listen", machine.address, *(() if is_witness else hypervisor_options(machine)))
         if self.machines:
             shown = json.loads((through or self.machines[0]).ringfort("token", "create", "--json"))["command"]
             program, verb, yes, join, *options = shlex.split(shown)
             assert (program, verb, yes, join) == ("ringfort", "init", "--yes", "--join"), shown
             # As many devices as replicas, so that any machine can go on alone.
             devices = [word for name in "abc" for word in ("--device", machine.disk / name)]
+            if is_witness:
+                options = options[: options.index("--physical-network")]
             arguments = ("join", *options, *own, *devices)
         else:
             cloud = ("--cloud-port", "5000", "--virtual-ip", VIRTUAL_IP, "--virt-type", "qemu")
@@ -120,10 +126,10 @@ class MachineCloud:
 
     def request(self, method, path, body=None, origin=None, timeout=60, headers=None, **more):
         headers = {"X-Auth-Token": self.token, "X-OpenStack-Nova-API-Version": "2.74", **(headers or {})}
-        origin = origin or f"http://{self.address}:5000"
+        origin = origin or f"{self.scheme}://{self.address}:5000"
         try:
             with requests.Session() as session:
-                session.trust_env = False
+                session.trust_env, session.verify = False, self.authority
                 response = session.request(method, origin + path, json=body, headers=headers, timeout=timeout, **more)
         except requests.RequestException as error:
             raise Unavailable(error) from None

@@ -80,6 +80,14 @@ class Machine:
         done = subprocess.run(self.command(self.program, "status", "--json"), capture_output=True, text=True)
         return json.loads(done.stdout) if done.returncode == 0 else None
 
+    def problems(self):
+        """The checks of the problems that `doctor` reports."""
+        done = subprocess.run(self.command(self.program, "doctor", "--json"), capture_output=True, text=True)
+        return {one["check"] for one in json.loads(done.stdout)["findings"] if one["severity"] == "problem"}
+
+    def control(self, *words):
+        return json.loads(self.ringfort("control", *words, "--json"))
+
     def tail(self):
         logs = (self.folder / "log", *self.data.glob("control/*.log"))
         return "\n".join(
@@ -153,6 +161,11 @@ class Machine:
 
     def processes(self):
         return [int(word) for word in run("pgrep", "--ns", self.init, "--nslist", "pid").split()]
+
+    def find(self, pattern):
+        """Its processes whose command lines match."""
+        command = ["pgrep", "--ns", str(self.init), "--nslist", "pid", "-f", pattern or "."]
+        return [int(word) for word in subprocess.run(command, capture_output=True, text=True).stdout.split()]
 
     def signal_all(self, number):
         # nsenter would stop with its child, and the node is such a child's child.

@@ -21,6 +21,7 @@ HERE = pathlib.Path(__file__).parent
 NOT_IN_CI = (
     "test_guest_databases", "test_guest_snapshots", "test_manual_guests", "test_manual_proxy", "test_tool_examples",
     "test_systemd", "test_systemd_machines", "test_machines", "test_machine_faults", "test_machine_upgrade",
+    "test_machine_hangs", "test_machine_links", "test_machine_losses", "test_machine_roles", "test_machine_debian",
     "test_network_hosts", "test_network_proxy_hosts",
 )  # fmt: skip
 # CI runs these after `make test`, in this order. The first list guards stored data. Long files lead each list.
@@ -32,7 +33,7 @@ GUARDING_DATA = (
     "test_s3_lifecycle", "test_expiry", "test_stopped", "test_tombstones", "test_compression", "test_audit",
     "test_simulation_membership", "test_secrets", "test_image_stores", "test_cloud_postgresql", "test_cloud_locks",
     "test_cloud_cluster", "test_compute_hosts", "test_clock", "test_full_store", "test_sick_disks", "test_shards",
-    "test_device_classes", "test_shared_bodies",
+    "test_device_classes", "test_shared_bodies", "test_control_nodes", "test_control_races",
 )  # fmt: skip
 OTHERS_IN_CI = (
     "test_manual_cloud", "test_manual_services", "test_manual_operator", "test_package", "test_network_packets",
@@ -66,15 +67,19 @@ PARTS = {
     "tools": ("test_tool_examples", "test_s3_remote_minio"),
     "packages": ("test_systemd",),
     "failover": ("test_machine_faults",),
+    "hangs": ("test_machine_hangs",),
+    "links": ("test_machine_links",),
+    "losses": ("test_machine_losses",),
+    "debian-upgrade": ("test_machine_debian",),
     "cloud-upgrade": ("test_machine_upgrade",),
-    "machines": ("test_machines",),
+    "machines": ("test_machines", "test_machine_roles"),
     "engines": ("test_guest_databases",),
     "guests": (
         "test_guest", "test_libvirt", "test_stack_guests", "test_network_hosts", "test_network_packets",
         "test_network_machine", "test_network_prox",
     ),
     "cloud": (
-        "test_alarms", "test_cloud", "test_compute", "test_dashboard", "test_database", "test_federation",
+        "test_alarms", "test_cloud", "test_compute", "test_control", "test_dashboard", "test_database", "test_federation",
         "test_identity", "test_image", "test_kubernetes", "test_launch", "test_messaging", "test_metering", "test_network",
         "test_placement", "test_released", "test_secrets", "test_server", "test_stack", "test_volume",
         "test_ldap",

@@ -127,11 +127,13 @@ class FaultTests(unittest.TestCase):
 
             def says_why():
                 try:
-                    self.cloud("GET", "/compute/v2.1/servers", timeout=5)
+                    self.cloud("GET", "/compute/v2.1/servers", origin=f"http://{first.address}:5000", timeout=5)
                 except Unavailable as error:
                     return "no majority: 2 of its 3 control nodes" in str(error)
 
             wait_until(says_why, "the API explains its 503")
+            self.assertIn("no-majority", first.problems())
+            self.assertEqual(self.cloud.holders_of_virtual_ip(), [])
             second.power_on()
             api.wait_for_success()
             primary.power_on()

@@ -12,31 +12,14 @@ import unittest
 
 import isolation
 import manual
-from debian_host import DebianHost
-from machines import VIRTUAL_IP, make_switches, run, wait_until
+from debian_host import new_machine
+from machines import VIRTUAL_IP, make_switches, wait_until
 from ringfort import BINARY, ROOT
 
 
 def setUpModule():
     isolation.enter()
     make_switches()
-
-
-def new_machine(number):
-    def plug_in(host):
-        inside = ("nsenter", "-t", host.systemd, "-n")
-        for link in (0, 1):
-            cable = f"store-{number}-{link}"
-            subprocess.run(["ip", "link", "delete", cable], capture_output=True)
-            far_end = ("peer", f"eth{link}", "netns", host.systemd, "address", f"02:00:00:00:0{link}:0{number}")
-            run("ip", "link", "add", cable, "master", f"switch{link}", "up", "type", "veth", *far_end)
-        run(*inside, "ip", "address", "add", f"10.0.0.{number}/24", "dev", "eth0")
-        run(*inside, "ip", "link", "set", "eth0", "up")
-
-    host = DebianHost("trixie", plug_in)
-    host.name = f"store-{number}"
-    (host.root / "etc/hostname").write_text(host.name + "\n")
-    return host
 
 
 class MachinesTestCase(unittest.TestCase):
@@ -48,7 +31,7 @@ class MachinesTestCase(unittest.TestCase):
         packages = packages if self.has_hypervisors else packages[:1]
         self.hosts = []
         for number in (1, 2, 3):
-            host = new_machine(number)
+            host = new_machine("trixie", number)
             self.addCleanup(host.remove)
             self.hosts.append(host.boot())
             host.run(f"{manual.install_command()} -qy {' '.join(map(host.put, packages))}")

@@ -33,6 +33,9 @@ struct ProxyTests {
         var report = BalancerReport(host: host, hasHAProxy: hasHAProxy)
         var plans: [BalancerPlan] = []
         for case (let id, .plan(let plan)) in try cloud.service.exchange(report) {
+            // As it travels to a host that runs no services.
+            let sent = ValueEncoder.encode(plan)
+            #expect(try ValueDecoder.decode(BalancerPlan.self, from: sent, named: "", source: .lenientRequest) == plan)
             var process = BalancerReport.Process()
             (process.serial, process.listeners) = (plan.serial, Set(plan.listeners.map(\.id)))
             report.processes[id] = process

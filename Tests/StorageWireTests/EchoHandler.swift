@@ -44,6 +44,7 @@ final class EchoHandler: StorageHandler {
         case .updateTable(let message): call.reply(.tableStored(created: message.creates))
         case .restoreTable: call.reply(.tableStored(created: false))
         case .identity(let question): call.reply(.identity(question))
+        case .nodeCall(let message): call.reply(.nodeCall(message))
         case .deleteTable(let message):
             let time = TimeAmount.milliseconds(Int64(message.timestamp.rawValue))
             call.eventLoop.scheduleTask(in: time) { call.reply(.notEmpty) }

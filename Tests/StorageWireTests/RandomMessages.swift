@@ -24,8 +24,8 @@ struct RandomMessages {
 
     init(seed: UInt64) { generator = SeededGenerator(seed: seed) }
 
-    static let requestKinds = 47
-    static let replyKinds = 37
+    static let requestKinds = 48
+    static let replyKinds = 38
 
     private mutating func putRow() -> PutRow {
         var put = PutRow(table: table(), row: row())
@@ -100,6 +100,7 @@ struct RandomMessages {
                         put: timestamp())))
         case 42: .identity(buffer(500))
         case 43: .savings
+        case 47: .nodeCall(buffer(500))
         case 46:
             .linkObject(
                 LinkObject(address: address(), timestamp: timestamp(), source: integer(), base: timestamp(), head: buffer(500)))
@@ -241,6 +242,7 @@ struct RandomMessages {
         case 28: flag() ? .map(standing(), buffer(70_000)) : .mapChanged(buffer(500))
         case 30: .program(program())
         case 34: .identity(buffer(500))
+        case 37: .nodeCall(buffer(500))
         case 36: .clock(NodeClock.Status(believed: Int64(below(1 << 32)), jump: -Int64(below(1 << 32)), held: 7))
         case 35: .savings((0..<below(5)).map { DeviceSavings(device: integer(), bytes: Int64($0) << 40) })
         case 33: .users(UserPage(lines: buffer(70_000), isWhole: flag()))

@@ -22,7 +22,7 @@ TARGETS = {
     "S3 stalls": 3,
     "the surviving guest's disk stalls": 3,
     "the surviving guest's floating IP is silent": 10,
-    "the API takes no changes": 30,
+    "the API takes no changes": 15,
     "the lost guest boots elsewhere after": 45,
 }
 

@@ -6,6 +6,8 @@ package struct HTTPClientConfiguration: Sendable {
     /// A PEM file with the only certificate authorities to trust. With `nil` the system's are trusted, which
     /// `SSL_CERT_FILE` and `SSL_CERT_DIR` can name.
     package var caFile: String?
+    /// A PEM file with the certificate and key to show to servers.
+    package var identityFile: String?
     package var proxies: ProxySettings
     /// Turn it off only for an exchange whose messages prove by themselves who sent them.
     package var verifiesCertificates = true

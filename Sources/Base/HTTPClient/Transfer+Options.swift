@@ -76,6 +76,7 @@ extension Transfer {
     }
 
     private func configureTrust(_ configuration: HTTPClientConfiguration) throws(HTTPClientError) {
+        if let file = configuration.identityFile { try set(CURLOPT_SSLCERT, file) }
         guard configuration.verifiesCertificates else {
             try set(CURLOPT_SSL_VERIFYPEER, 0)
             return try set(CURLOPT_SSL_VERIFYHOST, 0)

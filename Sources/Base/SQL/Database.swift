@@ -39,6 +39,8 @@ package final class Database: Sendable {
         /// Whether nobody is using it just now.
         var isFree: Bool { users.load(ordering: .relaxed) == 0 }
 
+        func close() { lock.withLock { _ in connection = nil } }
+
         func close(ifIdleFor nanoseconds: UInt64) {
             let (last, now) = (lastUse.load(ordering: .relaxed), MonotonicClock.system.nanoseconds)
             guard last < now, now - last > nanoseconds, isFree else { return }
@@ -57,11 +59,12 @@ package final class Database: Sendable {
                 lastUse.store(MonotonicClock.system.nanoseconds, ordering: .relaxed)
                 let connection = try begin(purpose)
                 let before = connection.engine.changes
+                connection.isQuiet = false
                 do {
                     let result = try body(connection)
                     // Also where no answer comes: it may have happened.
-                    defer { if connection.engine.changes != before { changed() } }
-                    try connection.engine.commit()
+                    defer { if connection.engine.changes != before, !connection.isQuiet { changed() } }
+                    try connection.engine.commit(announces: !connection.isQuiet)
                     return result
                 } catch {
                     connection.engine.rollback()
@@ -102,7 +105,7 @@ package final class Database: Sendable {
     private static let readerCount = 4
     private static let furtherWriters = 2
     /// A server's connections are scarce: they are opened when needed, and further readers are closed again.
-    private let isOnServer: Bool
+    package let isOnServer: Bool
     private static let readerIdleNanoseconds: UInt64 = 10_000_000_000
 
     /// Another number after each change: until then everything stays true that was read.
@@ -113,7 +116,8 @@ package final class Database: Sendable {
     ///   - migrations: scripts that make the tables, in order. Each runs once in the life of a database; changes are added behind the others.
     ///   - hasOneConnection: for a process that makes one call at a time, and of which there can be many.
     package init(path: String, migrations: [String], hasOneConnection: Bool = false) throws {
-        let server = try PostgreSQLAddress(path).map { PostgreSQLServer($0, listens: !hasOneConnection) }
+        let address = try PostgreSQLAddress(path)
+        let server = address.map { PostgreSQLServer($0, listens: !hasOneConnection) }
         let engine: any SQLEngine = server ?? SQLiteFile(path: path)
         isOnServer = server != nil
         try engine.migrate(migrations)
@@ -124,6 +128,13 @@ package final class Database: Sendable {
         readers = hasOneConnection ? [writer] : (0..<Self.readerCount).map { _ in Place(engine) }
         urgent = hasOneConnection ? writer : Place(engine, isUrgent: true)
         for place in isOnServer ? [writer] : readers + [writer, urgent] { try place.open() }
+        address?.hosts.add(self)
+    }
+
+    /// Ends the connections to a server, after their transactions. Every later call fails.
+    func close() {
+        (engine as? PostgreSQLServer)?.close()
+        for place in writers + readers + [urgent] { place.close() }
     }
 
     /// Looks at the rows as they are at one moment.

@@ -57,5 +57,10 @@ package struct SQLFailure: Error, CustomStringConvertible {
 
     package var description: String { message }
 
+    package init(kind: Kind, message: String) {
+        self.kind = kind
+        self.message = message
+    }
+
     static let laterVersion = SQLFailure(kind: .other, message: "the database is of a later version of Ringfort")
 }

@@ -88,7 +88,10 @@ final class SQLiteConnection: SQLEngineConnection {
         try run(isReading ? "BEGIN" : "BEGIN IMMEDIATE")
     }
 
-    func commit() throws(SQLFailure) { try run("COMMIT") }
+    func shareCounters() {}
+    func advance(_ sequence: SQLSequence, by count: Int64) -> Int64? { nil }
+
+    func commit(announces: Bool) throws(SQLFailure) { try run("COMMIT") }
 
     func rollback() { _ = try? run("ROLLBACK") }
 

@@ -43,7 +43,7 @@ struct MaintenanceCommand: ParsableCommand {
         guard let node = map.nodes.first(where: { $0.name == name }) else {
             throw CommandError("there is no node \(name): `ringfort node list` shows them")
         }
-        let hasServers = node.cloudDatabase != nil
+        let hasServers = node.hasCloudPort
         guard try !hasServers || MemberFile.open(directory)?.cloudPort != nil else {
             throw CommandError("run this command on a node with the OpenStack services")
         }

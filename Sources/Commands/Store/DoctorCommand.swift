@@ -13,9 +13,10 @@ struct DoctorCommand: ParsableCommand {
         abstract: "Find problems in the cluster and on this machine, and print how to fix them.",
         discussion: """
             For the whole cluster, it checks for unreachable nodes, missing, failed and full devices, partitions with \
-            too few replicas, and clock skew. On this machine, it checks file ownership, the open-file limit, the TLS \
-            certificate and unused disks, and the OpenStack services: their database, broker, workers and operations, \
-            the compute hosts, OVN and libvirt. So run it on each node. It changes nothing.
+            too few replicas, and clock skew. From every node, it collects the problems of the OpenStack services: \
+            their database, broker, workers and operations, the virtual IP, the compute hosts, OVN and libvirt. On this \
+            machine, it also checks file ownership, the open-file limit, the TLS certificate and unused disks. It \
+            changes nothing.
 
             The exit code is 1 if there is a problem, and 0 if there are only notes or nothing to report.
 
@@ -59,6 +60,7 @@ struct DoctorCommand: ParsableCommand {
                 findings += try examineCluster()
                 cloud = try HealthFile(directory).read(of: NodeFile.read(from: directory))
                 findings += cloud.findings
+                findings += try examineOthers(than: member?.node, besides: findings)
             }
         } catch {
             findings.append(
@@ -75,6 +77,14 @@ struct DoctorCommand: ParsableCommand {
         let devices = member.flatMap { map?.devices(of: $0.node) }
         return findings
             + MachineHealth(directory: directory, process: process).findings(member: member, devices: devices)
+    }
+
+    private func examineOthers(than own: String?, besides known: [Finding]) throws -> [Finding] {
+        try options.ask { client in
+            let others = try client.map().nodes.filter { $0.id != own && $0.hasCloudPort }
+            return try CallClient(client.client, in: ClusterDirectory(options.data)).problems(
+                of: others, besides: known)
+        }
     }
 
     private func examineCluster() throws -> [Finding] {

@@ -7,7 +7,11 @@ enum MachineAddresses {
     private static let most = 64
 
     /// As text, sorted; without those that mean something on one link only.
-    static var all: [String] {
+    static var all: [String] { Array(found.sorted().prefix(most)) }
+
+    static func has(_ address: String) -> Bool { found.contains(address) }
+
+    private static var found: Set<String> {
         var list: UnsafeMutablePointer<ifaddrs>?
         guard getifaddrs(&list) == 0 else { return [] }
         defer { freeifaddrs(list) }
@@ -16,7 +20,7 @@ enum MachineAddresses {
             guard let entry, let text = text(entry.pointee.ifa_addr) else { continue }
             found.insert(text)
         }
-        return Array(found.sorted().prefix(most))
+        return found
     }
 
     /// The first address of a host name.

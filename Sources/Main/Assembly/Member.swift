@@ -19,6 +19,7 @@ final class Member: Sendable {
     let directory: ClusterDirectory
     let identity: ClusterIdentity
     let map: MapService
+    let calls: NodeCalls
     private let door: MemberDoor
     private let listener: StorageServer
     let certificates: ClientCertificates?
@@ -55,10 +56,14 @@ final class Member: Sendable {
         certificates = try ClientCertificates(
             places.encryption, directory: directory, identity: identity, listen: places.listen,
             names: { [map] in
-                [places.advertise].compactMap { $0 } + places.frontend.hosts + (map.map?.proxySettings.hosts ?? [])
+                // Those hypervisors pass the connections to their cloud ports on to the control nodes.
+                let relays = map.map?.node(nodeID)?.controlRole == .member ? map.map?.nodes.filter(\.isAgentOnly) : nil
+                return [places.advertise].compactMap { $0 } + places.frontend.hosts + (map.map?.proxySettings.hosts ?? [])
+                    + (relays ?? []).flatMap { [$0.host, $0.name] }
             },
             eventLoop: eventLoop, logger: logger)
-        let door = MemberDoor(map: map)
+        calls = NodeCalls(map: map, clusterKey: identity.accessKey)
+        let door = MemberDoor(map: map, calls: calls)
         self.door = door
         let requiresEncryption = map.map?.encryptsLinks ?? false
         func listen(port: Int) throws -> StorageServer {
@@ -80,6 +85,9 @@ final class Member: Sendable {
 
     /// The port for other nodes.
     var storagePort: Int { listener.port }
+
+    /// The IP addresses of the nodes, exports and commands that are connected to it.
+    var peerAddresses: Set<String> { listener.peerAddresses }
 
     /// Shows more background workers in `ringfort workers`.
     func add(_ workers: [WorkerControl]) { running.withLock { $0?.storage }?.add(workers) }
@@ -279,6 +287,7 @@ final class Member: Sendable {
         let running = running.withLock { $0 }
         running?.proxy?.drain()
         try? listener.close(within: .seconds(1)).wait()
+        calls.close()
         running?.users.close()
         map.close()
         running?.storage.close()
@@ -289,6 +298,7 @@ final class Member: Sendable {
 /// Takes what other nodes ask to the map or, once they are open, to the devices and users.
 final class MemberDoor: StorageHandler {
     private let map: MapService
+    private let calls: NodeCalls
     private let inside = Mutex<Inside?>(nil)
 
     private struct Inside {
@@ -348,7 +358,10 @@ final class MemberDoor: StorageHandler {
         }
     }
 
-    init(map: MapService) { self.map = map }
+    init(map: MapService, calls: NodeCalls) {
+        self.map = map
+        self.calls = calls
+    }
 
     func open(_ devices: NodeHandler, users: UserService) {
         inside.withLock { $0 = Inside(devices: devices, users: users) }
@@ -370,6 +383,7 @@ final class MemberDoor: StorageHandler {
             guard let users = inside.withLock({ $0?.users }) else { return refuse(call) }
             users.handle(query, call: call)
         case .identity(let question): tell(question, call)
+        case .nodeCall(let sealed): calls.handle(sealed, call)
         }
     }
 

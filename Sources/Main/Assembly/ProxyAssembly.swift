@@ -151,6 +151,8 @@ final class ProxyAssembly: Sendable {
     /// Who hears what OpenStack's services do.
     var cloudBroker: BrokerAddress? { settings.withLock { $0.settings?.cloudBroker } }
     var cloudVirtualIP: String? { settings.withLock { $0.settings?.cloudVirtualIP } }
+    var cloudBalancesServers: Bool { settings.withLock { $0.settings?.cloudBalancesServers ?? false } }
+    var cloudUsesCommonCPU: Bool { settings.withLock { $0.settings?.cloudUsesCommonCPU ?? true } }
     var cloudRestartsServers: Bool { settings.withLock { $0.settings?.cloudRestartsServers ?? true } }
     var storagePolicies: [StoragePolicy] { policies.withLock { $0 } }
     var cloudBackupDays: Int { settings.withLock { $0.settings?.cloudBackupDays } ?? Int(Setting.cloudBackupDays.standard) ?? 0 }

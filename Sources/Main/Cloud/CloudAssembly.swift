@@ -1,3 +1,5 @@
+import Membership
+import SQL
 import Access
 import Daemon
 import Dashboard
@@ -33,11 +35,13 @@ final class CloudAssembly: Sendable {
     private let dashboard: Dashboard
     private let workers: WorkerPool
     private let movers: WorkerPool
-    private let encryption: ClientEncryption
-    private let host: String
+    private let places: MemberOptions.Places
+    private let member: Member
+    /// What hosts ask of the services.
+    private let calls = CallTable()
+    private let database: String?
     /// Whether the node listens on every address and none was named as its own.
     private let isOnEveryAddress: Bool
-    private let frontend: FrontendSettings
     private let logger: Logger
     private let group: MultiThreadedEventLoopGroup
     private let isClosing = Atomic(false)
@@ -67,9 +71,15 @@ final class CloudAssembly: Sendable {
         let pages = proxy.pages()
         self.pages = pages
         let clock = proxy.clock.forServices
-        let identity = try IdentityService(
-            path: Self.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
-            ask: { [pages] in try pages.ask($0) }, trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
+        let identity: IdentityService
+        do {
+            identity = try IdentityService(
+                path: Self.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
+                ask: { [pages] in try pages.ask($0) }, trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
+        } catch {
+            pages.close()
+            throw error
+        }
         self.identity = identity
         workers = WorkerPool(
             named: "cloud", threads: Self.workerThreads, backgroundThreads: Self.hashingThreads)
@@ -77,10 +87,10 @@ final class CloudAssembly: Sendable {
         try workers.start()
         self.logger = logger
         self.group = group
-        encryption = places.encryption
-        host = places.host
+        self.places = places
+        self.member = member
+        self.database = database
         isOnEveryAddress = places.listensEverywhere && places.advertise == nil
-        frontend = places.frontend
         movers = WorkerPool(named: "mover", threads: Transfers.most)
         try movers.start()
         let service = identity.service
@@ -112,11 +122,12 @@ final class CloudAssembly: Sendable {
             ) { clock.seconds }
             imagesService = images.service
             imagesService.formerCaller = identity.formerCaller
-            let context = try ServiceContext(
-                proxy: proxy, directory: directory, cluster: MapClusterView(service: member.map, proxy: proxy),
-                address: places.host, server: database,
-                authentication: imagesService, trustToken: { try identity.token(ofTrust: $0) }, group: group,
-                events: events, world: world, hostStart: hostStart, health: health, logger: logger)
+            let machine = try HostAssembly(
+                member: member, proxy: proxy, address: places.host, hostStart: hostStart, services: calls,
+                isShared: database != nil, health: health, world: world, logger: logger)
+            let context = ServiceContext(
+                machine: machine, calls: calls, server: database, authentication: imagesService,
+                trustToken: { try identity.token(ofTrust: $0) }, group: group, events: events)
             [service, imagesService].forEach(context.register)
             for type in serviceAssemblies {
                 let assembly = try type.init(context)
@@ -128,6 +139,9 @@ final class CloudAssembly: Sendable {
         } catch {
             for assembly in started.reversed() { assembly.close() }
             // The database has gone away meanwhile: all of this begins anew.
+            calls.close()
+            identity.close()
+            pages.close()
             turns.close()
             events.close()
             movers.close()
@@ -163,6 +177,8 @@ final class CloudAssembly: Sendable {
             startedSync?.stop()
             identity.close()
             for assembly in started.reversed() { assembly.close() }
+            calls.close()
+            pages.close()
             turns.close()
             events.close()
             movers.close()
@@ -183,6 +199,7 @@ final class CloudAssembly: Sendable {
     /// For `ringfort doctor`.
     var healthChecks: [HealthCheck] {
         identity.healthChecks + images.healthChecks + [events.healthCheck] + assemblies.flatMap(\.healthChecks)
+            + (database == nil ? [] : [proxy.cloudStores.healthCheck(of: member.map.nodeID)])
     }
 
     static func directory(_ directory: ClusterDirectory) -> String { directory.file("cloud") }
@@ -212,7 +229,7 @@ final class CloudAssembly: Sendable {
     static func identityDatabase(of data: String) throws -> String {
         let directory = ClusterDirectory(data)
         let isMember = access(directory.file("member.json"), F_OK) == 0
-        let server = isMember ? try MemberFile.openOrCreate(directory).cloudDatabase : nil
+        let server = isMember ? try MemberFile.openOrCreate(directory).databaseForCommand : nil
         let path = database(of: "identity", directory, server: server)
         guard server != nil || access(path, F_OK) == 0 else {
             throw CommandError(
@@ -234,15 +251,9 @@ final class CloudAssembly: Sendable {
     /// Where the keys are that secrets are sealed with in the database.
     static func secrets(_ directory: ClusterDirectory) -> String { "\(Self.directory(directory))/credential-keys" }
 
-    /// Never the store's public URL, at which the dashboard is refused.
-    var dashboardURL: String { "\(frontend.cloudPublicURL ?? origin(of: listener))/dashboard/" }
-
-    /// Where clients sign in.
-    private var url: String { "\(origin)/identity" }
-    private var origin: String { frontend.cloudOrigin ?? origin(of: listener) }
-
-    private func origin(of listener: HTTPListener) -> String {
-        "\(encryption.scheme)://\(Quoting.authority(proxy.cloudVirtualIP ?? host, listener.address.port ?? 0))"
+    var port: Int { listener.address.port ?? 0 }
+    var clientSettings: ClientSettings {
+        ClientSettings(places: places, proxy: proxy, directory: directory, port: port)
     }
 
     /// Makes the first user and the catalog, lets the store accept tokens, and writes down how to sign in.
@@ -253,6 +264,7 @@ final class CloudAssembly: Sendable {
         try publish(password)
         published.withLock { $0 = (password, virtualIP) }
         proxy.users.trust(tokens)
+        member.calls.use(services: calls)
         sweep(wasWell: true)
     }
 
@@ -267,7 +279,9 @@ final class CloudAssembly: Sendable {
     }
 
     private func publish(_ password: String) throws {
-        let store = "\(frontend.publicURL ?? origin(of: proxy.listener))/v1/AUTH_%(project_id)s"
+        let (frontend, origin) = (places.frontend, clientSettings.origin)
+        let store =
+            "\(frontend.publicURL ?? clientSettings.origin(atPort: proxy.listener.address.port ?? 0))/v1/AUTH_%(project_id)s"
         func place(_ type: String, _ name: String, _ path: String) -> IdentityService.Place {
             .init(
                 type: type, name: name, url: origin + path,
@@ -282,44 +296,7 @@ final class CloudAssembly: Sendable {
                     isOnEveryAddress: isOnEveryAddress && frontend.publicURL == nil),
                 place("image", "glance", "/image"),
             ] + assemblies.flatMap(\.catalog).map { place($0.type, $0.name, $0.path) })
-        let authority =
-            encryption == .own
-            ? try ClientCertificates.trustFile(directory, hasPublicURL: frontend.cloudOrigin != nil) : nil
-        try AtomicFile.write(
-            Array(clouds(password, authority).utf8), to: directory.file("clouds.yaml"), mode: 0o600)
-        try AtomicFile.write(Array(variables(password, authority).utf8), to: directory.file("openrc"), mode: 0o600)
-    }
-
-    /// For `openstack --os-cloud ringfort`, with `OS_CLIENT_CONFIG_FILE`.
-    private func clouds(_ password: String, _ authority: String?) -> String {
-        """
-        clouds:
-          ringfort:
-            auth:
-              auth_url: \(url)/v3
-              username: admin
-              password: \(Quoting.yaml(password))
-              project_name: admin
-              user_domain_id: default
-              project_domain_id: default
-            region_name: RegionOne
-            identity_api_version: 3
-
-        """ + (authority.map { "    cacert: \(Quoting.shell($0) == $0 ? $0 : Quoting.yaml($0))\n" } ?? "")
-    }
-
-    private func variables(_ password: String, _ authority: String?) -> String {
-        """
-        export OS_AUTH_URL=\(Quoting.shell(url + "/v3"))
-        export OS_USERNAME=admin
-        export OS_PASSWORD=\(Quoting.shell(password))
-        export OS_PROJECT_NAME=admin
-        export OS_USER_DOMAIN_ID=default
-        export OS_PROJECT_DOMAIN_ID=default
-        export OS_REGION_NAME=RegionOne
-        export OS_IDENTITY_API_VERSION=3
-
-        """ + (authority.map { "export OS_CACERT=\(Quoting.shell($0))\n" } ?? "")
+        try clientSettings.write(password: password)
     }
 
     /// Removes what is due, and does it again after a pause.
@@ -350,6 +327,7 @@ final class CloudAssembly: Sendable {
     /// Lets running requests end.
     func close() {
         isClosing.store(true, ordering: .relaxed)
+        member.calls.use(services: nil)
         let virtual = virtualListener.drain(within: .seconds(10))
         try? listener.drain(within: .seconds(10)).wait()
         try? virtual?.wait()
@@ -357,10 +335,12 @@ final class CloudAssembly: Sendable {
         directorySync.stop()
         identity.close()
         for assembly in assemblies.reversed() { assembly.close() }
+        calls.close()
         pages.close()
         turns.close()
         events.close()
         movers.close()
         workers.close()
+        if let database { Database.closeAll(at: database) }
     }
 }

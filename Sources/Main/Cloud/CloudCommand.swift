@@ -160,7 +160,7 @@ struct CloudCommand: ParsableCommand {
         guard let member = try MemberFile.open(directory), member.cloudPort != nil else {
             throw CommandError("run this command on a node with the OpenStack services")
         }
-        let tables = CloudTables(directory: directory, server: server ?? member.cloudDatabase)
+        let tables = CloudTables(directory: directory, server: try server ?? member.databaseForCommand)
         if server != nil, try member.usesControlPlane || member.cloudDatabase == nil || !tables.isEmptyServer() {
             throw CommandError("--cloud-database must be an empty database, and only replaces a PostgreSQL of your own")
         }

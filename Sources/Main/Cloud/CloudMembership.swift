@@ -144,7 +144,7 @@ final class CloudMembership: Sendable {
     /// Rotates the token keys: those of all nodes if they are shared, else those in the directory.
     static func rotateKeys(in directory: ClusterDirectory, endsTokens: Bool) throws {
         let isMember = access(directory.file("member.json"), F_OK) == 0
-        if isMember, let server = try MemberFile.openOrCreate(directory).cloudDatabase,
+        if isMember, let server = try MemberFile.openOrCreate(directory).databaseForCommand,
             let identity = try directory.load(),
             try keys(directory, identity).rotate(
                 CloudAssembly.database(of: "identity", directory, server: server), endsTokens: endsTokens,

@@ -1,3 +1,5 @@
+import SQL
+import OperatorTools
 import Addressing
 import CloudBackups
 import ClusterMap
@@ -43,9 +45,11 @@ final class CloudRun: Sendable {
         let listen = MachineAddresses.resolve(places.listen)?.description ?? places.listen
         let control =
             options.database == nil && options.mayGrow
-            ? try ControlPlaneAssembly(member, files: files, listen: listen, health: health, logger: logger) : nil
+            ? try ControlPlaneAssembly(member, files: files, listen: listen, health: health, logger: logger) {
+                AgentOnlyAssembly.isPossible(member.directory, host)
+            } : nil
         self.control = control
-        address = VirtualIPAssembly(member, proxy: proxy, files: files, health: health)
+        address = VirtualIPAssembly(member, proxy: proxy, files: files, health: health, logger: logger)
         let standIn = CloudStandIn(
             listen: places.listen, port: options.port, configuration: proxy.httpConfiguration, health: health,
             group: group, logger: logger)
@@ -55,40 +59,58 @@ final class CloudRun: Sendable {
         }
         if let option = options.virtualIP { try VirtualIPAssembly.apply(option: option, of: member) }
         let isJoining = try control?.isInUse == true && !MemberFile.openOrCreate(member.directory).usesControlPlane
+        member.calls.own.serve(NodeHealth.call, mayBlock: false) { [self] _ in
+            NodeHealth(health.report, cloudPort: opened?.cloud?.port)
+        }
         do {
-            try startTasks(host.isHypervisor ? [isolationChore(member, proxy)] : [], health, logger)
+            try startTasks(host.isHypervisor ? [isolationChore(member)] : [], health, logger)
             let cloud = try CloudStart(
                 waits: options.isDatabaseKnown || control?.isInUse == true, health: health, logger: logger,
                 standIn: standIn, usesControlPlane: { control?.isInUse == true }
             ) { isLate in
+                let host = isLate ? host.unattended : host
+                guard control?.leavesServices != true else {
+                    standIn.close()
+                    return try Self.open(
+                        AgentOnlyAssembly(
+                            member: member, proxy: proxy, places: places, port: options.port, hostStart: host,
+                            password: password, health: health, group: group, logger: logger), health, logger)
+                }
                 let server = try control?.database() ?? options.database
-                let tables = CloudTables(directory: member.directory, server: server)
-                try Self.requireRows(tables, member, proxy)
-                let membership = CloudMembership(member, server: server, logger: logger)
-                let database = try membership.join()
-                standIn.close()
-                let cloud = try CloudAssembly(
-                    beside: proxy, member: member, places: places, port: options.port, database: server,
-                    hostStart: isLate ? host.unattended : host, health: health, group: group, logger: logger)
-                let backups: [PeriodicTask]
                 do {
-                    try cloud.open(password: password)
-                    if let control, let server {
-                        try control.record(server)
-                    } else {
-                        try MemberFile.note(cloudDatabase: server, in: member.directory)
+                    let tables = CloudTables(directory: member.directory, server: server)
+                    try Self.requireRows(tables, member, proxy)
+                    let membership = CloudMembership(member, server: server, logger: logger)
+                    let database = try membership.join()
+                    standIn.close()
+                    let cloud = try CloudAssembly(
+                        beside: proxy, member: member, places: places, port: options.port, database: server,
+                        hostStart: host, health: health, group: group, logger: logger)
+                    let checks = cloud.healthChecks
+                    let backups: [PeriodicTask]
+                    do {
+                        try cloud.open(password: password)
+                        if let control, let server {
+                            try control.record(server)
+                        } else {
+                            try MemberFile.note(cloudDatabase: server, in: member.directory)
+                        }
+                        health.watch(cloud.tasks)
+                        try health.add(checks)
+                        try membership.start(cloud.identity, on: database)
+                        backups = try Self.startBackups(of: cloud, tables, proxy, logger)
+                        health.watch(backups)
+                    } catch {
+                        membership.close()
+                        cloud.close()
+                        throw error
                     }
-                    health.watch(cloud.tasks)
-                    try health.add(cloud.healthChecks)
-                    try membership.start(cloud.identity, on: database)
-                    backups = try Self.startBackups(of: cloud, tables, proxy, logger)
-                    health.watch(backups)
+                    member.share(cloud.tokens)
+                    return CloudStart.Opened(cloud: cloud, membership: membership, tasks: backups, healthChecks: checks)
                 } catch {
-                    cloud.close()
+                    if let server { Database.closeAll(at: server) }
                     throw error
                 }
-                member.share(cloud.tokens)
-                return CloudStart.Opened(cloud: cloud, membership: membership, tasks: backups)
             }
             start.withLock { $0 = cloud }
         } catch {
@@ -104,7 +126,25 @@ final class CloudRun: Sendable {
     }
 
     /// `nil` while the services wait for their database.
-    var dashboardURL: String? { start.withLock { $0 }?.cloud?.dashboardURL }
+    var dashboardURL: String? {
+        opened.flatMap { $0.cloud?.clientSettings ?? $0.agentOnly?.clientSettings }?.dashboardURL
+    }
+
+    private var opened: CloudStart.Opened? { start.withLock { $0 }?.opened }
+
+    private static func open(_ agent: AgentOnlyAssembly, _ health: HealthMonitor, _ logger: Logger) throws
+        -> CloudStart.Opened
+    {
+        do {
+            let (tasks, checks) = (try agent.chores.start(logger: logger), [agent.healthCheck])
+            health.watch(tasks)
+            try health.add(checks)
+            return CloudStart.Opened(agentOnly: agent, tasks: tasks, healthChecks: checks)
+        } catch {
+            agent.close()
+            throw error
+        }
+    }
 
     /// Hands the virtual IP over first, and the database last.
     func close() {
@@ -140,10 +180,12 @@ final class CloudRun: Sendable {
     }
 
     /// The compute agent isolates a cut-off host's guests, but it cannot start without the database.
-    private func isolationChore(_ member: Member, _ proxy: ProxyAssembly) -> Chore {
-        let cluster = MapClusterView(service: member.map, proxy: proxy)
+    private func isolationChore(_ member: Member) -> Chore {
+        let cluster = MapClusterView(member: member)
         return Chore("host-isolation", everySeconds: 3) { [self] _ in
-            func isWaiting() -> Bool { start.withLock { $0.map { $0.cloud == nil } ?? false } }
+            func isWaiting() -> Bool {
+                start.withLock { $0 }.map { $0.opened.map { $0.agentOnly?.host.hasAgent == false } ?? true } ?? false
+            }
             guard isWaiting(), cluster.canDeclareHostsLost,
                 cluster.isMajority(cluster.silentNodes(among: cluster.voters).count), isWaiting()
             else { return }
@@ -158,14 +200,14 @@ final class CloudRun: Sendable {
                 Chore("virtual-ip", everySeconds: 1) { [self] _ in
                     address.run { address in
                         try standIn.listen(onVirtualIP: address)
-                        try start.withLock { $0 }?.cloud?.listen(onVirtualIP: address)
+                        try opened?.cloud?.listen(onVirtualIP: address)
                     }
                 },
             ]
         let started = try chores.start(logger: logger)
         tasks.withLock { $0 = started }
         health.watch(started)
-        try health.add([address.healthCheck])
+        try health.add([address.healthCheck, address.holderCheck])
     }
 }
 

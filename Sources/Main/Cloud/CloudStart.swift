@@ -16,14 +16,18 @@ final class CloudStart: Sendable {
 
     /// What one opening has started.
     struct Opened: Sendable {
-        let cloud: CloudAssembly
-        let membership: CloudMembership
+        /// One of the two is set.
+        var cloud: CloudAssembly?
+        var agentOnly: AgentOnlyAssembly?
+        var membership: CloudMembership?
         let tasks: [PeriodicTask]
+        let healthChecks: [HealthCheck]
 
         func close() {
             for task in tasks { task.stop() }
-            membership.close()
-            cloud.close()
+            membership?.close()
+            cloud?.close()
+            agentOnly?.close()
         }
     }
 
@@ -122,13 +126,13 @@ final class CloudStart: Sendable {
     }
 
     /// `nil` while the services wait for their database.
-    var cloud: CloudAssembly? { state.withLock { $0.opened?.cloud } }
+    var opened: Opened? { state.withLock { $0.opened } }
 
     /// Closes the services, and opens them again after `body`, whether or not it succeeds. Does nothing unless they are open.
     func whileClosed(_ body: () throws -> Void) throws {
         guard let opened = state.withLock({ $0.opened.take() }) else { return }
         health.setCloud(.starting)
-        health.remove(opened.cloud.healthChecks)
+        health.remove(opened.healthChecks)
         opened.close()
         standIn.open()
         let result = Result(catching: body)

@@ -1,3 +1,4 @@
+import NIOCore
 import BlockStorage
 import CloudBackups
 import Compute
@@ -31,6 +32,19 @@ struct CloudTables: Sendable {
                 throw CommandError("the store has no strongly consistent storage policy for the backups")
             }
             return BackupArchive(store: open(BackupArchive.container, policy))
+        }
+
+        /// Reads an object through this node's proxy, as the services and guests' disks do. It is written once.
+        func healthCheck(of node: String) -> HealthCheck {
+            let failure = Finding.problem(
+                "store-unreadable",
+                "This node cannot read an object from the store, so images and disks are unavailable",
+                fix: "Start the nodes and repair the devices that `ringfort status` names.")
+            return HealthCheck("store", every: .seconds(15), grace: .seconds(10), failure: failure) { _ in
+                guard let policy = consistent.first else { return }
+                let (store, body) = (open("health", policy), ByteBuffer(string: node))
+                if try store.get(node) == nil { _ = try store.put(node, body, if: .absent) }
+            }
         }
     }
 

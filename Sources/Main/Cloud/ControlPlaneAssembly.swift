@@ -19,13 +19,19 @@ final class ControlPlaneAssembly: Sendable {
         var tasks: [PeriodicTask] = []
         /// The address with which the services were opened, and the one that has the current control nodes.
         var openedURL, currentURL: String?
+        /// Since when fewer than three nodes have been members.
+        var vacantSince: ContinuousClock.Instant?
         var failedMove: (time: ContinuousClock.Instant, error: CommandError)?
     }
 
     /// After a move that has failed. Each attempt interrupts the APIs.
     private static let movePause = Duration.seconds(60)
 
+    /// For each client that comes before this one when a member's place is free.
+    private static let turnTime = Duration.seconds(5)
+
     private let member: Member
+    private let mayLeaveServices: @Sendable () -> Bool
     private let files: ControlDirectory
     private let listen: String
     private let health: HealthMonitor
@@ -33,7 +39,11 @@ final class ControlPlaneAssembly: Sendable {
     private let state: Mutex<State>
 
     /// For a node that has been given no database. Throws if it has to join the control plane and cannot.
-    init(_ member: Member, files: ControlDirectory, listen: String, health: HealthMonitor, logger: Logger) throws {
+    init(
+        _ member: Member, files: ControlDirectory, listen: String, health: HealthMonitor, logger: Logger,
+        mayLeaveServices: @escaping @Sendable () -> Bool
+    ) throws {
+        self.mayLeaveServices = mayLeaveServices
         self.member = member
         self.files = files
         self.listen = listen
@@ -49,6 +59,7 @@ final class ControlPlaneAssembly: Sendable {
             ? isEstablished && member.map.map?.node(file.node)?.controlRole != nil
             : isEstablished || others.map(\.cloudDatabase) == [.sqlite]
         state = Mutex(State(isInUse: file.usesControlPlane || joins))
+        ControlCalls.serve(on: member) { [weak self] in self?.state.withLock { $0.supervisor } }
         // A service's store has to keep serving; `doctor` then names the packages.
         guard joins, !file.usesControlPlane, CommandEnvironment.isTyped(anyOf: CloudOptions.self) else { return }
         do { try checkRequirements() } catch {
@@ -58,6 +69,15 @@ final class ControlPlaneAssembly: Sendable {
     }
 
     var isInUse: Bool { state.withLock { $0.isInUse } }
+
+    /// Whether this node is a hypervisor beyond the control nodes, and runs no services.
+    var leavesServices: Bool {
+        guard isInUse, let map = member.map.map, map.isUpgraded, let own = map.node(member.map.nodeID) else {
+            return false
+        }
+        let isClient = own.controlRole.map { $0 == .client } ?? (map.controlMembers.count == ControlRole.maxMembers)
+        return isClient && mayLeaveServices()
+    }
 
     /// Whether the control plane has all that it should have, so that a node that joins need wait no longer.
     var isComplete: Bool { state.withLock { $0.supervisor }?.isComplete ?? true }
@@ -72,7 +92,8 @@ final class ControlPlaneAssembly: Sendable {
         return ControlPlan(
             members: members, isFounder: !isInUse && !isEstablished || files.isAskedToFound,
             isEstablished: isEstablished,
-            handsOver: map?.node(id)?.isInMaintenance == true || files.isNearlyFull)
+            handsOver: map?.node(id)?.isInMaintenance == true || files.isNearlyFull, isUpgraded: map?.isUpgraded == true
+        )
     }
 
     /// The address for the services; `nil` while their tables are in files.
@@ -108,6 +129,19 @@ final class ControlPlaneAssembly: Sendable {
             try cloud?.whileClosed { state.withLock { $0.isInUse = true } }
         }
         guard isInUse || isAskedToGrow && plan.isFounder else { return }
+        if isInUse {
+            let leaves = leavesServices
+            if let opened = cloud?.opened, (opened.agentOnly != nil) != leaves {
+                logger.notice(
+                    "\(leaves ? "Leaving the OpenStack services to the control nodes" : "Starting the OpenStack services")"
+                )
+                try cloud?.whileClosed {}
+            }
+            guard !leaves else {
+                try stopSupervisor()
+                return try takeRole(own, map)
+            }
+        }
         let supervisor = try startSupervisor()
         health.outage = health.report.cloud?.ready == true ? nil : supervisor.outage
         guard isInUse else {
@@ -115,10 +149,7 @@ final class ControlPlaneAssembly: Sendable {
             if supervisor.hasPrimary, let cloud { try grow(cloud) }
             return
         }
-        if own.controlRole == nil || own.controlRole == .client && map.controlMembers.count < ControlRole.maxMembers {
-            try checkRequirements()
-            _ = try MapChanger(member.map).change(.setControlPlane(node: own.id, joins: true))
-        }
+        try takeRole(own, map)
         try followMembers()
         // Patroni creates the database a moment after its server has started.
         if files.isAskedToFound, supervisor.hasPrimary,
@@ -126,6 +157,21 @@ final class ControlPlaneAssembly: Sendable {
         {
             files.endFounding()
         }
+    }
+
+    private func takeRole(_ own: MapNode, _ map: ClusterMap) throws {
+        let since = state.withLock { state in
+            state.vacantSince = map.controlMembers.count < ControlRole.maxMembers ? state.vacantSince ?? .now : nil
+            return state.vacantSince
+        }
+        if own.controlRole != nil {
+            guard own.controlRole == .client, let since else { return }
+            let candidates = map.controlCandidates
+            guard since.duration(to: .now) >= Self.turnTime * (candidates.firstIndex(of: own) ?? candidates.count)
+            else { return }
+        }
+        try checkRequirements()
+        _ = try MapChanger(member.map).change(.setControlPlane(node: own.id, joins: true))
     }
 
     /// For a command: has the running node create an empty database, after all control nodes have lost theirs.
@@ -164,13 +210,26 @@ final class ControlPlaneAssembly: Sendable {
     private func startSupervisor() throws -> ControlSupervisor {
         if let supervisor = state.withLock({ $0.supervisor }) { return supervisor }
         let supervisor = try ControlSupervisor(
-            files, nodeID: member.map.nodeID, listen: listen, addresses: { MachineAddresses.all }
-        ) { [unowned self] in plan }
-        let tasks = try supervisor.chores.start(logger: logger)
+            files, nodeID: member.map.nodeID, listen: listen, addresses: { MachineAddresses.all }, logger: logger,
+            plan: { [unowned self] in plan },
+            follow: { [unowned self] primary in
+                guard let url = state.withLock({ $0.openedURL }) else { return }
+                try Database.follow(primary.map { ($0.host, $0.databasePort) }, at: url)
+            })
+        let tasks = try (supervisor.chores + [ControlCalls.spreading(member, supervisor, logger)]).start(logger: logger)
         state.withLock { ($0.supervisor, $0.tasks) = (supervisor, tasks) }
         health.watch(tasks)
         try health.add([supervisor.healthCheck])
         return supervisor
+    }
+
+    private func stopSupervisor() throws {
+        guard let supervisor = state.withLock({ $0.supervisor }) else { return }
+        for task in state.withLock({ exchange(&$0.tasks, with: []) }) { task.stop() }
+        health.remove([supervisor.healthCheck])
+        health.outage = nil
+        try supervisor.retire()
+        state.withLock { ($0.supervisor, $0.openedURL) = (nil, nil) }
     }
 
     private func followMembers() throws {
@@ -181,7 +240,7 @@ final class ControlPlaneAssembly: Sendable {
         if url != current { try Database.redirect(opened, toHostsOf: url) }
         state.withLock { $0.currentURL = url }
         let file = try MemberFile.openOrCreate(member.directory)
-        if file.usesControlPlane, file.cloudDatabase != url { try record(url) }
+        if file.usesControlPlane, !file.isAgentOnly, file.cloudDatabase != url { try record(url) }
     }
 
     /// From then on the node starts on the control plane, and commands find the database.

@@ -1,3 +1,5 @@
+import Addressing
+import PlatformKit
 import ClusterMap
 import Glibc
 import Membership
@@ -8,8 +10,10 @@ import StorageWire
 
 /// What the compute service and its agent learn from the cluster map and from the links to the other nodes.
 struct MapClusterView: ClusterView {
-    let service: MapService
-    private(set) weak var proxy: ProxyAssembly?
+    let member: Member
+
+    private var service: MapService { member.map }
+    private var proxy: ProxyAssembly? { member.proxy }
 
     private static let maxVoters = 5
     private static let (requestTimeout, connectTimeout) = (TimeAmount.milliseconds(1500), TimeAmount.seconds(1))
@@ -20,6 +24,10 @@ struct MapClusterView: ClusterView {
     }
 
     var restartsServers: Bool { proxy?.cloudRestartsServers ?? false }
+    var balancesServers: Bool { proxy?.cloudBalancesServers ?? false }
+    var usesCommonCPU: Bool { proxy?.cloudUsesCommonCPU ?? true }
+    var hasAgentOnlyNodes: Bool { service.map?.nodes.contains(where: \.isAgentOnly) == true }
+    var controlNodes: Set<String> { Set((service.map?.controlMembers ?? []).map(\.id)) }
     var nodesInMaintenance: Set<String> { Set((service.map?.nodes ?? []).filter(\.isInMaintenance).map(\.id)) }
 
     func contains(_ node: String) -> Bool { service.map?.node(node) != nil }
@@ -28,6 +36,19 @@ struct MapClusterView: ClusterView {
         let loop = service.group.next()
         let probes = nodes.filter { $0 != service.nodeID }.map { ($0, isSilent($0, on: loop)) }
         return Set(probes.filter { (try? $0.1.wait()) == true }.map(\.0))
+    }
+
+    /// Every export keeps a connection to each voter.
+    func vacantNodes(among nodes: [String]) -> Set<String> {
+        let (all, connected) = (service.map?.nodes ?? [], member.peerAddresses)
+        let addresses = Dictionary(all.map { ($0.id, MachineAddresses.resolve($0.host)?.description) }) { $1 }
+        // A machine with several addresses may connect from one that the map does not name.
+        guard connected.isSubset(of: addresses.values.compactMap { $0 } + MachineAddresses.all) else { return [] }
+        let vacant = all.filter { node in
+            guard nodes.contains(node.id), let address = addresses[node.id] ?? nil else { return false }
+            return !connected.contains(address) && PortProbe(address, port: node.storagePort, seconds: 1) == .refused
+        }
+        return Set(vacant.map(\.id))
     }
 
     /// A frozen machine may still accept connections, so only a response or a refusal counts.

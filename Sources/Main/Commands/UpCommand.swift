@@ -101,6 +101,9 @@ struct UpCommand: ServingCommand {
         {
             throw CommandError("RINGFORT_JOIN_URL is set, but `up` would create a new cluster: run `ringfort join`")
         }
+        if access(directory.file("cluster.json"), F_OK) != 0, let address = cloud.virtualIp {
+            try VirtualIPAssembly.requireFree(address, port: cloud.cloudPort ?? CloudAssembly.defaultPort)
+        }
         let process = try ServerProcess(
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         let identity = try directory.openOrCreate()

@@ -2,15 +2,13 @@ import Compute
 import ComputeHost
 import Daemon
 import HostAgent
-import HostNetwork
 import Hypervisor
 import JSON
 import Messaging
-import Metering
 import PlatformKit
 import ServiceAPI
 
-/// The compute service with its own threads, and on a hypervisor the agent of that host.
+/// The compute service with its own threads. It also starts the node's own host.
 final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
     static let database = "compute"
     /// Where agents take commands if there is a broker. Each serves it under the name of its host.
@@ -20,19 +18,22 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
     let catalog = [CatalogEntry(type: "compute", name: "nova", path: "/compute/v2.1")]
     let tasks: [PeriodicTask]
     private let compute: ComputeService
-    private let hypervisor: HypervisorStart
+    private let machine: HostAssembly
     private let requests = WorkerPool(named: "compute", threads: 8)
     private let jobs: Turns
 
     init(_ context: ServiceContext) throws {
         let (jobs, events) = (try Turns(named: "compute job"), context.events)
         var opened: ComputeService?
-        hypervisor = context.hypervisor
+        machine = context.machine
         do {
             let credentials = try context.directory.open().wireCredentials()
             let (channel, hosts) = (GuestChannel(credentials: credentials), AgentChannel(credentials: credentials))
             let agents: ComputeConfiguration.Agents = { command, host, address in
-                guard events.hasBroker else { return try hosts.send(command, to: address) }
+                // Hypervisors beyond the control nodes have no connection to the broker.
+                guard events.hasBroker, !context.cluster.hasAgentOnlyNodes else {
+                    return try hosts.send(command, to: address)
+                }
                 let call = MethodCall("run", [JSONMember("command", command)])
                 return try events.bus.call(Self.topic, server: host, call, within: .seconds(10))
             }
@@ -45,13 +46,14 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
             let compute = try ComputeService(configuration, logger: context.logger)
             opened = compute
             // Before the jobs go on, which would find their host down.
-            if context.hostStart.runsServers { try Self.startHypervisor(for: compute, context) }
+            let heartbeats = ComputeDesk(compute, context).serve()
+            try context.machine.start { try Self.use($0, for: compute, context, &$1) }
             try requests.start()
-            tasks = try compute.startTasks()
+            tasks = try (compute.chores() + (context.isShared ? [heartbeats] : [])).start(logger: context.logger)
             (self.compute, self.jobs) = (compute, jobs)
         } catch {
             jobs.close()
-            context.hypervisor.close()
+            context.machine.close()
             opened?.close()
             throw error
         }
@@ -60,40 +62,15 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
         services = [service]
     }
 
-    private static func startHypervisor(for compute: ComputeService, _ context: ServiceContext) throws {
-        context.hypervisor.add { cleanups in
-            guard let driver = try HypervisorAssembly.makeDriver(context) else { return }
-            let agent = HostAgent(
-                name: context.host.name, driver: driver, control: compute.controlPlane, cluster: context.cluster,
-                world: context.world,
-                logger: context.logger
-            ) { [directory = context.directory] in HostRemoveGuestCommand.takeRequest(for: $0, in: directory) }
-            cleanups.append {
-                compute.use(agent: nil)
-                agent.close()
-            }
-            try agent.open()
-            compute.use { agent.handle($0) }
-            let chores = agent.chores + compute.hostChores + (context.isShared ? [compute.metadataChore] : [])
-            let tasks = try chores.start(logger: context.logger)
-            cleanups.append { for task in tasks { task.stop() } }
-            (driver as? LibvirtDriver)?.serveCommands { compute.receive(command: $0) }
-            let endpoint = Endpoint(version: "1.0") { compute.receive(command: $0["command"]) }
-            let servers = try context.events.serve(topic, as: context.host.name, threads: 8, [endpoint])
-            cleanups.append { for server in servers { server.close() } }
-            context.hostNetwork?.serveMetadata { compute.metadata(for: $0) }
-            let sampler = try context.metering?.startSampling(driver)
-            cleanups.append { sampler?.stop() }
-            context.health.watch(tasks + [sampler].compactMap { $0 })
-            let checks = (driver as? LibvirtDriver)?.healthChecks(isTypeChosen: context.host.virtType != nil)
-            try context.watch((checks ?? []) + [agent.healthCheck], until: &cleanups)
-        }
-        // Without its database the host stays up only until its last heartbeat expires.
-        let markDown: @Sendable () -> Void = { try? compute.markHostDown() }
-        guard context.hostStart.isNew else { return try context.hypervisor.run(isMistake: nil, onFailure: markDown) }
-        try VolumeCommand.reportingFaults {
-            try context.hypervisor.run(isMistake: { !LibvirtDriver.isHostFailure($0) }, onFailure: markDown)
-        }
+    private static func use(
+        _ agent: HostAgent, for compute: ComputeService, _ context: ServiceContext,
+        _ cleanups: inout [HypervisorStart.Cleanup]
+    ) throws {
+        compute.use { agent.handle($0) }
+        cleanups.append { compute.use(agent: nil) }
+        let endpoint = Endpoint(version: "1.0") { agent.receive(command: $0["command"]) }
+        let servers = try context.events.serve(topic, as: context.host.name, threads: 8, [endpoint])
+        cleanups.append { for server in servers { server.close() } }
     }
 
     var healthChecks: [HealthCheck] { compute.healthChecks }
@@ -107,7 +84,7 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
         for task in tasks { task.stop() }
         requests.close()
         jobs.close()
-        hypervisor.close()
+        machine.close()
         compute.close()
     }
 }

@@ -79,7 +79,7 @@ final class StoreAdministration: ServiceAssembly {
             ClusterHealth(map: map, nodes: nodes, data: directory.path).findings
             + MachineHealth(directory: directory, process: Int32(exactly: client.node.process)).findings(
                 member: try MemberFile.open(directory), devices: map.devices(of: context.nodeID))
-            + context.health.report.findings
+            + context.machine.health.report.findings
         let devices = nodes.flatMap { view in
             map.devices(of: view.node.id).map { device -> JSONValue in
                 let report = view.status?.devices.first { Int($0.device) == device.id }
@@ -98,7 +98,7 @@ final class StoreAdministration: ServiceAssembly {
             JSONMember("usable_used_bytes", .integer(Int(capacity.usableTotal - capacity.usableFree))),
             JSONMember("raw_used_bytes", .integer(Int(capacity.rawTotal - capacity.rawFree))),
         ]
-        let cloud = context.health.report
+        let cloud = context.machine.health.report
         let states = nodes.map { view in
             view.json.with([
                 JSONMember("state", .string(view.standing == nil ? "unreachable" : view.node.stateText)),

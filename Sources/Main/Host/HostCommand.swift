@@ -1,3 +1,5 @@
+import ServiceAPI
+import OperatorTools
 import ArgumentParser
 import ClusterMap
 import ControlNode
@@ -26,6 +28,18 @@ struct HostCommand: ParsableCommand {
             nodeID: try MemberFile.openOrCreate(directory).node)
     }
 
+    /// For a command on a hypervisor without the services. It works while the node is down.
+    static func ask<Request, Response>(
+        _ call: HostCalls.Call<Request, Response>, _ request: Request, _ directory: ClusterDirectory
+    ) throws -> Response {
+        let host = HostIdentity(
+            name: try HostSettings(directory).name, nodeID: try MemberFile.openOrCreate(directory).node, address: "")
+        let client = try NodeClient(identity: directory.open())
+        defer { client.close() }
+        return try CallClient(client, in: directory).ask(
+            any: directory.storedMap()?.controlMembers ?? [], call, .init(host: host, value: request))
+    }
+
     /// Binds a port to this host or unbinds it, and then changes its device.
     static func bind(
         _ port: String, isBound: Bool, data: String,
@@ -37,6 +51,11 @@ struct HostCommand: ParsableCommand {
             throw CommandError("start this node with --hypervisor first")
         }
         let member = try MemberFile.openOrCreate(directory)
+        guard !member.isAgentOnly else {
+            let subject = HostCalls.Subject(server: port, detail: isBound ? settings.name : "")
+            let bound = try VolumeCommand.reportingFaults { try ask(HostCalls.bind, subject, directory) }
+            return try then(hostSwitch, (bound.id, bound.mac, bound.mtu))
+        }
         let networking = try NetworkingService(
             database: CloudAssembly.database(of: NetworkingAssembly.database, directory, server: member.cloudDatabase),
             nodeID: member.node,

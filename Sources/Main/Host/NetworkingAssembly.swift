@@ -1,18 +1,14 @@
-import Access
-import Addressing
 import Daemon
 import Glibc
-import HTTPServer
 import HostNetwork
-import JSON
 import Logging
-import Messaging
-import NIOCore
 import NetworkAgent
 import Networking
 import PlatformKit
+import ServiceAPI
+import Synchronization
 
-/// The networking and load balancer services and, on a hypervisor, the host's network agent.
+/// The networking and load balancer services.
 final class NetworkingAssembly: ServiceAssembly {
     /// The name of its database file and of its schema on PostgreSQL.
     static let database = "networks"
@@ -27,7 +23,6 @@ final class NetworkingAssembly: ServiceAssembly {
     /// What to do when it closes, last first.
     private let cleanups: [@Sendable () -> Void]
 
-    private static let topic = Topic("ringfort", "network-reports")
     private static let firstProject = "admin"
 
     init(_ context: ServiceContext) throws {
@@ -41,29 +36,18 @@ final class NetworkingAssembly: ServiceAssembly {
             let requests = WorkerPool(named: "network", threads: 4)
             cleanups += [networking.close, requests.close]
             try requests.start()
-            let endpoint = Endpoint(version: "1.0") { call in
-                guard call.method == "report" else { throw RemoteFailure.noSuchMethod(call.method) }
-                return try networking.receive(
-                    ValueDecoder.decode(
-                        HostReport.self, from: call["report"], named: "report", source: .lenientRequest),
-                    isInCluster: context.cluster.contains
-                ).json
-            }
-            if context.isShared {
-                let servers = try context.events.serve(Self.topic, as: context.nodeID, threads: 1, [endpoint])
-                cleanups.append { for server in servers { server.close() } }
-            }
-            let agent = StartedAgent()
-            cleanups.append(context.hypervisor.close)
-            if context.hostStart.isHypervisor { Self.addAgent(agent, networking, to: context) }
+            let alive = Self.serveHosts(networking, context)
             let own = try networking.startTasks(
-                databases: { agent.value?.databases ?? context.host.siteDatabases }, publish: context.events.publish)
+                databases: { [machine = context.machine] in machine.databases }, publish: context.events.publish)
             cleanups.append { for task in own { task.stop() } }
-            let watch = try [networking.balancerHostsChore(silent: context.cluster.silentNodes)].start(
-                logger: context.logger)
+            let watch = try
+                ([networking.balancerHostsChore(silent: context.cluster.silentNodes)]
+                + (context.isShared ? [alive] : [])).start(
+                    logger: context.logger)
             cleanups += watch.map { $0.stop }
             tasks = own + watch
             healthChecks = networking.healthChecks
+            context.networking = networking
             services = networking.services(caller: context.caller).map {
                 var service = $0
                 (service.workers, service.formerCaller) = (requests, context.formerCaller)
@@ -77,6 +61,37 @@ final class NetworkingAssembly: ServiceAssembly {
     }
 
     func close() { for cleanup in cleanups.reversed() { cleanup() } }
+
+    /// Returns the chore that stores the heartbeats of hosts whose reports have needed no other work.
+    private static func serveHosts(_ networking: NetworkingService, _ context: ServiceContext) -> Chore {
+        let (calls, cluster, nodeID) = (context.calls, context.cluster, context.nodeID)
+        let alive = Mutex<Set<String>>([])
+        // The own host's report always goes to the tables, because it also does what depends on time and on the map.
+        calls.serve(
+            HostCalls.report, revision: { $0.host.nodeID == nodeID ? nil : networking.revision },
+            repeated: { request in _ = alive.withLock { $0.insert(request.host.nodeID) } },
+            { try networking.receive($0.value, isInCluster: cluster.contains, controlNodes: cluster.controlNodes) })
+        calls.serve(HostCalls.balancers, revision: { _ in networking.revision }) { try networking.exchange($0.value) }
+        calls.serve(HostCalls.networkCopies, revision: { _ in networking.revision }) {
+            try networking.copies(for: $0.host.name, known: $0.value)
+        }
+        calls.serve(HostCalls.identify) { try networking.identify($0.value) }
+        calls.serve(HostCalls.resolve) {
+            try networking.resolve($0.value.name, on: $0.value.network, from: $0.value.guest)
+        }
+        calls.serve(HostCalls.ensurePublic) {
+            try networking.ensure($0.value, host: $0.host.name, owner: firstProject)
+            return Nothing()
+        }
+        calls.serve(HostCalls.bind) {
+            let port = try networking.bind($0.value.server, to: $0.value.detail ?? "")
+            return HostCalls.BoundPort(id: port.id, mac: port.mac, mtu: port.mtu)
+        }
+        return Chore("network-heartbeats", everySeconds: 10) { _ in
+            let nodes = alive.withLock { exchange(&$0, with: []) }
+            if !nodes.isEmpty { try networking.noteAlive(nodes: nodes.sorted()) }
+        }
+    }
 
     /// Checks a value of `--lan` or `--external-network` against the machine and against the addresses that the cloud in
     /// `directory` uses, if there is one. Changes nothing, and works while the node runs.
@@ -97,54 +112,4 @@ final class NetworkingAssembly: ServiceAssembly {
 
     /// Where a node keeps OVN's databases, logs and certificates.
     static func ovnDirectory(_ directory: ClusterDirectory) throws -> String { try directory.resolvedPath() + "/ovn" }
-
-    static func start(_ agent: NetworkAgent, _ networking: NetworkingService, _ context: ServiceContext) throws {
-        try VolumeCommand.reportingFaults {
-            try agent.synchronize()
-            if let network = context.host.publicNetwork {
-                try networking.ensure(network, host: context.host.name, owner: firstProject)
-            }
-        }
-    }
-
-    static func makeAgent(_ context: ServiceContext, _ networking: NetworkingService) throws -> NetworkAgent {
-        let host = context.host
-        // OVN takes no host names.
-        guard let address = MachineAddresses.resolve(context.address) else {
-            throw CommandError("cannot resolve \(context.address)")
-        }
-        var configuration = AgentConfiguration(
-            directory: try ovnDirectory(context.directory), nodeID: context.nodeID, hostName: host.name,
-            address: address,
-            tunnelAddress: host.tunnelAddress.flatMap { IPAddress($0) } ?? address)
-        configuration.physicalNetworks = (host.physicalNetworks ?? "").split(separator: ",").compactMap {
-            PhysicalNetwork($0)
-        }
-        configuration.publicNetwork = host.publicNetwork
-        configuration.underlayMTU = host.underlayMtu
-        (configuration.siteDatabases, configuration.isShared) = (host.siteDatabases, context.isShared)
-        let cloudPort = try MemberFile.openOrCreate(context.directory).cloudPort
-        configuration.openPorts = [cloudPort, context.proxy.listener.address.port].compactMap { $0 }
-        let listen = context.proxy.listener.address.ipAddress
-        configuration.servesOtherMachines = listen.map { !$0.hasPrefix("127.") && $0 != "::1" } ?? false
-        let identity = try context.directory.open()
-        // Not the authority that clients trust: whoever holds one of these certificates controls every network.
-        let authority = CertificateAuthority(
-            clusterKey: ClusterKey(secret: identity.accessKey.derive("ovn")), clusterID: identity.clusterID)
-        var links = NetworkAgent.Links(
-            report: { [events = context.events, isShared = context.isShared, cluster = context.cluster] report in
-                let call = MethodCall("report", [JSONMember("report", report.stored)])
-                // This node has the service too, so a broker that is down stops nothing.
-                guard isShared, let answer = try? events.bus.call(topic, call, within: .seconds(3)) else {
-                    return try networking.receive(report, isInCluster: cluster.contains)
-                }
-                return HostPlan(json: answer)
-            }, identify: networking.identify, resolve: networking.resolve,
-            certificates: {
-                let own = try authority.issue(for: [address.description], now: Int(WallClock.system.seconds))
-                return ["ca.pem": try authority.certificate(), "cert.pem": own.chain, "key.pem": own.key]
-            })
-        links.isInMaintenance = { context.cluster.nodesInMaintenance.contains(context.nodeID) }
-        return try NetworkAgent(configuration, links: links)
-    }
 }

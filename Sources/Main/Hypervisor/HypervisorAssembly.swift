@@ -1,3 +1,5 @@
+import ServiceAPI
+import Synchronization
 import ComputeHost
 import Daemon
 import Glibc
@@ -18,19 +20,17 @@ enum HypervisorAssembly {
 
     static var isSimulated: Bool { getenv(testVariable).map { String(cString: $0) } == "1" }
 
-    /// `nil` unless the node is a compute host. The caller closes the driver.
-    static func makeDriver(_ context: ServiceContext) throws -> (any HypervisorDriver)? {
-        guard isSimulated || context.host.isHypervisor else { return nil }
-        let data = try resolved(context.directory.path)
-        let chosen = context.host.virtType.flatMap(HostConfiguration.VirtType.init)
+    /// The caller closes the driver.
+    static func makeDriver(for host: HostAssembly) throws -> LibvirtDriver {
+        let (data, address) = (try resolved(host.member.directory.path), host.link.host.address)
+        let chosen = host.settings.virtType.flatMap(HostConfiguration.VirtType.init)
         let configuration = HostConfiguration(
             directory: directory(in: data), virtType: isSimulated ? .test : chosen ?? .detected,
             exportCommand: [try resolved("/proc/self/exe"), "volume", "export", "--data", data],
-            network: isSimulated ? nil : context.hostNetwork,
-            credentials: try context.directory.open().wireCredentials(),
-            listen: try MemberFile.openOrCreate(context.directory).listen ?? context.address, advertise: context.address
-        )
-        return try LibvirtDriver(configuration, logger: context.logger)
+            network: isSimulated ? nil : host.state.withLock { $0.network },
+            credentials: try host.member.identity.wireCredentials(),
+            listen: try MemberFile.openOrCreate(host.member.directory).listen ?? address, advertise: address)
+        return try LibvirtDriver(configuration, logger: host.logger)
     }
 
     /// Throws, with the command that helps, if this machine cannot run guests.

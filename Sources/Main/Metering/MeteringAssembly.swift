@@ -1,3 +1,4 @@
+import ServiceAPI
 import Daemon
 import Glibc
 import Metering
@@ -11,7 +12,9 @@ import SQL
 /// It starts before the services whose events it records and closes after them, so that it misses none.
 final class MeteringAssembly: ServiceAssembly {
     static let (database, relayDatabase) = ("metering", "events")
-    private static let intervalSeconds = 60
+    private static let isTest = getenv("RINGFORT_TEST_METERING") != nil
+    /// In seconds, between samples.
+    static let interval = isTest ? 1 : 60
 
     let services: [Service]
     let catalog = [
@@ -27,10 +30,9 @@ final class MeteringAssembly: ServiceAssembly {
 
     init(_ context: ServiceContext) throws {
         let pages = context.proxy.pages()
-        let isTest = getenv("RINGFORT_TEST_METERING") != nil
         let configuration = MeteringConfiguration(
             database: context.database(Self.database), nodeID: context.nodeID, version: Ringfort.version,
-            interval: isTest ? 1 : Self.intervalSeconds, stores: context.proxy.stores(in: "metrics"),
+            interval: Self.interval, stores: context.proxy.stores(in: "metrics"),
             caller: context.caller, service: { context.service($0) },
             post: { try pages.post($1, to: $0, requestID: $2) }, storeUsage: { Self.usage(of: $0, context.proxy) },
             world: context.world)
@@ -47,7 +49,7 @@ final class MeteringAssembly: ServiceAssembly {
             Chore("metering-backlog", everySeconds: 2) { [relay] in try relay.catchUp(.metering, goesOn: $0) },
             Chore("broker-backlog", everySeconds: 2) { [relay] in try relay.catchUp(.bus, goesOn: $0) },
             Chore("notification-intake", everySeconds: 2) { try intake.run(goesOn: $0) },
-            Chore("store-requests", everySeconds: isTest ? 1 : 10) { [storeRequests] _ in
+            Chore("store-requests", everySeconds: Self.isTest ? 1 : 10) { [storeRequests] _ in
                 try Self.record(storeRequests, in: metering)
             },
         ]
@@ -65,7 +67,10 @@ final class MeteringAssembly: ServiceAssembly {
             service.workers = requests
             return service
         }
-        context.metering = metering
+        context.calls.serve(HostCalls.sample) {
+            try metering.record($0.value.statistics, of: $0.value.server, node: $0.host.nodeID)
+            return Nothing()
+        }
         context.events.use(relay)
         storeRequests.start()
     }

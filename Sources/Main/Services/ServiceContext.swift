@@ -1,8 +1,8 @@
-import HostNetwork
 import Logging
-import Metering
 import NIOCore
+import Networking
 import PlatformKit
+import ServiceAPI
 import Synchronization
 
 /// What a service gets from the node that it runs on.
@@ -13,10 +13,10 @@ final class ServiceContext: Sendable {
     let nodeID: String
     /// The address at which other nodes reach this one.
     let address: String
-    let hostStart: HostStart
-    let health: HealthMonitor
-    /// Services add their parts of the hypervisor here, and the compute service starts them.
-    let hypervisor: HypervisorStart
+    /// The node's own host, which the compute service starts.
+    let machine: HostAssembly
+    /// Where each service serves what hosts ask of it.
+    let calls: CallTable
     /// Events and calls between nodes.
     let events: EventPost
     let logger: Logger
@@ -29,52 +29,34 @@ final class ServiceContext: Sendable {
     private let authentication: Service
 
     private struct State {
-        var host: HostSettings
         var services: [String: LocalService] = [:]
-        var hostNetwork: (any HostNetworking)?
-        var metering: MeteringService?
+        var networking: NetworkingService?
     }
-    private let state: Mutex<State>
+    private let state = Mutex(State())
 
     /// `server` is the address of the PostgreSQL server, if the tables are on one. `authentication` is a service whose
     /// way of checking tokens the others share.
     init(
-        proxy: ProxyAssembly, directory: ClusterDirectory, cluster: MapClusterView, address: String, server: String?,
-        authentication: Service,
-        trustToken: @escaping @Sendable (String) throws -> String?, group: any EventLoopGroup,
-        events: EventPost, world: World, hostStart: HostStart, health: HealthMonitor, logger: Logger
-    ) throws {
-        self.hostStart = hostStart
-        self.health = health
-        hypervisor = HypervisorStart(monitor: health, logger: logger)
+        machine: HostAssembly, calls: CallTable, server: String?, authentication: Service,
+        trustToken: @escaping @Sendable (String) throws -> String?, group: any EventLoopGroup, events: EventPost
+    ) {
+        self.machine = machine
+        self.calls = calls
         self.trustToken = trustToken
         self.group = group
-        self.proxy = proxy
-        self.directory = directory
-        self.cluster = cluster
-        self.address = address
         self.server = server
         self.authentication = authentication
         self.events = events
-        self.world = world
-        self.logger = logger
-        nodeID = try MemberFile.openOrCreate(directory).node
-        state = Mutex(State(host: try hostStart.settings()))
+        proxy = machine.proxy
+        directory = machine.member.directory
+        cluster = MapClusterView(member: machine.member)
+        nodeID = machine.link.host.nodeID
+        address = machine.link.host.address
+        world = machine.world
+        logger = machine.logger
     }
 
-    var host: HostSettings { state.withLock { $0.host } }
-
-    /// Throws as long as the host's options cannot be applied. The first step of a hypervisor's start.
-    func settleHost() throws {
-        let settings = try hostStart.settle()
-        state.withLock { $0.host = settings }
-    }
-
-    /// Adds checks of a part of the hypervisor to the node's health, for as long as that part runs.
-    func watch(_ checks: [HealthCheck], until cleanups: inout [HypervisorStart.Cleanup]) throws {
-        cleanups.append { [health] in health.remove(checks) }
-        try health.add(checks)
-    }
+    var host: HostSettings { machine.settings }
 
     /// `DIR/cloud`
     var cloudDirectory: String { CloudAssembly.directory(directory) }
@@ -85,16 +67,9 @@ final class ServiceContext: Sendable {
     /// Who had a token that has expired; for `Service.formerCaller`.
     var formerCaller: @Sendable (_ token: String) throws -> Caller? { authentication.formerCaller }
 
-    /// The ports of this host; `nil` unless it is a hypervisor.
-    var hostNetwork: (any HostNetworking)? {
-        get { state.withLock { $0.hostNetwork } }
-        set { state.withLock { $0.hostNetwork = newValue } }
-    }
-
-    /// Takes the samples of this host's guests.
-    var metering: MeteringService? {
-        get { state.withLock { $0.metering } }
-        set { state.withLock { $0.metering = newValue } }
+    var networking: NetworkingService? {
+        get { state.withLock { $0.networking } }
+        set { state.withLock { $0.networking = newValue } }
     }
 
     /// The path or URL of a service's database.

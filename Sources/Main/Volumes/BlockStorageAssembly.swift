@@ -1,3 +1,4 @@
+import ServiceAPI
 import BlockStorage
 import Daemon
 import JSON
@@ -20,7 +21,6 @@ final class BlockStorageAssembly: ServiceAssembly {
     ]
     let tasks: [PeriodicTask]
     private let blockStorage: BlockStorageService
-    private let exports: ExportListener?
     private let requests = WorkerPool(named: "volume", threads: 6)
     private let jobs, copies: Turns
 
@@ -52,14 +52,13 @@ final class BlockStorageAssembly: ServiceAssembly {
         var service = blockStorage.service
         (service.workers, service.formerCaller) = (requests, context.formerCaller)
         services = [service]
-        exports = Self.listen(for: blockStorage.exports(hostName: MemberOptions.machineName), context)
-    }
-
-    /// Without the socket, exports work as they do while the node is down.
-    private static func listen(for exports: VolumeExports, _ context: ServiceContext) -> ExportListener? {
-        do { return try ExportListener(in: context.directory) { try exports.respond(to: $0) } } catch {
-            context.logger.error("Failed to listen for volume exports", metadata: ["error": "\(error)"])
-            return nil
+        context.calls.serve(
+            HostCalls.export, revision: { [blockStorage] in $0.value.action == .check ? blockStorage.revision : nil }
+        ) {
+            [blockStorage] in
+            // Attachments name the machine, which only this node knows of itself.
+            let name = $0.host.nodeID == context.nodeID ? MemberOptions.machineName : $0.host.name
+            return try blockStorage.exports(nodeID: $0.host.nodeID, hostName: name).respond(to: $0.value)
         }
     }
 
@@ -70,7 +69,6 @@ final class BlockStorageAssembly: ServiceAssembly {
     /// Running jobs stop at their next check, and go on after the next start or on another node.
     func close() {
         for task in tasks { task.stop() }
-        exports?.close()
         requests.close()
         jobs.close()
         copies.close()

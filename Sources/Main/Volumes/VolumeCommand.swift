@@ -19,7 +19,7 @@ struct VolumeCommand: ParsableCommand {
     /// Where the node's block storage tables are. Throws if the node has never run the service.
     static func database(in directory: ClusterDirectory) throws -> String {
         _ = try directory.open()
-        let server = try MemberFile.openOrCreate(directory).cloudDatabase
+        let server = try MemberFile.openOrCreate(directory).databaseForCommand
         let path = CloudAssembly.database(of: BlockStorageAssembly.database, directory, server: server)
         guard server != nil || access(path, F_OK) == 0 else {
             throw CommandError("This node has no block storage service. Start it with --cloud-port.")
@@ -98,7 +98,10 @@ struct VolumeExportRequestCommand: ParsableCommand {
     func run() {
         let directory = ClusterDirectory(location.path)
         ExportListener.serveParent { request in
-            try VolumeExports(
+            if try MemberFile.openOrCreate(directory).isAgentOnly {
+                return try HostCommand.ask(HostCalls.export, request, directory)
+            }
+            return try VolumeExports(
                 database: VolumeCommand.database(in: directory), nodeID: MemberFile.openOrCreate(directory).node,
                 hostName: MemberOptions.machineName
             ).respond(to: request)

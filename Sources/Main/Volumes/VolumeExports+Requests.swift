@@ -1,3 +1,4 @@
+import PlatformKit
 import BlockStorage
 import VolumeExport
 
@@ -19,7 +20,7 @@ extension VolumeExports {
         case (.detach, let attachment?):
             try detach(attachment: attachment, from: request.volume)
             return ExportResponse()
-        case (.check, nil), (.detach, nil): throw CommandError("The request names no attachment.")
+        case (.check, nil), (.detach, nil): throw Fault.invalid("The request names no attachment.")
         }
     }
 }

@@ -66,6 +66,17 @@ package struct MemberFile: Equatable, Sendable {
         self.encryption = encryption
     }
 
+    /// Whether the node is a hypervisor that leaves the OpenStack services to the control nodes.
+    package var isAgentOnly: Bool { usesControlPlane && cloudDatabase == nil }
+
+    /// `cloudDatabase`, for a command that opens the services' tables.
+    package var databaseForCommand: String? {
+        get throws {
+            guard isAgentOnly else { return cloudDatabase }
+            throw CommandError("this hypervisor has no access to the cloud's database: run the command on a control node")
+        }
+    }
+
     /// Remembers where the tables of OpenStack's services are, once they have been there.
     package static func note(cloudDatabase: String?, in directory: ClusterDirectory) throws {
         var file = try openOrCreate(directory)

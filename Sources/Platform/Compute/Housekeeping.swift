@@ -14,13 +14,18 @@ struct Housekeeping: Sendable {
 
     var chores: [Chore] {
         let (voting, recovery) = (HostVoting(context: context), HostRecovery(context: context))
-        let maintenance = Maintenance(context: context)
+        let (maintenance, retry) = (Maintenance(context: context), MigrationRetry(context: context))
+        let spreading = LoadSpreading(context: context)
         return [
             Chore("compute-failover", everySeconds: 1) { goesOn in
                 try voting.run()
                 try recovery.run(goesOn: goesOn)
             },
-            Chore("compute-maintenance", everySeconds: 2) { _ in try maintenance.run() },
+            Chore("compute-maintenance", everySeconds: 2) { _ in
+                try retry.run()
+                try maintenance.run()
+            },
+            Chore("compute-spreading", everySeconds: 60) { _ in try spreading.run() },
             Chore("compute-jobs", everySeconds: 1) { _ in try context.operations.resume(plan) },
             Chore("compute-events", everySeconds: 1) { _ in try deliverEvents() },
             Chore("compute-schedules", everySeconds: 5) { try ScheduleRunner(context: context).run(goesOn: $0) },

@@ -120,5 +120,10 @@ enum Schema {
         CREATE INDEX schedule_run_by_check ON schedule_run (check_at);
         CREATE INDEX schedule_run_by_status ON schedule_run (status);
         """,
+        """
+        ALTER TABLE compute_host ADD COLUMN cpu_features TEXT;
+        ALTER TABLE server_migration ADD COLUMN may_retry INTEGER;
+        CREATE INDEX server_migration_by_retry ON server_migration (may_retry);
+        """,
     ]
 }

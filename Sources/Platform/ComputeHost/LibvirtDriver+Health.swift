@@ -1,3 +1,4 @@
+import Glibc
 import Hypervisor
 import Libvirt
 package import PlatformKit
@@ -18,16 +19,33 @@ extension LibvirtDriver {
             "libvirt-unavailable", "libvirt does not work, so this host's servers cannot be changed",
             fix: daemon.kind == .system
                 ? "Run `systemctl restart libvirtd`; guests keep running. `journalctl -u libvirtd` has the reason."
-                : "Read the logs in \(configuration.directory). If libvirtd hangs, kill it; the node starts it again, "
-                    + "and guests keep running.")
+                : "Read the logs in \(configuration.directory). The node restarts a libvirtd that hangs, and guests keep "
+                    + "running.")
         let libvirt = HealthCheck(
             "libvirt", impact: .hypervisor, grace: .seconds(5), notes: kvmNotes(isTypeChosen), failure: failure
-        ) { [self] _ in _ = try connection().node() }
+        ) { [self] _ in
+            state.withLock { $0.askedAt = .now }
+            defer { state.withLock { $0.askedAt = nil } }
+            _ = try connection().node()
+        }
         // The agent restarts such a guest within seconds.
         let exports = HealthCheck("exports", grace: .seconds(20)) { [self] outcome in
             outcome.findings = exportFindings()
         }
         return [libvirt, exports, HealthCheck("flavors") { [self] in $0.findings = shareFindings() }]
+    }
+
+    /// Kills a private libvirtd that hangs. The next call starts it again.
+    package var watchdog: Chore {
+        Chore("libvirt-watchdog", everySeconds: 5) { [self] _ in
+            let process = daemon.ownProcess
+            let isHung = state.withLock { state in
+                state.hang.isHung(process, responds: state.askedAt.map { $0.duration(to: .now) < .seconds(10) } ?? true)
+            }
+            guard isHung, let process else { return }
+            DaemonRestarts.note("libvirtd", logger: logger)
+            kill(process, SIGKILL)
+        }
     }
 
     private func kvmNotes(_ isTypeChosen: Bool) -> [Finding] {

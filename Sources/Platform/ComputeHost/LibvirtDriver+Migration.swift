@@ -1,3 +1,4 @@
+import Logging
 import Daemon
 package import Hypervisor
 import Libvirt
@@ -24,6 +25,16 @@ extension LibvirtDriver {
     }
 
     package func migrate(_ guest: String, to address: String) throws {
+        do { try send(guest, to: address) } catch HypervisorError.failed(let reason)
+            where reason.contains("migrate guest to the same host")
+        {
+            guard try daemon.leaveBoardUUID() else { throw HypervisorError.failed(reason) }
+            logger.notice("Another host has the same board UUID, so libvirt has been given one of its own")
+            try send(guest, to: address)
+        }
+    }
+
+    private func send(_ guest: String, to address: String) throws {
         let destination = TunnelClient(address: address, credentials: configuration.credentials, loop: tunnel.loop)
         try change(guest, isRepeatable: false) { record, domain in
             guard try powerState(record, domain) != .migrated else { return }

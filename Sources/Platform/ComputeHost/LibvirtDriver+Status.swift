@@ -16,6 +16,7 @@ extension LibvirtDriver {
         resources.architecture = "x86_64"
         let model = Files.text("/proc/cpuinfo").split(separator: "\n").first { $0.hasPrefix("model name") }
         resources.cpuModel = model.map { String($0.drop { $0 != ":" }.dropFirst(2)) } ?? ""
+        resources.cpuFeatures = try? ownProcessor()
         resources.address = "\(configuration.advertise):\(tunnel.port)"
         return resources
     }

@@ -35,6 +35,9 @@ package final class LibvirtDriver: HypervisorDriver {
         var receiver: (@Sendable (HypervisorEvent) -> Void)?
         var commandHandler: (@Sendable (JSONValue) -> JSONValue)?
         var hasReconnected = false
+        /// Since when the health check has waited for libvirt.
+        var askedAt: ContinuousClock.Instant?
+        var hang = HangWatch()
         var monitor: ServiceThread?
         var isClosed = false
     }
@@ -108,7 +111,8 @@ package final class LibvirtDriver: HypervisorDriver {
     // MARK: Power
 
     package func start(_ guest: GuestSpecification) throws {
-        let xml = try DomainXML(guest, virtType: configuration.virtType)
+        var xml = try DomainXML(guest, virtType: configuration.virtType)
+        xml.commonProcessor = commonProcessor(for: guest)
         try change(guest.id, creating: true) { record, domain in
             let power = try powerState(record, domain)
             guard power != .running, power != .paused else {

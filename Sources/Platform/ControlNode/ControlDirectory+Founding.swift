@@ -1,3 +1,4 @@
+import PlatformKit
 import Glibc
 
 /// Starting over with an empty database, after every control node has lost its copy.
@@ -14,7 +15,7 @@ extension ControlDirectory {
         guard !exists("postgresql/data"), !exists("etcd/data") else {
             throw ControlError("this node still has a database. \(advice)")
         }
-        for member in others where !Self.refusesConnections(member.host, member.etcdPeerPort) {
+        for member in others where PortProbe(member.host, port: member.etcdPeerPort, seconds: 3) != .refused {
             throw ControlError(
                 "the control node \(member.name) may still have a database. \(advice). Remove one that is gone for good"
             )
@@ -25,18 +26,4 @@ extension ControlDirectory {
 
     /// To be called once the database exists.
     package func endFounding() { unlink("\(path)/\(Self.request)") }
-
-    /// Whether the machine is up, and nothing listens on the port.
-    private static func refusesConnections(_ host: String, _ port: Int) -> Bool {
-        var hints = addrinfo()
-        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
-        var found: UnsafeMutablePointer<addrinfo>?
-        guard getaddrinfo(host, "\(port)", &hints, &found) == 0, let address = found?.pointee else { return false }
-        defer { freeaddrinfo(found) }
-        let descriptor = socket(address.ai_family, address.ai_socktype, 0)
-        defer { close(descriptor) }
-        var timeout = timeval(tv_sec: 3, tv_usec: 0)
-        setsockopt(descriptor, SOL_SOCKET, SO_SNDTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
-        return connect(descriptor, address.ai_addr, address.ai_addrlen) != 0 && errno == ECONNREFUSED
-    }
 }

@@ -40,9 +40,16 @@ package struct ControlDirectory: Sendable {
 
     /// The address of the cloud's database, with its password.
     package func databaseURL(_ members: [ControlMember]) -> String {
+        url(members, "target_session_attrs=read-write&connect_timeout=2")
+    }
+
+    /// The same for one server, whatever its role.
+    func serverURL(_ member: ControlMember) -> String { url([member], "application_name=ringfort-probe") }
+
+    private func url(_ members: [ControlMember], _ options: String) -> String {
         let hosts = members.map { ControlNode.authority($0.host, $0.databasePort) }.joined(separator: ",")
-        return "postgresql://ringfort:\(password(of: "ringfort"))@\(hosts)/cloud?target_session_attrs=read-write"
-            + "&connect_timeout=2&sslmode=verify-ca&sslrootcert=\(RequestTarget.encoded(authorityFile))"
+        return "postgresql://ringfort:\(password(of: "ringfort"))@\(hosts)/cloud?\(options)"
+            + "&sslmode=verify-ca&sslrootcert=\(RequestTarget.encoded(authorityFile))"
     }
 
     /// A primary on a full disk keeps running, and fails every change.

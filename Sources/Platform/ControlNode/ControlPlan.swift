@@ -19,7 +19,7 @@ package struct ControlMember: Equatable, Sendable {
     var etcdPort: Int { storagePort + 1 }
     var etcdPeerPort: Int { storagePort + 2 }
     var patroniPort: Int { storagePort + 3 }
-    var databasePort: Int { storagePort + 4 }
+    package var databasePort: Int { storagePort + 4 }
 
     var etcdURL: String { "https://" + authority(host, etcdPort) }
     var etcdPeerURL: String { "https://" + authority(host, etcdPeerPort) }
@@ -37,9 +37,14 @@ package struct ControlPlan: Equatable, Sendable {
     /// Whether the rows are in the database.
     package let isEstablished: Bool
     /// Whether this node should be neither the primary nor the standby that commits wait for.
-    let handsOver: Bool
+    package var handsOver: Bool
+    /// Whether all nodes expire Patroni's keys themselves; see `FailoverRules`.
+    package let isUpgraded: Bool
 
-    package init(members: [ControlMember], isFounder: Bool, isEstablished: Bool, handsOver: Bool) {
+    func member(_ engineName: String?) -> ControlMember? { members.first { $0.engineName == engineName } }
+
+    package init(members: [ControlMember], isFounder: Bool, isEstablished: Bool, handsOver: Bool, isUpgraded: Bool) {
+        self.isUpgraded = isUpgraded
         self.members = members
         self.isFounder = isFounder
         self.isEstablished = isEstablished

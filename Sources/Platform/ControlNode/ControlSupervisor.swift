@@ -1,32 +1,44 @@
 import Daemon
+package import Logging
 package import PlatformKit
 import Synchronization
 
 /// Keeps this node's part of the cloud's database running: etcd and Patroni on a control node, nothing on others.
 package final class ControlSupervisor: Sendable {
-    private struct Summary {
+    struct Summary {
         var status: DatabaseWatch.Status?
         var voters = 0
         var runsDatabase = false
         /// The logs of the engines that keep exiting, by engine.
         var failing: [String: String] = [:]
+        /// False while Patroni is held back, as during a major upgrade.
+        var runsPatroni = false
+        /// When there last was a primary, or this started.
+        var primarySeenAt = ContinuousClock.now
+        /// The major version of this node's copy.
+        var version: Int?
     }
 
     private static let packages = "apt-get install --no-install-recommends postgresql patroni etcd-server etcd-client"
     private static let certificateInterval: Int64 = 30 * 86_400
 
-    private let directory: ControlDirectory
-    private let nodeID: String
+    let directory: ControlDirectory
+    let nodeID: String
+    let plan: @Sendable () -> ControlPlan
+    let databaseGuard: DatabaseGuard
+    let watch: Mutex<DatabaseWatch>
+    let summary = Mutex(Summary())
     private let addresses: @Sendable () -> [String]
-    private let plan: @Sendable () -> ControlPlan
+    private let follow: @Sendable (_ primary: ControlMember?) throws -> Void
     private let engines: Mutex<(etcd: Etcd, patroni: Patroni, certifiedAt: Int64?)>
-    private let watch: Mutex<DatabaseWatch>
-    private let summary = Mutex(Summary())
+
+    /// The major versions of PostgreSQL that this machine has, in ascending order.
+    package static var installedVersions: [Int] { Patroni.installedVersions }
 
     /// Throws, with the command that helps, if this machine cannot be a control node.
     package static func checkRequirements() throws {
         let missing = ["etcd", "etcdctl", "patroni"].first { !EngineProcess.isInstalled($0) }
-        guard let missing = missing ?? (Patroni.installedVersion == nil ? "PostgreSQL" : nil) else { return }
+        guard let missing = missing ?? (installedVersions.isEmpty ? "PostgreSQL" : nil) else { return }
         throw ControlError(
             "a cloud of several nodes needs \(missing), or --cloud-database. Install it with: \(packages)")
     }
@@ -43,16 +55,26 @@ package final class ControlSupervisor: Sendable {
     /// - Parameters:
     ///   - listen: an IP address.
     ///   - addresses: those from which this machine may connect to others. etcd checks them against the certificate.
+    ///   - follow: is told every second or two which server to use; `nil` for any.
     package init(
         _ directory: ControlDirectory, nodeID: String, listen: String, addresses: @escaping @Sendable () -> [String],
-        plan: @escaping @Sendable () -> ControlPlan
+        logger: Logger, plan: @escaping @Sendable () -> ControlPlan,
+        follow: @escaping @Sendable (_ primary: ControlMember?) throws -> Void
     ) throws {
         try directory.prepare()
         self.directory = directory
         self.nodeID = nodeID
         self.addresses = addresses
         self.plan = plan
-        engines = Mutex((try Etcd(directory, listen: listen), Patroni(directory, listen: listen), nil))
+        self.follow = follow
+        let (etcd, patroni) = (try Etcd(directory, listen: listen), Patroni(directory, listen: listen))
+        let client = KeyClient(directory) {
+            let members = plan().members
+            return members.filter { $0.id == nodeID } + members.filter { $0.id != nodeID }
+        }
+        databaseGuard = DatabaseGuard(
+            directory, client: client, etcd: etcd.process, patroni: patroni.process, logger: logger)
+        engines = Mutex((etcd, patroni, nil))
         watch = Mutex(DatabaseWatch(directory))
     }
 
@@ -61,7 +83,32 @@ package final class ControlSupervisor: Sendable {
         [
             Chore("control-engines", everySeconds: 1) { [self] _ in try runEngines() },
             Chore("control-database", everySeconds: 2) { [self] _ in try watchDatabase() },
+            Chore("control-keys", everySeconds: 1) { [self] _ in try watchKeys() },
+            Chore("control-fence", everySeconds: 1) { [self] _ in
+                // The founder's server is the primary before there is a key, and one that is alone has no successor.
+                let isActive = summary.withLock { $0.runsPatroni && $0.voters > 1 }
+                databaseGuard.fenceIfNeeded(isActive: isActive && !plan().isFounder)
+            },
+            Chore("control-postgresql", everySeconds: 5) { [self] _ in
+                let known = summary.withLock { $0 }
+                guard known.runsPatroni, let own else { return }
+                let hasStandby = known.status?.standbys.isEmpty == false
+                databaseGuard.watchServer(
+                    of: own, canCommit: known.status?.primary == own && (hasStandby || known.voters == 1))
+            },
         ]
+    }
+
+    /// `nil` unless this is a control node.
+    var own: ControlMember? { plan().members.first { $0.id == nodeID } }
+
+    /// With the operator's wish for another primary.
+    private var currentPlan: ControlPlan {
+        var plan = plan()
+        if let wanted = plan.member(databaseGuard.keys?.entries[DatabaseKeys.Name.wanted]?.value), wanted.id != nodeID {
+            plan.handsOver = true
+        }
+        return plan
     }
 
     /// Whether a primary accepts connections.
@@ -91,9 +138,21 @@ package final class ControlSupervisor: Sendable {
         }
     }
 
+    /// Ends the engines of a node that is no control node. If it has been one, its data must not come back later.
+    package func retire() throws {
+        close()
+        summary.withLock { ($0.runsDatabase, $0.runsPatroni, $0.failing) = (false, false, [:]) }
+        guard plan().members.count == ControlPlan.fullSize else { return }
+        try engines.withLock { engines in
+            guard engines.etcd.hasData else { return }
+            try engines.patroni.setDataAside()
+            try engines.etcd.discardData()
+        }
+    }
+
     private func runEngines() throws {
-        let plan = plan()
-        guard let own = plan.members.first(where: { $0.id == nodeID }) else { return close() }
+        let plan = currentPlan
+        guard let own = plan.members.first(where: { $0.id == nodeID }) else { return try retire() }
         try engines.withLock { engines in
             let now = WallClock.system.seconds
             if engines.certifiedAt.map({ abs(now - $0) > Self.certificateInterval }) ?? true {
@@ -112,9 +171,41 @@ package final class ControlSupervisor: Sendable {
                 summary.runsDatabase = runsDatabase
                 summary.failing = Dictionary(failing.map { ($0.name, $0.logFile) }) { first, _ in first }
             }
-            if runsDatabase { try engines.patroni.run(as: own, plan) }
+            if runsDatabase { try runPatroni(&engines.patroni, as: own, plan) }
             try etcd.get()
         }
+    }
+
+    /// Patroni starts only once the keys have been read, because they can say that its copy must not be used.
+    private func runPatroni(_ patroni: inout Patroni, as own: ControlMember, _ plan: ControlPlan) throws {
+        let (status, stored) = (summary.withLock { $0.status }, try patroni.storedVersion)
+        let discard = DatabaseKeys.Name.discard(own.engineName)
+        var mayRun = databaseGuard.keys != nil || patroni.process.isRunning
+        if let known = databaseGuard.keys,
+            known.entries[discard] != nil || known.upgrade.map({ $0.concerns(version: stored) }) == true
+        {
+            summary.withLock { $0.runsPatroni = false }
+            let keys = try databaseGuard.client.read().keys
+            let hasPrimary = status?.primary != nil && status?.primary != own
+            if keys.entries[discard] != nil {
+                patroni.stop()
+                guard hasPrimary else { return }
+                try patroni.setDataAside()
+                try databaseGuard.client.write(discard, nil)
+                return
+            }
+            mayRun = try MajorUpgrade(directory: directory, client: databaseGuard.client, own: own).advance(
+                keys, &patroni, plan, hasPrimary: hasPrimary && status?.version == keys.upgrade?.version)
+        }
+        summary.withLock { [mayRun] in ($0.runsPatroni, $0.version) = (mayRun, stored) }
+        if mayRun { try patroni.run(as: own, plan, primaryVersion: status?.version) }
+    }
+
+    private func watchKeys() throws {
+        let plan = plan()
+        if let own, directory.exists("identity.pem") { try databaseGuard.watchKeys(as: own, plan) }
+        guard let keys = databaseGuard.keys else { return try follow(summary.withLock { $0.status?.primary }) }
+        try follow(plan.member(keys.leader))
     }
 
     /// Patroni does not finish a creation that was interrupted. The founder's rows are still in SQLite, so it begins again.
@@ -124,68 +215,23 @@ package final class ControlSupervisor: Sendable {
     }
 
     private func watchDatabase() throws {
-        let plan = plan()
+        let (plan, keys) = (currentPlan, databaseGuard.keys)
         try watch.withLock { watch in
-            watch.refresh(plan.members)
+            watch.refresh(plan.members, keys: keys)
             var status = watch.status
             // Patroni does not respond before etcd has a majority.
             status.unresponsive.removeAll { $0.id == nodeID }
             let known = summary.withLock { [status] summary in
                 summary.status = status
+                if status.primary != nil { summary.primarySeenAt = .now }
                 return summary
             }
-            guard known.runsDatabase, let own = plan.members.first(where: { $0.id == nodeID }) else { return }
-            try watch.tend(as: own, plan, voters: known.voters)
+            guard known.runsPatroni, let own, let keys else { return }
+            let wanted = DatabaseKeys.Name.wanted
+            if status.primary == own, let entry = keys.entries[wanted], entry.value == own.engineName {
+                try databaseGuard.client.write(wanted, nil, ifAt: entry.index)
+            }
+            try watch.tend(as: own, plan, voters: known.voters, keys: keys)
         }
-    }
-
-    // MARK: Health
-
-    package var healthCheck: HealthCheck {
-        HealthCheck("control-plane", every: .seconds(1)) { [self] outcome in
-            let (plan, known) = (plan(), summary.withLock { $0 })
-            func names(_ members: [ControlMember]) -> String {
-                members.isEmpty ? "none" : members.map(\.name).sorted().joined(separator: ", ")
-            }
-            outcome.facts[.controlNodes] = names(plan.members)
-            outcome.findings = known.failing.sorted(by: <).map { name, log in
-                .problem(
-                    "control-engine", "\(name) keeps exiting on this node.", fix: "Read \(log), and remove the cause.")
-            }
-            guard let status = known.status, plan.isEstablished else { return }
-            outcome.facts[.databasePrimary] = status.primary?.name ?? "none"
-            outcome.facts[.databaseStandbys] = names(status.standbys)
-            let missing = plan.members.filter { $0 != status.primary && !status.standbys.contains($0) }
-            if outage != nil {
-                outcome.findings.append(Self.noMajority(names(status.unresponsive)))
-            } else if let primary = status.primary, plan.members.count < ControlPlan.fullSize {
-                outcome.findings.append(Self.tooSmall(names([primary] + status.standbys)))
-            } else if status.primary != nil, !missing.isEmpty {
-                outcome.findings.append(Self.degraded(names(missing)))
-            }
-        }
-    }
-
-    private static func noMajority(_ names: String) -> Finding {
-        .problem(
-            "no-majority", "The cloud has no majority, because these control nodes cannot be reached: \(names).",
-            fix: "Start them or repair the network; the cloud recovers by itself. If they are gone for good, run "
-                + "`ringfort node forget`.")
-    }
-
-    private static func tooSmall(_ names: String) -> Finding {
-        .note(
-            "control-plane-small",
-            "With fewer than three control nodes, the cloud does not survive the loss of \(names).",
-            fix: "Join another node that runs the OpenStack services.")
-    }
-
-    private static func degraded(_ names: String) -> Finding {
-        .problem(
-            "control-plane-degraded",
-            "These control nodes have no current copy of the database, so the cloud does not survive another loss: \(names).",
-            fix: "A node that has just joined or started needs a minute. Otherwise start it, or read "
-                + "control/patroni.log in its data directory. To replace it, run "
-                + "`ringfort node remove NODE --force` and join another.")
     }
 }

@@ -13,6 +13,8 @@ struct DatabaseWatch: Sendable {
         var synchronous: ControlMember?
         /// Known only while there is no primary.
         var unresponsive: [ControlMember] = []
+        /// The primary's major version of PostgreSQL.
+        var version: Int?
     }
 
     /// What commits wait for.
@@ -40,22 +42,28 @@ struct DatabaseWatch: Sendable {
     /// What this node has last told Patroni.
     private var replication: Replication?
     private var staleSince: ContinuousClock.Instant?
+    /// The `staleSince` for which the server has been restarted.
+    private var killedAt: ContinuousClock.Instant?
+    private let server: PostgreSQLProcesses
 
     init(_ directory: ControlDirectory) {
+        server = PostgreSQLProcesses(directory: directory)
         client = HTTPClient(HTTPClientConfiguration(caFile: directory.authorityFile, proxies: .direct))
         password = directory.password(of: "patroni")
     }
 
-    mutating func refresh(_ members: [ControlMember]) {
+    /// - Parameter keys: `nil` if this node cannot read them. Otherwise only the holder of the leader key is the primary.
+    mutating func refresh(_ members: [ControlMember], keys: DatabaseKeys?) {
         var found = Status()
         let last = status.primary
-        for member in members.filter({ $0 == last }) + members.filter({ $0 != last }) {
+        let asked = keys.map { keys in members.filter { $0.engineName == keys.leader } } ?? members
+        for member in asked.filter({ $0 == last }) + asked.filter({ $0 != last }) {
             guard let report = try? send("GET", "/patroni", to: member) else {
-                found.unresponsive.append(member)
+                if keys == nil { found.unresponsive.append(member) }
                 continue
             }
             guard ["master", "primary"].contains(report["role"]?.string), report["state"] == "running" else { continue }
-            found = Status(primary: member)
+            found = Status(primary: member, version: report["server_version"]?.integer.map { $0 / 10_000 })
             for link in report["replication"]?.array ?? [] where link["state"] == "streaming" {
                 guard let standby = members.first(where: { $0.engineName == link["application_name"]?.string }) else {
                     continue
@@ -69,7 +77,7 @@ struct DatabaseWatch: Sendable {
     }
 
     /// For a node that runs Patroni. `voters` is the number of etcd's.
-    mutating func tend(as own: ControlMember, _ plan: ControlPlan, voters: Int) throws {
+    mutating func tend(as own: ControlMember, _ plan: ControlPlan, voters: Int, keys: DatabaseKeys) throws {
         guard status.primary == own else {
             replication = nil
             return try reinitializeIfStale(own)
@@ -84,11 +92,22 @@ struct DatabaseWatch: Sendable {
             try send("PATCH", "/config", change, to: own)
             replication = wanted
         }
-        if plan.handsOver, let next = status.synchronous {
+        if plan.isUpgraded, keys.lifetime != FailoverRules.keyLifetime {
+            try send("PATCH", "/config", ["ttl": .integer(FailoverRules.keyLifetime)], to: own)
+        }
+        // Patroni hands over only to the synchronous standby, and the others give that role up for the wanted one.
+        if plan.handsOver, let next = status.synchronous, keys.sync.standbys == [next.engineName],
+            keys.entries[DatabaseKeys.Name.wanted]?.value ?? next.engineName == next.engineName
+        {
             try send(
                 "POST", "/switchover", ["leader": .string(own.engineName), "candidate": .string(next.engineName)],
                 to: own)
         }
+    }
+
+    /// When a standby has last applied a change, in Patroni's words.
+    func lastChange(on member: ControlMember) -> String? {
+        try? send("GET", "/patroni", to: member)["xlog"]?["replayed_timestamp"]?.string
     }
 
     private mutating func reinitializeIfStale(_ own: ControlMember) throws {
@@ -97,6 +116,11 @@ struct DatabaseWatch: Sendable {
         else { return staleSince = nil }
         let since = staleSince ?? .now
         staleSince = since
+        // One of its processes may hang.
+        if since.duration(to: .now) > Self.staleTime / 2, killedAt != since {
+            killedAt = since
+            server.kill()
+        }
         guard since.duration(to: .now) > Self.staleTime else { return }
         staleSince = nil
         try send("POST", "/reinitialize", ["force": true], to: own)

@@ -34,7 +34,7 @@ struct EngineProcess: Sendable {
     var keepsExiting: Bool { earlyExits >= 3 }
     var isRunning: Bool { id != nil }
 
-    private var id: pid_t? {
+    var id: pid_t? {
         guard let bytes = try? AtomicFile.read(pidFile, limit: 32),
             let id = pid_t(String(decoding: bytes, as: UTF8.self)),
             id > 1

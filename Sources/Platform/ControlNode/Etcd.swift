@@ -19,7 +19,7 @@ struct Etcd: Sendable {
         voters = try (directory.read("etcd-voters") ?? "").split(separator: "\n").map(String.init)
     }
 
-    private var hasData: Bool { directory.exists("etcd/data/member/wal") }
+    var hasData: Bool { directory.exists("etcd/data/member/wal") }
 
     func isVoter(_ own: ControlMember) -> Bool { voters.contains(own.engineName) && hasData }
 
@@ -47,6 +47,11 @@ struct Etcd: Sendable {
         case .add: try control(endpoint, "member", "add", own.engineName, "--learner", "--peer-urls=\(own.etcdPeerURL)")
         case .start: try start(own, cluster: membership.initialCluster, state: "existing")
         case .promote(let id): try control(endpoint, "member", "promote", id)
+        // The others cannot reach a member that has moved, so it has no majority of its own.
+        case .update(let id):
+            try control(
+                try listMembers(asking: others)?.1 ?? endpoint, "member", "update", id, "--peer-urls=\(own.etcdPeerURL)"
+            )
         case .discardData: try discardData()
         case .wait: break
         case .done: settledFor = plan.members

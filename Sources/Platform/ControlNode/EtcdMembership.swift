@@ -15,6 +15,8 @@ struct EtcdMembership {
         case add
         case start
         case promote(id: String)
+        /// The node has another address now.
+        case update(id: String)
         /// etcd has removed this node's member, so its data is of no use.
         case discardData
         /// Another node has to act.
@@ -48,6 +50,7 @@ struct EtcdMembership {
         }
         // A member that has lost its log must not vote with its old ID.
         guard hasData || isRunning else { return entry.name.isEmpty ? .start : .remove(id: entry.id) }
+        guard entry.peerURL == own.etcdPeerURL else { return .update(id: entry.id) }
         guard !entry.isLearner else { return .promote(id: entry.id) }
         return members.count < ControlPlan.fullSize || voters.count == members.count ? .done : .wait
     }

@@ -20,35 +20,50 @@ struct Patroni: Sendable {
         process = EngineProcess("patroni", marker: "\(directory.runPath)/patroni.yml", in: directory)
     }
 
-    /// The newest major version of PostgreSQL whose server is installed.
-    static var installedVersion: String? {
+    static func programs(of version: Int) -> String { "\(programs)/\(version)/bin" }
+
+    /// The major versions of PostgreSQL whose server is installed, in ascending order.
+    static var installedVersions: [Int] {
         let versions = ((try? DirectoryListing.names(in: programs)) ?? []).compactMap { Int($0) }
-        return versions.filter { access("\(programs)/\($0)/bin/postgres", X_OK) == 0 }.max().map { "\($0)" }
+        return versions.filter { access("\(programs(of: $0))/postgres", X_OK) == 0 }.sorted()
     }
 
-    mutating func run(as own: ControlMember, _ plan: ControlPlan) throws {
-        let stored = try directory.read("postgresql/data/PG_VERSION").map { $0.filter(\.isNumber) }
-        guard let version = stored ?? Self.installedVersion, access("\(Self.programs)/\(version)/bin", F_OK) == 0 else {
-            throw ControlError("the package postgresql\(stored.map { "-" + $0 } ?? "") is not installed")
+    /// The major version of this node's copy.
+    var storedVersion: Int? {
+        get throws { try directory.read("postgresql/data/PG_VERSION").flatMap { Int($0.filter(\.isNumber)) } }
+    }
+
+    /// - Parameter primaryVersion: what a node without a copy needs. Only the founder starts without it.
+    mutating func run(as own: ControlMember, _ plan: ControlPlan, primaryVersion: Int?) throws {
+        guard let version = try storedVersion ?? (plan.isFounder ? Self.installedVersions.last : primaryVersion) else {
+            return
+        }
+        guard access(Self.programs(of: version) + "/postgres", X_OK) == 0 else {
+            throw ControlError("the package postgresql-\(version) is not installed")
         }
         if plan.isFounder { try directory.write("create.sql", creation) }
         // JSON is YAML.
-        let text = configuration(own, plan, programs: "\(Self.programs)/\(version)/bin").text
+        let text = configuration(own, plan, programs: Self.programs(of: version)).text
         if try directory.write("patroni.yml", text, in: directory.runPath) { process.reload() }
         let command = directory.unprivileged(["patroni", "\(directory.runPath)/patroni.yml"])
         try process.ensure(command)
     }
 
     /// A primary hands over to its synchronous standby as it ends.
-    mutating func stop() { process.stop(within: .seconds(15)) }
+    mutating func stop() {
+        process.stop(within: .seconds(15))
+        // One that had to be killed has left its server running.
+        let server = PostgreSQLProcesses(directory: directory)
+        if server.postmaster != nil { server.kill() }
+    }
 
-    /// Keeps only the last directory that was set aside.
-    mutating func setDataAside() throws {
+    /// Replaces what was set aside under that name before.
+    mutating func setDataAside(as name: String = "abandoned") throws {
         stop()
         guard directory.exists("postgresql/data") else { return }
         let folder = "\(directory.path)/postgresql"
-        try ChildProcess.run(["rm", "-rf", "\(folder)/abandoned"], seconds: 60)
-        guard rename("\(folder)/data", "\(folder)/abandoned") == 0 else {
+        try ChildProcess.run(["rm", "-rf", "\(folder)/\(name)"], seconds: 60)
+        guard rename("\(folder)/data", "\(folder)/\(name)") == 0 else {
             throw FileError(operation: "rename", path: "\(folder)/data", code: errno)
         }
     }

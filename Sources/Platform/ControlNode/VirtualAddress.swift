@@ -1,3 +1,5 @@
+package import Logging
+import PlatformKit
 import Addressing
 import Daemon
 import DiskImages
@@ -8,6 +10,8 @@ import JSON
 package struct VirtualAddress: Sendable {
     /// The node's process must show a sign of life this often, in seconds.
     private static let maxSilence = 5
+    /// keepalived runs a script every second, and hangs if it has not done so for this many.
+    private static let maxScriptPause = 10
 
     private let directory: ControlDirectory
     private let routerID: Int
@@ -15,6 +19,12 @@ package struct VirtualAddress: Sendable {
     /// What keepalived has been configured for.
     private var applied: [String]?
     private var preference: Bool?
+    /// The uptime at which keepalived was last seen starting or running its script, and that of the last call.
+    private var (activeAt, calledAt) = (0, 0)
+    /// Calls in a row at which the machine had the address but should not.
+    private var overstays = 0
+    /// A raw socket that gets a copy of each VRRP message for this machine.
+    private var listener: Int32 = -1
 
     package init(_ directory: ControlDirectory, clusterID: String) {
         self.directory = directory
@@ -27,7 +37,10 @@ package struct VirtualAddress: Sendable {
     /// - Parameters:
     ///   - own: this node's address, and `peers` those of the others.
     ///   - isPreferred: false if the address should go to another node, if there is one.
-    package mutating func serve(_ address: String, own: String, peers: [String], isPreferred: Bool) throws {
+    ///   - mayHold: false if this node must not have the address in any case. `holds` says whether it has.
+    package mutating func serve(
+        _ address: String, own: String, peers: [String], isPreferred: Bool, mayHold: Bool, holds: Bool, logger: Logger
+    ) throws {
         guard directory.isRoot else { throw ControlError("the node does not run as root") }
         guard EngineProcess.isInstalled("keepalived") else { throw ControlError("keepalived is not installed") }
         guard !(peers + [own]).contains(address) else { throw ControlError("it is the address of a node") }
@@ -36,12 +49,18 @@ package struct VirtualAddress: Sendable {
             try directory.prepare()
             directory.makeRunDirectory()
         }
-        try write("alive", "\(Self.uptime())\n")
+        try write("alive", "\(mayHold ? Self.uptime() : -Self.maxSilence - 1)\n")
+        overstays = holds && !mayHold ? overstays + 1 : 0
+        if isHung() || overstays > 4 {
+            DaemonRestarts.note("keepalived", logger: logger)
+            kill(address)
+        }
         if isPreferred != preference { try write("preference", isPreferred ? "50\n" : "0\n") }
         preference = isPreferred
         if applied != [address, own] + peers {
             let check =
-                "read seen <\(run)/alive; read now rest </proc/uptime; [ ${now%.*} -le $((seen + \(Self.maxSilence))) ]"
+                "read seen <\(run)/alive; read now rest </proc/uptime; echo ${now%.*} >\(run)/checked; "
+                + "[ ${now%.*} -le $((seen + \(Self.maxSilence))) ]"
             try write("alive.sh", check + "\n")
             try write("keepalived.conf", try configuration(address, own: own, peers: peers))
             process.reload()
@@ -57,7 +76,54 @@ package struct VirtualAddress: Sendable {
     /// Gives the address to another node at once.
     package mutating func stop() {
         process.stop(within: .seconds(5))
+        if let address = applied?.first { kill(address) }
         applied = nil
+        if listener >= 0 { close(exchange(&listener, with: -1)) }
+    }
+
+    /// Whether a VRRP message of this cloud has arrived since the last call. keepalived does not tell.
+    package mutating func hasHeardOthers() -> Bool {
+        let type = Int32(SOCK_RAW.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
+        if listener < 0 { listener = socket(AF_INET, type, 112) }
+        var (packet, hasHeard) = ([UInt8](repeating: 0, count: 64), false)
+        // The router's id is the second byte after the IP header.
+        for _ in 0..<1000 {
+            guard recv(listener, &packet, packet.count, 0) > 0 else { break }
+            if packet[Int(packet[0] & 15) * 4 + 1] == routerID { hasHeard = true }
+        }
+        return hasHeard
+    }
+
+    /// Whether another machine in one of this one's subnets has the address. Blocks for a second.
+    package static func isTaken(_ address: String, port: Int) -> Bool {
+        (try? interface(for: address)) != nil && PortProbe(address, port: port, seconds: 1) != .silent
+    }
+
+    private mutating func isHung() -> Bool {
+        let now = Self.uptime()
+        defer { calledAt = now }
+        // After a pause of this process, the whole machine may have stood still.
+        let isFresh = !process.isRunning || now - calledAt > Self.maxSilence
+        activeAt = isFresh ? now : max(activeAt, number(in: "checked") ?? 0)
+        return now - activeAt > Self.maxScriptPause
+    }
+
+    /// A keepalived that is killed leaves the address behind.
+    private mutating func kill(_ address: String) {
+        let worker = number(in: "vrrp.pid").map { pid_t(clamping: $0) }.flatMap { id in
+            (try? AtomicFile.read("/proc/\(id)/comm", limit: 64)) == Array("keepalived\n".utf8) ? id : nil
+        }
+        for id in [process.id, worker] { if let id { Glibc.kill(id, SIGKILL) } }
+        for name in ["keepalived.pid", "vrrp.pid"] { unlink("\(directory.runPath)/\(name)") }
+        overstays = 0
+        guard let interface = try? Self.interface(for: address) else { return }
+        let command = ["ip", "address", "delete", "\(address)/32", "dev", interface]
+        _ = try? ChildProcess.run(["env", "PATH=\(EngineProcess.searchPath)"] + command, seconds: 10)
+    }
+
+    private func number(in name: String) -> Int? {
+        let bytes = (try? AtomicFile.read("\(directory.runPath)/\(name)", limit: 32)) ?? []
+        return Int(String(decoding: bytes, as: UTF8.self).prefix(while: \.isNumber))
     }
 
     /// Nodes of equal priority do not take the address from each other, so one that returns interrupts nobody.
@@ -70,7 +136,7 @@ package struct VirtualAddress: Sendable {
                 script_user root
                 enable_script_security
                 vrrp_garp_master_delay 1
-                vrrp_garp_master_refresh 30
+                vrrp_garp_master_refresh 5
                 vrrp_higher_prio_send_advert true
             }
             vrrp_script alive {

@@ -1,8 +1,8 @@
 package import Addressing
 
 /// What one host's HAProxy process does for one load balancer.
-package struct BalancerPlan: Equatable, Sendable {
-    package struct Route: Equatable, Sendable {
+package struct BalancerPlan: Equatable, Sendable, Codable {
+    package struct Route: Equatable, Sendable, Codable {
         package let destination: IPPrefix
         package let gateway: IPAddress
 
@@ -12,7 +12,7 @@ package struct BalancerPlan: Equatable, Sendable {
     }
 
     /// A port of the process's network namespace.
-    package struct Interface: Equatable, Sendable {
+    package struct Interface: Equatable, Sendable, Codable {
         package let port, mac: String
         package let mtu: Int
         package let address: IPAddress
@@ -25,7 +25,7 @@ package struct BalancerPlan: Equatable, Sendable {
     }
 
     /// One side of TLS connections. Certificates and keys are PEM.
-    package struct TLS: Equatable, Sendable {
+    package struct TLS: Equatable, Sendable, Codable {
         /// Each a key with its chain. The first is for clients that name no host.
         package var identities: [String] = []
         package var authorities, revocations: String?
@@ -38,7 +38,7 @@ package struct BalancerPlan: Equatable, Sendable {
         package init() {}
     }
 
-    package struct Listener: Equatable, Sendable {
+    package struct Listener: Equatable, Sendable, Codable {
         package let id: String
         package let port: Int
         package let isHTTP: Bool
@@ -57,11 +57,11 @@ package struct BalancerPlan: Equatable, Sendable {
     }
 
     /// In milliseconds.
-    package struct Timeouts: Equatable, Sendable {
+    package struct Timeouts: Equatable, Sendable, Codable {
         package var client = 50_000, connect = 5000, member = 50_000, inspection = 0
     }
 
-    package enum ForwardedHeader: String, CaseIterable, Sendable {
+    package enum ForwardedHeader: String, CaseIterable, Sendable, Codable {
         case address = "X-Forwarded-For"
         case port = "X-Forwarded-Port"
         case scheme = "X-Forwarded-Proto"
@@ -75,7 +75,7 @@ package struct BalancerPlan: Equatable, Sendable {
         case notAfter = "X-SSL-Client-Not-After"
     }
 
-    package struct Policy: Equatable, Sendable {
+    package struct Policy: Equatable, Sendable, Codable {
         package enum Action: Equatable, Sendable {
             case reject
             case redirect(String, isPrefix: Bool, status: Int)
@@ -89,8 +89,8 @@ package struct BalancerPlan: Equatable, Sendable {
         package init(_ action: Action, rules: [Rule]) { (self.action, self.rules) = (action, rules) }
     }
 
-    package struct Rule: Equatable, Sendable {
-        package enum Subject: String, CaseIterable, Sendable {
+    package struct Rule: Equatable, Sendable, Codable {
+        package enum Subject: String, CaseIterable, Sendable, Codable {
             case cookie = "COOKIE"
             case fileType = "FILE_TYPE"
             case header = "HEADER"
@@ -101,7 +101,7 @@ package struct BalancerPlan: Equatable, Sendable {
             case subjectField = "SSL_DN_FIELD"
         }
 
-        package enum Comparison: String, CaseIterable, Sendable {
+        package enum Comparison: String, CaseIterable, Sendable, Codable {
             case contains = "CONTAINS"
             case endsWith = "ENDS_WITH"
             case equalTo = "EQUAL_TO"
@@ -121,15 +121,15 @@ package struct BalancerPlan: Equatable, Sendable {
         }
     }
 
-    package struct Pool: Equatable, Sendable {
-        package enum Algorithm: String, CaseIterable, Sendable {
+    package struct Pool: Equatable, Sendable, Codable {
+        package enum Algorithm: String, CaseIterable, Sendable, Codable {
             case roundRobin = "ROUND_ROBIN"
             case leastConnections = "LEAST_CONNECTIONS"
             case sourceAddress = "SOURCE_IP"
             case sourceAddressAndPort = "SOURCE_IP_PORT"
         }
 
-        package enum Transport: String, CaseIterable, Sendable {
+        package enum Transport: String, CaseIterable, Sendable, Codable {
             case http = "HTTP"
             case https = "HTTPS"
             case proxy = "PROXY"
@@ -157,7 +157,7 @@ package struct BalancerPlan: Equatable, Sendable {
         }
     }
 
-    package struct Member: Equatable, Sendable {
+    package struct Member: Equatable, Sendable, Codable {
         package let id: String
         package let address: IPAddress
         package let port: Int
@@ -171,8 +171,8 @@ package struct BalancerPlan: Equatable, Sendable {
         }
     }
 
-    package struct Monitor: Equatable, Sendable {
-        package enum Probe: String, CaseIterable, Sendable {
+    package struct Monitor: Equatable, Sendable, Codable {
+        package enum Probe: String, CaseIterable, Sendable, Codable {
             case http = "HTTP"
             case https = "HTTPS"
             case ping = "PING"

@@ -1,7 +1,7 @@
 /// What a host tells the networking service about its HAProxy processes.
-package struct BalancerReport: Sendable {
+package struct BalancerReport: Sendable, Codable {
     /// One load balancer.
-    package struct Process: Equatable, Sendable {
+    package struct Process: Equatable, Sendable, Codable {
         /// Of the last plan that the host has carried out, or has failed to.
         package var serial = 0
         package var hasFailed = false
@@ -36,7 +36,7 @@ package enum BalancerAssignment: Sendable {
 }
 
 /// A listener's counters.
-package struct Traffic: Equatable, Sendable {
+package struct Traffic: Equatable, Sendable, Codable {
     package var bytesIn = 0, bytesOut = 0, connections = 0, errors = 0, openConnections = 0
 
     package init() {}

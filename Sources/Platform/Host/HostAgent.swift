@@ -1,5 +1,5 @@
 package import Hypervisor
-import JSON
+package import JSON
 package import Logging
 package import PlatformKit
 package import ServiceAPI
@@ -85,6 +85,14 @@ package final class HostAgent: Sendable {
             commands[command.server] = nil
             return response
         }
+    }
+
+    /// The same for a command from another node.
+    package func receive(command: JSONValue) -> JSONValue {
+        guard let command = try? ValueDecoder.decode(AgentCommand.self, from: command, named: "command") else {
+            return AgentResponse.failed(Fault(501, "The compute host runs another version of Ringfort.")).json
+        }
+        return handle(command).json
     }
 
     func isBusy(with server: String) -> Bool { commands.withLock { $0[server].map { $0.response == nil } ?? false } }

@@ -85,13 +85,13 @@ final class Isolation: Sendable {
     }
 
     /// Reads the host's servers, and reconnects the guests that still belong here.
-    func reconnect(after read: () throws -> [GuestSummary]) throws -> [GuestSummary] {
-        let heartbeat = state.withLock { $0.heartbeat }
-        let servers = try read()
+    func reconnect(after read: (_ mustBeCurrent: Bool) throws -> [GuestSummary]) throws -> [GuestSummary] {
+        let (heartbeat, wasActive) = (state.withLock { $0.heartbeat }, isActive)
+        let servers = try read(wasActive)
         state.withLock { $0.exempt = Set(servers.filter { !$0.restartsElsewhere }.map(\.id)) }
         try links.withLock { _ in
             // Until a heartbeat has withdrawn the verdict, an evacuation can still begin.
-            guard isActive, state.withLock({ heartbeat >= $0.doubtedAt }) else { return }
+            guard wasActive, state.withLock({ heartbeat >= $0.doubtedAt }) else { return }
             let present = Set(try driver.guests().keys)
             var isolated = state.withLock { $0.isolated ?? present }.intersection(present)
             state.withLock { $0.finished = [] }

@@ -29,7 +29,7 @@ final class Reconciler: Sendable {
             state.lastPass = now
             state.attempts = state.attempts.filter { abs(now - $0.value) < Self.interval }
         }
-        let servers = try agent.isolation.reconnect(after: agent.control.summaries)
+        let servers = try agent.isolation.reconnect { try agent.control.summaries(mustBeCurrent: $0) }
         var guests = try agent.driver.guests()
         let differing = servers.filter { Self.differs(guests.removeValue(forKey: $0.id), from: $0) }
         for id in differing.map(\.id) + guests.keys.sorted() where state.withLock({ $0.attempts[id] == nil }) {

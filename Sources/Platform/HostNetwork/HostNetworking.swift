@@ -19,7 +19,7 @@ package protocol HostNetworking: Sendable {
 }
 
 /// A guest's request to the metadata service. The agent has identified the port by its network and source address.
-package struct MetadataRequest: Sendable {
+package struct MetadataRequest: Sendable, Codable {
     package let portID: String
     /// The port's `device_id`. Users can set it, so check that the server belongs to `projectID`.
     package let deviceID: String
@@ -38,7 +38,7 @@ package struct MetadataRequest: Sendable {
 }
 
 /// The response to a `MetadataRequest`.
-package struct MetadataResponse: Sendable {
+package struct MetadataResponse: Sendable, Codable {
     package let status: Int
     package let contentType: String
     package let body: [UInt8]

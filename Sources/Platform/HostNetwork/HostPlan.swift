@@ -23,6 +23,11 @@ package struct HostReport: StoredValue {
     /// The IDs of its servers in OVN's Raft clusters, separated by commas. `nil` from a release that cannot run any.
     package var ovnServers: String?
     package var isInMaintenance: Bool?
+    /// Those of its physical networks whose interface has no link.
+    package var downNetworks: [String]?
+
+    /// A control node without guests, which only runs OVN's databases.
+    package var isWitness: Bool { chassis.isEmpty }
 
     package init(
         host: String, nodeID: String, chassis: String, address: String, tunnelAddress: String,
@@ -113,10 +118,15 @@ package struct HostPlan: Equatable, Sendable {
         [
             "central_node": .string(centralNode), "central_address": .string(centralAddress),
             "ovn_members": .array(ovnMembers.map(\.stored)), "peers": .array(peers.map { .string($0) }),
-            "gre_keys": .object(greKeys.map { JSONMember("\($0)", .integer($1)) }),
-            "network_mtus": .object(networkMTUs.map { JSONMember($0, .integer($1)) }),
+            "gre_keys": .object(greKeys.sorted(by: <).map { JSONMember("\($0)", .integer($1)) }),
+            "network_mtus": networkMTUs.stored,
         ]
     }
+}
+
+extension HostPlan: Codable {
+    package init(from decoder: any Decoder) throws { self.init(json: try JSONValue(from: decoder)) }
+    package func encode(to encoder: any Encoder) throws { try json.encode(to: encoder) }
 }
 
 /// Where OVN's databases are: `unix:`, `tcp:` or `ssl:` addresses, separated by commas.
@@ -133,7 +143,7 @@ package struct OVNDatabases: Equatable, Sendable {
 }
 
 /// Where a request to the metadata service has come from.
-package struct MetadataSource: Sendable {
+package struct MetadataSource: Sendable, Codable {
     package let host: String
     package let network: String
     package let address: IPAddress
@@ -146,7 +156,7 @@ package struct MetadataSource: Sendable {
 }
 
 /// A port as the metadata service needs to know it.
-package struct PortIdentity: Sendable {
+package struct PortIdentity: Sendable, Codable {
     package let port, device, project: String
 
     package init(port: String, device: String, project: String) {

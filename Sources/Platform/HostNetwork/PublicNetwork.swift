@@ -25,7 +25,7 @@ package struct PublicNetwork: Equatable, Sendable {
     package var pool: ClosedRange<IPAddress> { subnet.address(gateway.value + 1)...addresses.upperBound }
 }
 
-extension PublicNetwork: LosslessStringConvertible {
+extension PublicNetwork: LosslessStringConvertible, CodedAsText {
     /// `SUBNET FIRST LAST [INTERFACE]`, as it is stored.
     package var description: String {
         "\(subnet) \(addresses.lowerBound) \(addresses.upperBound)" + (lanInterface.map { " \($0)" } ?? "")

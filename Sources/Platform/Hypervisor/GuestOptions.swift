@@ -1,7 +1,7 @@
 /// The optional hardware of a guest, as its image and flavor choose it.
-package struct GuestOptions: Sendable {
+package struct GuestOptions: Sendable, Codable {
     /// How the vCPUs are arranged. The product is their number.
-    package struct Topology: Sendable {
+    package struct Topology: Sendable, Codable {
         package let sockets, cores, threads: Int
 
         package init(sockets: Int, cores: Int, threads: Int) {
@@ -12,22 +12,22 @@ package struct GuestOptions: Sendable {
     }
 
     /// What happens when the guest stops feeding its watchdog.
-    package enum WatchdogAction: String, Sendable, CaseIterable {
+    package enum WatchdogAction: String, Sendable, CaseIterable, Codable {
         case reset, poweroff, pause
         case nothing = "none"
     }
 
     /// What starts the guest. `secureBoot` is UEFI with Microsoft's and Debian's keys enrolled.
-    package enum Firmware: Sendable { case bios, uefi, secureBoot }
+    package enum Firmware: String, Sendable, Codable { case bios, uefi, secureBoot }
 
     /// An emulated Trusted Platform Module.
-    package struct TPM: Sendable {
-        package enum Version: String, Sendable, CaseIterable {
+    package struct TPM: Sendable, Codable {
+        package enum Version: String, Sendable, CaseIterable, Codable {
             case one = "1.2"
             case two = "2.0"
         }
 
-        package enum Model: String, Sendable, CaseIterable {
+        package enum Model: String, Sendable, CaseIterable, Codable {
             case tis = "tpm-tis"
             case crb = "tpm-crb"
         }
@@ -38,6 +38,16 @@ package struct GuestOptions: Sendable {
         package init(version: Version, model: Model) {
             self.version = version
             self.model = model
+        }
+    }
+
+    /// So many bytes in so much time.
+    package struct Rate: Sendable, Codable {
+        package let bytes, milliseconds: Int
+
+        package init(bytes: Int, milliseconds: Int) {
+            self.bytes = bytes
+            self.milliseconds = milliseconds
         }
     }
 
@@ -89,7 +99,7 @@ package struct GuestOptions: Sendable {
     package var watchdog: WatchdogAction?
     package var hasRandomDevice = true
     /// How much the guest may read from it.
-    package var randomRate: (bytes: Int, milliseconds: Int)?
+    package var randomRate: Rate?
     package var hasAgentChannel = true
     package var hasBootMenu = false
     package var hasUSBTablet = false

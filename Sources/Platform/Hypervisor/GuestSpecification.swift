@@ -1,7 +1,7 @@
 package import NIOCore
 
 /// Everything that a host needs to boot a guest. All ids are UUIDs in lower case.
-package struct GuestSpecification: Sendable {
+package struct GuestSpecification: Sendable, Codable {
     package var id: String
     /// The server's name, for operators who look at libvirt. Any text.
     package var name: String
@@ -22,6 +22,8 @@ package struct GuestSpecification: Sendable {
     /// The flavor's extra specs, treated likewise.
     package var extraSpecs: [String: String] = [:]
     package var options = GuestOptions()
+    /// The `HostResources.cpuFeatures` of the hosts that the guest must be able to migrate to.
+    package var peerProcessors: [String] = []
 
     package init(id: String, name: String, number: Int, vcpus: Int, memoryMiB: Int) {
         self.id = id
@@ -92,4 +94,15 @@ package struct BootFile: Sendable {
         self.imageID = imageID
         self.download = download
     }
+}
+
+/// Only the id is coded. Whoever decodes one sets `download`.
+extension BootFile: Codable {
+    package init(from decoder: any Decoder) throws {
+        self.init(imageID: try String(from: decoder)) { _ in
+            throw HypervisorError.unavailable("The image cannot be downloaded.")
+        }
+    }
+
+    package func encode(to encoder: any Encoder) throws { try imageID.encode(to: encoder) }
 }

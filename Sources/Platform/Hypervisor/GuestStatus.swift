@@ -45,6 +45,8 @@ package struct HostResources: Sendable, Codable, Equatable {
     package var hypervisorVersion = 0
     package var architecture = ""
     package var cpuModel = ""
+    /// libvirt's `<cpu>` element for what guests can use of the processor; `nil` if they are emulated.
+    package var cpuFeatures: String?
     /// `host:port`, where other nodes reach this one for live migration and consoles. It can change at a restart.
     package var address = ""
 

@@ -7,7 +7,8 @@ import Synchronization
 /// A lease expires unless its holder renews it, which it does in the background. Clocks only decide when another node
 /// may take over. Safety comes from the fencing number: `Lease.check(in:)` fails once the lease has changed hands.
 package final class Leases: Sendable {
-    /// One of the migrations of a service that uses leases. The row with the empty name counts the fencing numbers.
+    /// One of the migrations of a service that uses leases. On SQLite, the row with the empty name counts the fencing
+    /// numbers.
     package static let migration = """
         CREATE TABLE lease (
             name TEXT PRIMARY KEY, node TEXT NOT NULL, process TEXT NOT NULL, fence INTEGER NOT NULL,
@@ -40,21 +41,27 @@ package final class Leases: Sendable {
         self.node = node
         clock = world.clock
         process = world.newID()
-        let cancel = try world.executor.runRepeatedly { [self] in
+        let cancel = try world.executor.runRepeatedly { [weak self] in
             // While the database is unreachable, no other node can take a lease over either.
-            try? renew()
+            try? self?.renew()
             return Self.renewalInterval
         }
         state.withLock { $0.cancelRenewal = cancel }
     }
 
-    /// Takes a lease, or returns `nil` while a live process (this one included) holds it. This locks the whole service
-    /// for a moment, so no write that has passed the last holder's check is still open afterwards.
+    deinit { close() }
+
+    /// Takes a lease, or returns `nil` while a live process (this one included) holds it. No write that has passed
+    /// the last holder's check is still open afterwards.
     package func acquire(_ name: String) throws -> Lease? {
         guard try !database.read({ try isTaken(name, in: $0) }) else { return nil }
         var lease: Lease?
         do {
-            try database.write { lease = try acquire(name, in: $0) }
+            try database.write(locking: []) { rows in
+                rows.keepRevision()
+                lease = try acquire(name, in: rows)
+                lease?.locksWhenChecked = true
+            }
         } catch {
             lease?.release()
             throw error
@@ -66,10 +73,11 @@ package final class Leases: Sendable {
     ///
     /// A locked write must share a lock with all writes that check this lease.
     package func acquire(_ name: String, in rows: SQLConnection) throws -> Lease? {
-        try rows.lockCounters()
+        try rows.lock(Self.lock(of: name))
+        let drawn = try rows.nextValue(of: .fence)
         guard try !isTaken(name, in: rows) else { return nil }
-        try rows.run("UPDATE lease SET fence = fence + 1 WHERE name = ''")
-        let fence = try rows.row("SELECT fence FROM lease WHERE name = ''")?.integer("fence") ?? 0
+        if drawn == nil { try rows.run("UPDATE lease SET fence = fence + 1 WHERE name = ''") }
+        let fence = try drawn ?? rows.row("SELECT fence FROM lease WHERE name = ''")?.integer("fence") ?? 0
         try rows.run("DELETE FROM lease WHERE name = ?", [.text(name)])
         try rows.run(
             "INSERT INTO lease VALUES (?, ?, ?, ?, ?)",
@@ -98,23 +106,33 @@ package final class Leases: Sendable {
     /// Extends all leases of this process, and forgets those that another node has taken.
     func renew() throws {
         guard !state.withLock({ $0.held.isEmpty }) else { return }
-        // Not a locked write: it would miss the row of a lease whose transaction is still open.
-        try database.write { rows in
-            for (name, fence) in state.withLock({ $0.held }) {
-                let changed = try rows.run(
-                    "UPDATE lease SET expires_at = ? WHERE name = ? AND fence = ?",
-                    [.integer(clock.seconds + Self.lifetime), .text(name), .integer(fence)])
-                if changed == 0 { forget(name, fence) }
-            }
+        func extend(_ name: String, _ fence: Int64, in rows: SQLConnection) throws -> Bool {
+            rows.keepRevision()
+            return try rows.run(
+                "UPDATE lease SET expires_at = ? WHERE name = ? AND fence = ?",
+                [.integer(clock.seconds + Self.lifetime), .text(name), .integer(fence)]) > 0
+        }
+        let missed = try database.write(locking: []) { rows in
+            try state.withLock { $0.held }.filter { try !extend($0.key, $0.value, in: rows) }
+        }
+        // The lock waits for a transaction that is just taking the lease.
+        for (name, fence) in missed where state.withLock({ $0.held[name] == fence }) {
+            let isHeld = try database.write(locking: [Self.lock(of: name)]) { try extend(name, fence, in: $0) }
+            if !isHeld { forget(name, fence) }
         }
     }
+
+    fileprivate static func lock(of name: String) -> String { "lease \(name)" }
 
     fileprivate func holds(_ lease: Lease) -> Bool { state.withLock { $0.held[lease.name] == lease.fence } }
 
     fileprivate func release(_ lease: Lease) {
         forget(lease.name, lease.fence)
         // If this fails, the lease expires.
-        try? database.write(locking: []) { try delete(lease, in: $0) }
+        try? database.write(locking: []) { rows in
+            rows.keepRevision()
+            try delete(lease, in: rows)
+        }
     }
 
     fileprivate func delete(_ lease: Lease, in rows: SQLConnection) throws {
@@ -139,12 +157,21 @@ package struct Lease: Sendable {
     /// Higher than that of every earlier lease in the database.
     package let fence: Int64
     fileprivate let leases: Leases
+    /// Whether it was taken outside a transaction, so that its holders' writes may share no other lock.
+    fileprivate var locksWhenChecked = false
+
+    fileprivate init(name: String, fence: Int64, leases: Leases) {
+        self.name = name
+        self.fence = fence
+        self.leases = leases
+    }
 
     /// False once this process knows that the lease is gone. Cheap: ask often during long work.
     package var isHeld: Bool { leases.holds(self) }
 
     /// Throws `Lost` unless the lease is still held. Call it in each transaction that records the work.
     package func check(in rows: SQLConnection) throws {
+        if locksWhenChecked { try rows.lock(Leases.lock(of: name)) }
         let row = try rows.row("SELECT 1 FROM lease WHERE name = ? AND fence = ?", [.text(name), .integer(fence)])
         guard row != nil else { throw Lost() }
     }

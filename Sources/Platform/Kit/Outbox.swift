@@ -2,7 +2,8 @@ import Daemon
 package import JSON
 package import SQL
 
-/// Events that are written in the transaction of the change they describe, and delivered at least once, in order.
+/// Events that are written in the transaction of the change they describe, and delivered at least once. Those of
+/// transactions that share a lock are delivered in order.
 /// A repeated event has the same `message_id`.
 package enum Outbox {
     /// One of the migrations of a service that has an outbox.
@@ -14,10 +15,16 @@ package enum Outbox {
 
     /// Records an event. `publisher` is the service and its host, such as `volume.host1`.
     package static func add(_ event: Event, from publisher: String, _ world: World, in rows: SQLConnection) throws {
-        try rows.lockCounters()
-        let number = (try rows.row("SELECT max(number) AS last FROM outbox")?.integer("last") ?? 0) + 1
+        var oldest: Int64?
+        let number = try rows.newNumber {
+            let bounds = try rows.row(
+                "SELECT (SELECT min(number) FROM outbox) AS oldest, (SELECT max(number) FROM outbox) AS newest")
+            oldest = bounds?.integer("oldest")
+            return bounds?.integer("newest") ?? 0
+        }
         let notification = event.notification(from: publisher, in: world)
         try rows.run("INSERT INTO outbox VALUES (?, ?)", [.integer(number), .text(notification.text)])
+        guard let oldest, oldest <= number - capacity else { return }
         try rows.run("DELETE FROM outbox WHERE number <= ?", [.integer(number - capacity)])
     }
 
@@ -32,10 +39,12 @@ package enum Outbox {
             let delivered = try next().prefix {
                 try publish(JSONValue(parsing: Array(($0.text("notification") ?? "").utf8)))
             }
-            guard let last = delivered.last else { return }
+            guard !delivered.isEmpty else { return }
             try database.write(locking: []) { rows in
+                rows.keepRevision()
                 try lease.check(in: rows)
-                try rows.run("DELETE FROM outbox WHERE number <= ?", [last["number"]])
+                // An event with a lower number may have been committed meanwhile.
+                try rows.rows("DELETE FROM outbox WHERE number IN", among: delivered.map { $0["number"] })
             }
             if delivered.count < batchSize { return }
         }

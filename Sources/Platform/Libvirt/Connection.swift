@@ -1,3 +1,5 @@
+import Glibc
+
 /// A connection to libvirt. Calls block, may come from any thread, and throw `LibvirtError`.
 package final class Connection: @unchecked Sendable {
     // Unchecked: libvirt's objects are thread-safe, and `callback` is only set in the initializer.
@@ -62,6 +64,40 @@ package final class Connection: @unchecked Sendable {
         return Node(
             processors: info[5] & 0xFFFF_FFFF, memoryMiB: info[4] >> 10,
             hypervisorVersion: try words(from: "virConnectGetVersion", of: pointer, count: 1)[0])
+    }
+
+    /// The `<cpu>` element of what `host-model` gives guests here; `nil` if libvirt does not know.
+    package func hostProcessor(emulator: String, virtType: String) throws -> String? {
+        typealias Text = UnsafePointer<CChar>?
+        let call: @convention(c) (OpaquePointer, Text, Text, Text, Text, UInt32) -> UnsafeMutablePointer<CChar>? =
+            try Library.function("virConnectGetDomainCapabilities")
+        let all = try take(call(pointer, emulator, "x86_64", nil, virtType, 0))
+        guard let start = all.firstRange(of: "<mode name='host-model' supported='yes'>"),
+            let end = all[start.upperBound...].firstRange(of: "</mode>")
+        else { return nil }
+        return
+            "<cpu>\(all[start.upperBound..<end.lowerBound].split(whereSeparator: \.isWhitespace).joined(separator: " "))</cpu>"
+    }
+
+    /// The `<cpu>` element with the migratable features that all of these processors have.
+    package func commonProcessor(of processors: [String], emulator: String, virtType: String) throws -> String {
+        typealias Text = UnsafePointer<CChar>?
+        let call:
+            @convention(c) (OpaquePointer, Text, Text, Text, Text, UnsafePointer<Text>, UInt32, UInt32) ->
+                UnsafeMutablePointer<CChar>? = try Library.function("virConnectBaselineHypervisorCPU")
+        let texts = processors.map { strdup($0) }
+        defer { for text in texts { free(text) } }
+        let migratable: UInt32 = 2
+        return try take(
+            call(
+                pointer, emulator, "x86_64", nil, virtType, texts.map { UnsafePointer($0) }, UInt32(texts.count),
+                migratable))
+    }
+
+    private func take(_ text: UnsafeMutablePointer<CChar>?) throws -> String {
+        guard let text else { throw lastError() }
+        defer { free(text) }
+        return String(cString: text)
     }
 
     /// `nil` if there is no such domain.

@@ -95,21 +95,9 @@ package struct MeteringService: Sendable {
         ]
     }
 
-    /// Starts sampling the guests of this host. The caller stops the task before it closes the driver.
-    package func startSampling(_ driver: any HypervisorDriver) throws -> PeriodicTask {
-        try PeriodicTask("guest-sampler", everySeconds: UInt64(configuration.interval), logger: logger) { goesOn in
-            var failure: (any Error)?
-            for id in try driver.guests().keys where goesOn() {
-                do {
-                    try collector.record(driver.statistics(of: id), of: id, node: configuration.nodeID)
-                } catch HypervisorError.wrongState, HypervisorError.noSuchGuest {
-                    continue
-                } catch {
-                    failure = error
-                }
-            }
-            if let failure { throw failure }
-        }
+    /// Takes a host's sample of a guest.
+    package func record(_ guest: GuestStatistics, of id: String, node: String) throws {
+        try collector.record(guest, of: id, node: node)
     }
 
     /// Stops renewing leases.

@@ -1,3 +1,4 @@
+import Glibc
 package import Addressing
 package import HostNetwork
 
@@ -30,7 +31,7 @@ package struct AgentConfiguration: Sendable {
     /// For OVN's databases, logs and certificates.
     let directory: String
     let nodeID, hostName: String
-    let address, tunnelAddress: IPAddress
+    package let address, tunnelAddress: IPAddress
     package var physicalNetworks: [PhysicalNetwork] = []
     package var publicNetwork: PublicNetwork?
     /// The MTU of the network that carries the tunnels; `nil`: that of the interface with the tunnel address.
@@ -47,6 +48,18 @@ package struct AgentConfiguration: Sendable {
     package init(directory: String, nodeID: String, hostName: String, address: IPAddress, tunnelAddress: IPAddress) {
         (self.directory, self.nodeID, self.hostName) = (directory, nodeID, hostName)
         (self.address, self.tunnelAddress) = (address, tunnelAddress)
+    }
+
+    /// Those whose interface is up, but has no carrier.
+    func unpluggedNetworks() -> [PhysicalNetwork] {
+        var list: UnsafeMutablePointer<ifaddrs>?
+        guard !physicalNetworks.isEmpty, getifaddrs(&list) == 0 else { return [] }
+        defer { freeifaddrs(list) }
+        let names = sequence(first: list) { $0?.pointee.ifa_next }.compactMap { $0?.pointee }
+            .filter { $0.ifa_flags & UInt32(IFF_UP | IFF_RUNNING) == UInt32(IFF_UP) }.map {
+                String(cString: $0.ifa_name)
+            }
+        return physicalNetworks.filter { names.contains($0.interface) }
     }
 
     /// The MTUs of the tunnels' network and of each physical network. A tunnel address on loopback has none.

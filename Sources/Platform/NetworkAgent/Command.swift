@@ -19,7 +19,9 @@ enum Command {
     /// Returns the program's standard output, without the final line break.
     @discardableResult
     static func run(_ arguments: [String], environment: [String] = []) throws -> String {
-        let command = ["env", "PATH=" + directories.joined(separator: ":")] + environment + arguments
+        // Open vSwitch's tools would write each of their calls to the journal.
+        let command =
+            ["env", "PATH=" + directories.joined(separator: ":"), "OVS_SYSLOG_METHOD=null"] + environment + arguments
         do { return try ChildProcess.run(command, named: arguments[0], seconds: 60) } catch {
             throw HostNetworkError("\(error)")
         }

@@ -1,3 +1,5 @@
+import PlatformKit
+import Logging
 import Daemon
 import Glibc
 import Synchronization
@@ -25,6 +27,9 @@ final class Daemons: Sendable {
         hasSystemSwitch = Atomic(SystemUnit.openVSwitch.process != nil || SystemUnit.openVSwitch.isEnabled)
         hasSystemController = Atomic(SystemUnit.controller.process != nil || SystemUnit.controller.isEnabled)
     }
+
+    /// Set while ovn-northd is left to a host with an older OVN; see `OVNSchemas`.
+    let waitsForUpgrade = Atomic(false)
 
     var usesSystemSwitch: Bool { hasSystemSwitch.load(ordering: .relaxed) }
     /// The system's controller works only with the system's switch.
@@ -127,9 +132,38 @@ final class Daemons: Sendable {
                 let id = Self.process(in: "\(runDirectory)/\(name).pid")
             else { continue }
             rename(log, log + ".1")
-            let socket = name == "ovn-controller" ? "\(name).\(id).ctl" : "\(name).ctl"
-            _ = try? Command.run(["ovs-appctl", "-t", "\(runDirectory)/\(socket)", "vlog/reopen"])
+            _ = try? Command.run(["ovs-appctl", "--timeout=5", "-t", controlSocket(of: name, id), "vlog/reopen"])
         }
+    }
+
+    private func controlSocket(of name: String, _ id: pid_t) -> String {
+        "\(runDirectory)/\(name)\(name == "ovn-controller" ? ".\(id)" : "").ctl"
+    }
+
+    /// Kills those of the node's own daemons that hang. The agent then starts them again.
+    func watchdog(logger: Logger) -> Chore {
+        let watches = Mutex<[String: HangWatch]>([:])
+        return Chore("network-watchdog", everySeconds: 3) { [self] _ in
+            // The start of ovs-vswitchd waits for its database, and would keep the agent from restarting that.
+            var isDatabaseSilent = false
+            for name in Self.centralNames + Self.hostNames.reversed() {
+                let id = Self.process(in: "\(runDirectory)/\(name).pid")
+                let responds = id.map { Self.responds(at: controlSocket(of: name, $0)) } ?? false
+                let isHung = watches.withLock { $0[name, default: HangWatch()].isHung(id, responds: responds) }
+                if name == "ovsdb-server" { isDatabaseSilent = id != nil && !responds && !isHung }
+                guard isHung, !isDatabaseSilent, let id else { continue }
+                DaemonRestarts.note(name, logger: logger)
+                kill(id, SIGKILL)
+            }
+        }
+    }
+
+    /// As `ovs-appctl version`, without a process.
+    private static func responds(at path: String) -> Bool {
+        guard let socket = try? Descriptor(connectedTo: path, timeoutSeconds: 2) else { return false }
+        var response = [UInt8](repeating: 0, count: 1024)
+        return socket.sendAtOnce(Array(#"{"method":"version","params":[],"id":0}"#.utf8))
+            && read(socket.number, &response, response.count) > 0
     }
 
     static func tlsOptions(_ directory: String) -> [String] {

@@ -1,3 +1,4 @@
+import Synchronization
 package import PlatformKit
 
 extension HostSwitch {
@@ -14,13 +15,26 @@ extension HostSwitch {
                 guard status.hasSuffix("not connected") else { return }
                 throw HostNetworkError("it is not connected to OVN's southbound database")
             },
-            check("ovn-northd", of: "ovn-northd", impact: .other) {
-                guard daemons.isRunning("ovnnb") else { return }
-                let status = try ask("northd", "status")
-                // In a Raft cluster one of them works, and the others wait.
-                guard status.hasSuffix("active") || status.hasSuffix("standby") else { throw HostNetworkError(status) }
-            },
-        ]
+        ] + centralChecks
+    }
+
+    var centralChecks: [HealthCheck] {
+        let northd = check("ovn-northd", of: "ovn-northd", impact: .other) {
+            guard daemons.isRunning("ovnnb"), !daemons.waitsForUpgrade.load(ordering: .relaxed) else { return }
+            let status = try ask("northd", "status")
+            // In a Raft cluster one of them works, and the others wait.
+            guard status.hasSuffix("active") || status.hasSuffix("standby") else { throw HostNetworkError(status) }
+        }
+        let upgrade = HealthCheck("ovn-upgrade") { outcome in
+            guard daemons.waitsForUpgrade.load(ordering: .relaxed) else { return }
+            outcome.findings = [
+                .note(
+                    "ovn-upgrading",
+                    "This host has a newer OVN than its databases, which are converted when no older one is left.",
+                    fix: "Upgrade the other hosts.")
+            ]
+        }
+        return [northd, upgrade]
     }
 
     private static let userspace = Finding.note(
@@ -35,7 +49,7 @@ extension HostSwitch {
         let unit = ["ovs-vswitchd": SystemUnit.openVSwitch, "ovn-controller": .controller][program]
         let remedy =
             unit.flatMap { $0.isEnabled ? "Run `\($0.restartCommand)`. The logs are in \($0.logDirectory)." : nil }
-            ?? "Read the logs in \(daemons.directory). If \(program) hangs, kill it so that it is started again."
+            ?? "Read the logs in \(daemons.directory). The node restarts \(program) if it has ended or hangs."
         let failure = Finding.problem(
             "\(name)-unavailable", "\(program) does not work on this host",
             fix: "\(remedy) Hosts must reach those that run OVN's databases at TCP ports 6641 to 6644.")

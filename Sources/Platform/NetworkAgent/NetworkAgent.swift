@@ -1,3 +1,4 @@
+import JSON
 package import Addressing
 import Cryptography
 import Daemon
@@ -27,6 +28,12 @@ package final class NetworkAgent: HostNetworking {
         ) {
             (self.report, self.identify, self.resolve, self.certificates) = (report, identify, resolve, certificates)
         }
+
+        func writeCertificates(to directory: String) throws {
+            for (name, bytes) in try certificates() {
+                try AtomicFile.write(bytes, to: "\(directory)/\(name)", mode: 0o600)
+            }
+        }
     }
 
     private struct State {
@@ -49,7 +56,7 @@ package final class NetworkAgent: HostNetworking {
     static let southboundPort = 6642
     private static let genevePort = 6081
     /// In seconds: between reports, between repairs of an unchanged plan, and between new certificates.
-    private static let (reportInterval, repairInterval, certificateInterval): (UInt64, Int64, Int64) = (
+    static let (reportInterval, repairInterval, certificateInterval): (UInt64, Int64, Int64) = (
         2, 60, 30 * 86_400
     )
     private static let packages =
@@ -65,6 +72,7 @@ package final class NetworkAgent: HostNetworking {
     private let state = Mutex(State())
     private let isCentral = Atomic(false)
     private let isClusterForming = Atomic(false)
+    private let unplugged = Mutex<[String]>([])
     private let firewallWarnings = Mutex<[HostWarning]>([])
     private let loggedWarnings = Mutex<[HostWarning]>([])
 
@@ -120,6 +128,12 @@ package final class NetworkAgent: HostNetworking {
             outcome.findings = trafficWarnings.map { warning in
                 Finding.note("traffic-blocked", "\(warning.problem).", fix: "Run `\(warning.fix)`.")
             }
+            outcome.findings += unplugged.withLock { $0 }.map { interface in
+                .problem(
+                    "uplink-down",
+                    "The interface \(interface) has no link, so other hosts are the gateways of its network.",
+                    fix: "Check its cable and its switch. Guests here that are directly on that network are cut off.")
+            }
             guard isClusterForming.load(ordering: .relaxed) else { return }
             outcome.findings.append(
                 .problem(
@@ -150,6 +164,12 @@ package final class NetworkAgent: HostNetworking {
         }
     }
 
+    /// Restarts daemons that hang.
+    package func watchdog(logger: Logger) -> Chore { hostSwitch.daemons.watchdog(logger: logger) }
+
+    /// Whether the host has a plan, if only that of an earlier run.
+    package var hasPlan: Bool { state.withLock { $0.applied != nil } }
+
     /// Reports to the service, restarts processes that have ended, and applies the plan if it has changed.
     package func synchronize() throws {
         try state.withLock { state in
@@ -167,13 +187,16 @@ package final class NetworkAgent: HostNetworking {
                 ?? OVNCluster(hostSwitch.daemons, node: configuration.nodeID, address: configuration.address)
             report.ovnServers = state.cluster?.servers
             report.isInMaintenance = links.isInMaintenance()
+            let down = configuration.unpluggedNetworks()
+            unplugged.withLock { $0 = down.map(\.interface) }
+            report.downNetworks = down.map(\.name)
             // Without the service, the processes of the last plan are still kept running.
             let answer = Result { try links.report(report) }
-            guard let plan = (try? answer.get()) ?? state.applied else { return try answer.map { _ in }.get() }
+            guard let plan = (try? answer.get()) ?? state.applied ?? storedPlan() else {
+                return try answer.map { _ in }.get()
+            }
             if now - state.certifiedAt > Self.certificateInterval {
-                for (name, bytes) in try links.certificates() {
-                    try AtomicFile.write(bytes, to: "\(configuration.directory)/\(name)", mode: 0o600)
-                }
+                try links.writeCertificates(to: configuration.directory)
                 state.certifiedAt = now
             }
             // One broken bridge must not stop the rest.
@@ -190,6 +213,9 @@ package final class NetworkAgent: HostNetworking {
             if isDue {
                 try metadata.update(plan.networkMTUs)
                 try hostSwitch.updateTunnels(plan)
+                if configuration.isShared, plan != state.applied {
+                    try? AtomicFile.write(plan.json.encoded, to: planFile)
+                }
                 state.applied = plan
             }
             try databases.get()
@@ -213,6 +239,12 @@ package final class NetworkAgent: HostNetworking {
     }
     package func serveMetadata(_ handler: @escaping @Sendable (MetadataRequest) -> MetadataResponse) {
         box.handler.withLock { $0 = handler }
+    }
+
+    private var planFile: String { "\(configuration.directory)/plan.json" }
+
+    private func storedPlan() -> HostPlan? {
+        (try? JSONValue(parsing: AtomicFile.read(planFile, limit: 16 << 20) ?? [])).map { HostPlan(json: $0) }
     }
 
     private static func mappings(_ configuration: AgentConfiguration) -> [(network: String, bridge: String)] {

@@ -10,6 +10,8 @@ struct OVNCluster: Sendable {
     struct Database: Sendable {
         let process, name, schema: String
         let clientPort, raftPort: Int
+
+        var schemaFile: String { "/usr/share/ovn/\(schema).ovsschema" }
     }
 
     /// What `cluster/status` prints.
@@ -45,6 +47,9 @@ struct OVNCluster: Sendable {
     /// Whether both servers have been members since the node started.
     private(set) var hasJoined = false
     private var checkedAt: Int64 = 0
+    private var schemas: OVNSchemas
+    /// Whether its files are from a time when the host had another address.
+    private var hasMoved = false
     /// The servers that the last check found in a cluster but not in the plan.
     private var strangers: Set<String> = []
 
@@ -52,6 +57,7 @@ struct OVNCluster: Sendable {
         self.daemons = daemons
         self.node = node
         self.address = address
+        schemas = OVNSchemas(daemons)
         try readServers()
     }
 
@@ -65,7 +71,7 @@ struct OVNCluster: Sendable {
     /// - Parameter isFresh: whether the plan has just been read. An older one removes nobody.
     mutating func run(_ members: [HostPlan.OVNMember], isFresh: Bool, certificates: String, now: Int64) throws {
         let others = members.filter { $0.node != node && !$0.servers.isEmpty }
-        if servers.isEmpty {
+        if servers.isEmpty || hasMoved {
             guard isFresh else { return }
             try daemons.stop(Daemons.centralNames)
             for database in Self.databases { try others.isEmpty ? found(database) : join(database, others) }
@@ -84,9 +90,14 @@ struct OVNCluster: Sendable {
         let lists = Self.databases.map {
             Self.addresses(of: members, port: $0.clientPort).sorted().joined(separator: ",")
         }
-        try daemons.ensure("northd", ["ovn-northd", "--ovnnb-db=\(lists[0])", "--ovnsb-db=\(lists[1])"] + tls)
+        let mayStart = Result { try schemas.prepare(now: now) }
+        if (try? mayStart.get()) == true {
+            try daemons.ensure("northd", ["ovn-northd", "--ovnnb-db=\(lists[0])", "--ovnsb-db=\(lists[1])"] + tls)
+        }
         guard isFresh, !hasJoined || abs(now - checkedAt) >= Self.checkInterval else { return }
+        let wasMember = hasJoined
         try check(members, isAlone: others.isEmpty, now: now)
+        if wasMember { _ = try mayStart.get() }
     }
 
     /// Deletes this host's servers, if it has any.
@@ -123,7 +134,7 @@ struct OVNCluster: Sendable {
     /// Makes a cluster of one from the data that this host has, so that no tunnel key changes under running guests.
     private func found(_ database: Database) throws {
         let path = file(database)
-        var source = access(path, F_OK) == 0 ? path : schema(database)
+        var source = access(path, F_OK) == 0 ? path : database.schemaFile
         let (copy, draft) = (path + ".standalone", path + ".new")
         defer { unlink(copy) }
         for leftover in [copy, draft] { unlink(leftover) }
@@ -153,6 +164,9 @@ struct OVNCluster: Sendable {
     private mutating func readServers() throws {
         guard Self.databases.allSatisfy(isClustered) else { return servers = "" }
         servers = try Self.databases.map { try Command.run(["ovsdb-tool", "db-sid", file($0)]) }.joined(separator: ",")
+        hasMoved = try Self.databases.contains {
+            try Command.run(["ovsdb-tool", "db-local-address", file($0)]) != raftAddress($0)
+        }
     }
 
     /// By the magic word of its first record (ovsdb(5)), so that a tool that fails cannot make it look standalone.
@@ -171,6 +185,5 @@ struct OVNCluster: Sendable {
     }
 
     private func file(_ database: Database) -> String { "\(daemons.directory)/\(database.process).db" }
-    private func schema(_ database: Database) -> String { "/usr/share/ovn/\(database.schema).ovsschema" }
     private func raftAddress(_ database: Database) -> String { "ssl:\(address.with(port: database.raftPort))" }
 }

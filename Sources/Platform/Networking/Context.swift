@@ -50,6 +50,7 @@ final class Context: Sendable {
             tx.certificates = call?.parameters ?? [:]
             let result = try body(tx)
             try tx.changedBalancers.finish(tx.elevated)
+            try tx.storePending()
             try call?.endIfDryRun()
             return result
         }

@@ -13,7 +13,6 @@ package final class NetworkingService: Sendable {
     private let leases: Leases
     private let logger: Logger
     private let progress: ReconcilerProgress
-    private let directory = HostDirectory()
 
     static let leaseName = "ovn"
 
@@ -89,10 +88,19 @@ package final class NetworkingService: Sendable {
     }
 
     /// Records the report of a host's agent, and returns what that host should have.
-    package func receive(_ report: HostReport, isInCluster: (_ node: String) -> Bool = { _ in true }) throws -> HostPlan
-    {
-        try Agents.receive(report, context, isInCluster: isInCluster)
+    ///
+    /// - Parameter controlNodes: the ids of the nodes that should run OVN's databases, if they can.
+    package func receive(
+        _ report: HostReport, isInCluster: (_ node: String) -> Bool = { _ in true }, controlNodes: Set<String> = []
+    ) throws -> HostPlan {
+        try Agents.receive(report, context, isInCluster: isInCluster, controlNodes: controlNodes)
     }
+
+    /// Stores the heartbeats of the nodes whose reports have been the same as before.
+    package func noteAlive(nodes: [String]) throws { try Agents.noteAlive(nodes, context) }
+
+    /// Changes with every write but heartbeats and leases. `nil` on SQLite, where other processes' writes do not show.
+    package var revision: UInt64? { context.database.isOnServer ? context.database.revision : nil }
 
     /// Records what a host's HAProxy processes do, and returns the load balancers that it should run.
     package func exchange(_ report: BalancerReport) throws -> BalancerAssignments {
@@ -107,23 +115,17 @@ package final class NetworkingService: Sendable {
 
     /// The port that has sent a request to the metadata service.
     package func identify(_ source: MetadataSource) throws -> PortIdentity? {
-        do { return try context.read { try Agents.identify(source, $0) } } catch {
-            guard let port = directory.identify(source) else { throw error }
-            return port
-        }
+        try context.read { try Agents.identify(source, $0) }
     }
 
     /// What to do with a DNS query from a guest on a network.
     package func resolve(_ name: String, on network: String, from guest: IPAddress) throws -> NameLookup {
-        do { return try context.lookUp { try PortNames.lookUp(name, on: network, from: guest, $0) } } catch {
-            guard let records = directory.records(of: name, on: network) else { throw error }
-            return .records(records)
-        }
+        try context.lookUp { try PortNames.lookUp(name, on: network, from: guest, $0) }
     }
 
-    /// Keeps `identify` and `resolve` working for a host's guests while a database on another machine is down.
-    package func directoryChore(for host: String) -> Chore {
-        Chore("network-directory", everySeconds: 5) { [self] _ in try directory.refresh(for: host, context) }
+    /// What a host needs to do the last two by itself.
+    package func copies(for host: String, known: [String: String]) throws -> CopyChanges<NetworkCopy> {
+        try HostDirectory.copies(for: host, known: known, context)
     }
 
     /// Creates the network `public` that `host` routes, or moves it to other addresses.

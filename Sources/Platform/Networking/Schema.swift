@@ -4,7 +4,7 @@ import PlatformKit
 enum Schema {
     static let migrations = [
         Leases.migration, Outbox.migration, Quotas.migration, first, lookups, inferredSubnets, linkMTUs, ovnCluster,
-        proxies, rangesAndTemplates,
+        proxies, rangesAndTemplates, columns("agent", "down_networks TEXT DEFAULT '[]'"),
     ]
 
     private static let inferredSubnets = "ALTER TABLE member ADD COLUMN is_subnet_inferred INTEGER;"

@@ -20,6 +20,9 @@ struct MessageFraming {
     private var start = 0
     private var scanned = 0
     private var depth = 0
+    /// Whether a colon has come last of all punctuation. The rows of a `select` are in an array instead.
+    private var followsName = false
+    private var isInTable = false
     private var isInString = false
     private var isEscaped = false
     /// The message so far, without its rows.
@@ -82,12 +85,17 @@ struct MessageFraming {
                 isInString = true
             } else if byte == 0x7B {  // {
                 depth += 1
-                if splitsTables, depth == Self.tableDepth { return .tableStart }
+                guard depth == Self.tableDepth else { continue }
+                isInTable = splitsTables && followsName
+                if isInTable { return .tableStart }
+            } else if byte == 0x3A || byte == 0x5B {  // : [
+                followsName = byte == 0x3A
             } else if byte == 0x2C {  // ,
-                if splitsTables, depth == Self.tableDepth { return .rowEnd }
+                followsName = false
+                if isInTable, depth == Self.tableDepth { return .rowEnd }
             } else if byte == 0x7D {  // }
                 depth = max(0, depth - 1)
-                if splitsTables, depth == Self.tableDepth - 1 { return .tableEnd }
+                if isInTable, depth == Self.tableDepth - 1 { return .tableEnd }
                 if depth == 0 { return .messageEnd }
             }
         }

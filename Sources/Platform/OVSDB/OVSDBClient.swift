@@ -45,6 +45,15 @@ package final class OVSDBClient {
         }
     }
 
+    /// Reads some columns of all rows of a table once.
+    package func select(_ columns: [String], from table: String) throws(OVSDBError) -> [JSONValue] {
+        let operation = [
+            JSONMember("op", .string("select")), JSONMember("table", .string(table)), JSONMember("where", .array([])),
+            JSONMember("columns", .array(columns.map(JSONValue.string))),
+        ]
+        return try call("transact", [.string(database), .object(operation)]).array?.first?["rows"]?.array ?? []
+    }
+
     /// Checks that the server still responds.
     package func ping() throws(OVSDBError) { _ = try call("echo", []) }
 

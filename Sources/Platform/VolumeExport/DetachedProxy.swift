@@ -25,6 +25,8 @@ package final class DetachedProxy: Sendable {
         var rings: ClusterRings
         /// By host and port.
         var remotes: [String: RemoteNode] = [:]
+        /// Those with the OpenStack services.
+        var voters: [RemoteNode] = []
     }
 
     private let group: MultiThreadedEventLoopGroup
@@ -34,9 +36,6 @@ package final class DetachedProxy: Sendable {
     private let nodes: NodeTable
     private let state: Mutex<State>
     private let logger: Logger
-
-    /// Nodes that are asked for a newer map each time.
-    private static let askedNodes = 2
 
     /// Connects to the nodes in the cluster map of a data directory.
     package init(directory: ClusterDirectory, logger: Logger) throws {
@@ -69,8 +68,12 @@ package final class DetachedProxy: Sendable {
 
     /// Switches to a newer cluster map if there is one. Blocks; call it about once a second, from one thread.
     func refresh() throws {
-        let (version, last, remotes) = state.withLock { ($0.version, $0.rings, Array($0.remotes.values)) }
-        let asked = remotes.shuffled().prefix(Self.askedNodes)
+        let (version, last) = state.withLock { ($0.version, $0.rings) }
+        // The connections also show the nodes that vote on lost hosts that this machine still has guests.
+        let asked = state.withLock { state in
+            let any = state.remotes.values.shuffled()
+            return (state.voters.shuffled().prefix(1) + any).prefix(2)
+        }
         guard let map = try Self.storedMap(mapPath, newerThan: version) ?? fetchMap(from: asked, newerThan: version)
         else { return }
         let rings = ClusterRings(map: map, hasher: last.hasher)
@@ -123,7 +126,8 @@ package final class DetachedProxy: Sendable {
             for device in map.devices(of: node.id) { devices[UInt16(truncatingIfNeeded: device.id)] = remote }
         }
         nodes.set(devices)
-        state.withLock { $0.remotes = remotes }
+        let voters = map.nodes.filter { $0.cloudDatabase != nil }.compactMap { remotes["\($0.host):\($0.storagePort)"] }
+        state.withLock { ($0.remotes, $0.voters) = (remotes, voters) }
         for remote in previous.values { _ = remote.close() }
     }
 }

@@ -31,6 +31,7 @@ extension StorageReply {
         case program = 43
         case users = 44
         case identity = 47
+        case nodeCall = 53
         case savings = 48
         case clock = 50
     }
@@ -67,6 +68,7 @@ extension StorageReply {
         case .clock: .clock
         case .users: .users
         case .identity: .identity
+        case .nodeCall: .nodeCall
         }
     }
 
@@ -101,7 +103,7 @@ extension StorageReply {
         case .savings(let devices): devices.encode(into: &buffer)
         case .clock(let status): status.encode(into: &buffer)
         case .users(let page): return page.encode(into: &buffer)
-        case .identity(let answer): return answer
+        case .identity(let answer), .nodeCall(let answer): return answer
         }
         return nil
     }
@@ -145,6 +147,7 @@ extension StorageReply {
         case .clock: self = .clock(try NodeClock.Status(from: &reader))
         case .users: self = .users(try UserPage(from: &reader))
         case .identity: self = .identity(reader.rest())
+        case .nodeCall: self = .nodeCall(reader.rest())
         }
         try reader.expectEnd()
     }

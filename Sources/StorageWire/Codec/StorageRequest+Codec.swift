@@ -46,6 +46,7 @@ extension StorageRequest {
         case readRange = 49
         case clock = 50
         case linkObject = 52
+        case nodeCall = 53
     }
 
     private var kind: Kind {
@@ -84,6 +85,7 @@ extension StorageRequest {
         case .reserveObject: .reserveObject
         case .restoreTable: .restoreTable
         case .identity: .identity
+        case .nodeCall: .nodeCall
         }
     }
 
@@ -121,7 +123,7 @@ extension StorageRequest {
         case .users(let query): query.encode(into: &buffer)
         case .reserveObject(let message): message.encode(into: &buffer)
         case .restoreTable(let message): message.encode(into: &buffer)
-        case .identity(let question): return question
+        case .identity(let question), .nodeCall(let question): return question
         }
         return nil
     }
@@ -169,6 +171,7 @@ extension StorageRequest {
         case .reserveObject: self = .reserveObject(try ReserveObject(from: &reader))
         case .restoreTable: self = .restoreTable(try RestoreTable(from: &reader))
         case .identity: self = .identity(reader.rest())
+        case .nodeCall: self = .nodeCall(reader.rest())
         }
         try reader.expectEnd()
     }

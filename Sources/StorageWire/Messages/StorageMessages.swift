@@ -53,6 +53,8 @@ package enum StorageRequest: Sendable {
     case users(UserQuery)
     /// What the identity service knows of a token or an access key, if it runs there: `Access.IdentityQuestion`, sealed.
     case identity(ByteBuffer)
+    /// An encrypted `PlatformKit.NodeCall`.
+    case nodeCall(ByteBuffer)
 }
 
 /// The answers.
@@ -103,6 +105,8 @@ package enum StorageReply: Sendable {
     case users(UserPage)
     /// `Access.IdentityAnswer`, sealed. Empty: the service does not run there.
     case identity(ByteBuffer)
+    /// An encrypted `PlatformKit.NodeCall`.
+    case nodeCall(ByteBuffer)
     case failed(StorageFailure)
 }
 

@@ -40,7 +40,7 @@ extension StorageRequest {
             .version2
         case .acceptMap(let accept): DecidedMap.isReference(accept.value) ? .version11 : .version2
         case .learnMap(let map): DecidedMap.isReference(map.value) ? .version11 : .version2
-        case .readMapPart, .linkObject: .version11
+        case .readMapPart, .linkObject, .nodeCall: .version11
         case .deleteObject(let delete): delete.isPatient ? .version6 : .version2
         case .putRow(let put): put.isPatient ? .version6 : .version2
         case .replication(let request): request.minimumVersion

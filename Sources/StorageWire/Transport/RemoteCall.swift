@@ -72,7 +72,7 @@ extension StorageRequest {
             .readRange, .linkObject,
             .deleteTable, .deleteAccount, .readTable, .listTable, .status, .workers, .setWorker, .verifyObject,
             .replication, .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap, .program, .users,
-            .reserveObject, .restoreTable, .identity, .savings, .clock:
+            .reserveObject, .restoreTable, .identity, .nodeCall, .savings, .clock:
             false
         }
     }

@@ -88,6 +88,9 @@ package final class StorageServer: Sendable {
     /// Of the peers that are connected now.
     package var oldestPeerVersion: WireVersion { door.oldestVersion ?? limits.versions.upperBound }
 
+    /// The IP addresses of those peers.
+    package var peerAddresses: Set<String> { door.addresses }
+
     /// Takes no new connections and calls, lets those under way finish, breaks what is left after `limit`.
     package func close(within limit: TimeAmount = .seconds(30)) -> EventLoopFuture<Void> {
         let eventLoop = listener.eventLoop
@@ -158,6 +161,10 @@ private final class Door: Sendable {
             $0.unknown.remove(pass)
             $0.guests[pass]?.version = version
         }
+    }
+
+    var addresses: Set<String> {
+        guests.withLock { Set($0.guests.values.compactMap { $0.version == nil ? nil : $0.channel.remoteAddress?.ipAddress }) }
     }
 
     var oldestVersion: WireVersion? { guests.withLock { $0.guests.values.compactMap(\.version).min() } }

@@ -302,7 +302,7 @@ private final class BothServers: StorageHandler {
             .workers, .setWorker,
             .replication(.tables), .replication(.rows), .replication(.fetchTables), .replication(.head),
             .replication(.list), .replication(.tablePasses), .replication(.deletedRows), .replication(.reclaimRows), .replication(.shard),
-            .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap, .program, .users, .identity, .savings, .clock:
+            .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap, .program, .users, .identity, .nodeCall, .savings, .clock:
             containers.handle(request, call: call)
         }
     }

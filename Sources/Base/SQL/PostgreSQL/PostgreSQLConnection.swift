@@ -31,11 +31,15 @@ final class PostgreSQLConnection: SQLEngineConnection {
     private var nullable: Set<String>?
     /// Since they were forgotten the last time.
     private var preparedCount = 0
-    private(set) var isOpen = true
+    private let hosts: PostgreSQLHosts
+    private var endpoint: PostgreSQLHosts.Endpoint = ("", "")
+    private var isConnected = true
+    var isOpen: Bool { isConnected && hosts.allows(endpoint) }
     private(set) var changes = 0
     private var changesBefore = 0
     /// `nil` unless the transaction is a locked write.
     private var locks: Set<String>?
+    private var sharesCounters = false
     /// How many migrations had run when the statements were prepared.
     private var schemaVersion: Int64?
 
@@ -49,6 +53,7 @@ final class PostgreSQLConnection: SQLEngineConnection {
 
     /// - Parameter seconds: how long the server may take for an answer.
     init(_ address: PostgreSQLAddress, seconds: Int) throws(SQLFailure) {
+        hosts = address.hosts
         schema = address.schema
         patience = UInt64(seconds) * 1_000_000_000
         // The later one counts where two say the same.
@@ -74,7 +79,8 @@ final class PostgreSQLConnection: SQLEngineConnection {
         self.handle = handle
         postgresql_be_quiet(handle)
         guard PQstatus(handle) == CONNECTION_OK else { throw lost() }
-        address.hosts.noteConnected(host: String(cString: PQhost(handle)), port: String(cString: PQport(handle)))
+        endpoint = (String(cString: PQhost(handle)), String(cString: PQport(handle)))
+        hosts.noteConnected(host: endpoint.host, port: endpoint.port)
         // Somebody who went away in the middle of a change doesn't keep others from theirs.
         // With its defaults, the server would keep the connections of a lost node for over two hours.
         try runScript(
@@ -92,6 +98,7 @@ final class PostgreSQLConnection: SQLEngineConnection {
     func begin(_ purpose: SQLPurpose) throws(SQLFailure) {
         changesBefore = changes
         locks = nil
+        sharesCounters = false
         switch purpose {
         case .read: try begin([Self.beginSnapshot])
         case .write: try begin(["BEGIN", "LOCK TABLE \(Self.lockedTable) IN EXCLUSIVE MODE"])
@@ -119,16 +126,33 @@ final class PostgreSQLConnection: SQLEngineConnection {
         if locks?.insert(name).inserted == true { try runScript(lockStatement(name)) }
     }
 
-    /// The key is the FNV-1a hash of schema and name. Every release must compute the same.
-    private func lockStatement(_ name: String) -> String {
+    func shareCounters() throws(SQLFailure) {
+        if let call = sharingCall() { try runScript("SELECT \(call)") }
+    }
+
+    func advance(_ sequence: SQLSequence, by count: Int64) throws(SQLFailure) -> Int64? {
+        let next = "SELECT max(nextval('\(sequence.rawValue)')) AS value FROM generate_series(1, \(count))"
+        return try runScript((sharingCall().map { "SELECT \($0); " } ?? "") + next).rows.first?.integer("value")
+    }
+
+    /// `nil` if the transaction needs no such lock, or has it.
+    private func sharingCall() -> String? {
+        guard locks != nil, !exchange(&sharesCounters, with: true) else { return nil }
+        return "pg_advisory_xact_lock_shared(\(lockKey("counters")))"
+    }
+
+    private func lockStatement(_ name: String) -> String { "SELECT pg_advisory_xact_lock(\(lockKey(name)))" }
+
+    /// The FNV-1a hash of schema and name. Every release must compute the same.
+    private func lockKey(_ name: String) -> UInt64 {
         let hash = "\(schema) \(name)".utf8.reduce(0xCBF2_9CE4_8422_2325 as UInt64) {
             ($0 ^ UInt64($1)) &* 0x100_0000_01B3
         }
-        return "SELECT pg_advisory_xact_lock(\(hash >> 1))"
+        return hash >> 1
     }
 
-    func commit() throws(SQLFailure) {
-        let isChange = changes != changesBefore
+    func commit(announces: Bool) throws(SQLFailure) {
+        let isChange = announces && changes != changesBefore
         let answer = try runScript(isChange ? "NOTIFY \"\(schema)\"; COMMIT" : "COMMIT")
         // It does not call that an error.
         guard answer.status == "COMMIT" else {
@@ -253,9 +277,9 @@ final class PostgreSQLConnection: SQLEngineConnection {
             default: failure = failure ?? Self.failure(result, isOpen: PQstatus(handle) == CONNECTION_OK)
             }
         }
-        if PQstatus(handle) != CONNECTION_OK { isOpen = false }
+        if PQstatus(handle) != CONNECTION_OK { isConnected = false }
         guard let failure else { return answer }
-        if failure.kind == .unreachable { isOpen = false }
+        if failure.kind == .unreachable { isConnected = false }
         throw failure
     }
 
@@ -263,9 +287,10 @@ final class PostgreSQLConnection: SQLEngineConnection {
     private func wait(for events: Int16, until end: UInt64) -> Bool {
         while true {
             let now = MonotonicClock.system.nanoseconds
-            guard now < end else { return false }
+            // Another server may have become the primary meanwhile.
+            guard now < end, isOpen else { return false }
             var descriptor = pollfd(fd: PQsocket(handle), events: events, revents: 0)
-            let count = poll(&descriptor, 1, Int32(clamping: (end - now) / 1_000_000 + 1))
+            let count = poll(&descriptor, 1, Int32(clamping: min(1000, (end - now) / 1_000_000 + 1)))
             if count > 0 { return true }
             guard count == 0 || errno == EINTR else { return false }
         }
@@ -273,7 +298,7 @@ final class PostgreSQLConnection: SQLEngineConnection {
 
     /// Gives the connection up.
     private func lost() -> SQLFailure {
-        isOpen = false
+        isConnected = false
         let reason = String(cString: PQerrorMessage(handle)).split(separator: "\n").joined(separator: " ")
         return SQLFailure(
             kind: .unreachable,
@@ -347,6 +372,9 @@ final class PostgreSQLConnection: SQLEngineConnection {
             if !isThere { try runScript("CREATE SCHEMA \"\(schema)\"") }
             let isNew = try run("SELECT 1 WHERE to_regclass(?) IS NULL", [.text(Self.lockedTable)]).rows.first != nil
             if isNew { try runScript(PostgreSQLStatement.preparation(Self.lockedTable)) }
+            try runScript(
+                SQLSequence.allCases.map { "CREATE SEQUENCE IF NOT EXISTS \($0.rawValue) START \($0.start)" }
+                    .joined(separator: "; "))
             let done = Int(try run("SELECT done FROM \(Self.lockedTable)", []).rows.first?.integer("done") ?? 0)
             guard done <= migrations.count else { throw .laterVersion }
             for script in migrations.dropFirst(done) {

@@ -3,12 +3,19 @@ import Synchronization
 /// The hosts of a connection URI that lists several. The one that answered last is tried first, so that a silent host
 /// costs one `connect_timeout` and not one for every connection of the process.
 final class PostgreSQLHosts: Sendable {
-    private typealias Endpoint = (host: String, port: String)
+    typealias Endpoint = (host: String, port: String)
 
     private static let byURI = Mutex<[String: PostgreSQLHosts]>([:])
 
     /// In the order in which they are tried.
     private let endpoints: Mutex<[Endpoint]>
+    /// If it is known, no other server is used, even one that calls itself writable.
+    private let primary = Mutex<Endpoint?>(nil)
+    private let users = Mutex<[User]>([])
+
+    private struct User {
+        weak var database: Database?
+    }
 
     /// - Parameter options: the values that libpq found in the URI, by keyword.
     init(options: [String: String]) {
@@ -31,10 +38,20 @@ final class PostgreSQLHosts: Sendable {
 
     /// Connection options that override the hosts in the URI.
     var overrides: [(String, String)] {
-        let order = endpoints.withLock { $0 }
+        let order = primary.withLock { $0.map { [$0] } } ?? endpoints.withLock { $0 }
         guard !order.isEmpty else { return [] }
         return [("host", order.map(\.host).joined(separator: ",")), ("port", order.map(\.port).joined(separator: ","))]
     }
+
+    func allows(_ endpoint: Endpoint) -> Bool { primary.withLock { $0.map { $0 == endpoint } ?? true } }
+
+    func follow(_ endpoint: Endpoint?) { primary.withLock { $0 = endpoint } }
+
+    func add(_ database: Database) {
+        users.withLock { $0 = $0.filter { $0.database != nil } + [User(database: database)] }
+    }
+
+    func takeUsers() -> [Database] { users.withLock { exchange(&$0, with: []) }.compactMap(\.database) }
 
     func noteConnected(host: String, port: String) {
         endpoints.withLock { order in
@@ -55,6 +72,30 @@ extension Database {
     package static func redirect(_ address: String, toHostsOf other: String) throws {
         guard let old = try PostgreSQLAddress(address), let new = try PostgreSQLAddress(other) else { return }
         old.hosts.adopt(PostgreSQLHosts(options: try PostgreSQLAddress.check(new.uri)))
+    }
+
+    /// From now on, this process uses only one of the servers at `address`, or with `nil` any of them.
+    package static func follow(_ primary: (host: String, port: Int)?, at address: String) throws {
+        try PostgreSQLAddress(address)?.hosts.follow(primary.map { ($0.host, "\($0.port)") })
+    }
+
+    /// Closes every database that this process has opened at `address`, whoever still refers to it.
+    package static func closeAll(at address: String) {
+        for database in (try? PostgreSQLAddress(address))?.hosts.takeUsers() ?? [] { database.close() }
+    }
+
+    /// Whether a server lets a new connection in, and with `writes` commits, before the time is over.
+    ///
+    /// One that refuses or fails at once counts as responding.
+    package static func responds(at address: String, writes: Bool, seconds: Int) -> Bool {
+        let began = ContinuousClock.now
+        do {
+            guard let address = try PostgreSQLAddress(address) else { return true }
+            let connection = try PostgreSQLConnection(address, seconds: seconds)
+            // This goes through the log and waits for the standby, but takes no lock.
+            if writes { try connection.runScript("SELECT pg_logical_emit_message(true, 'ringfort', '')") }
+            return true
+        } catch { return began.duration(to: .now) < .seconds(seconds - 1) }
     }
 
     /// Drops a service's schema on a PostgreSQL server with all that is in it.

@@ -25,6 +25,9 @@ final class PostgreSQLServer: SQLEngine {
 
     func expectAnswers() throws(SQLFailure) { if let failure = news.failure { throw failure } }
 
+    /// No connection is made after this.
+    func close() { news.end() }
+
     func connect(isUrgent: Bool) throws(SQLFailure) -> any SQLEngineConnection {
         try PostgreSQLConnection(address, seconds: isUrgent ? Self.urgentPatience : Self.patience)
     }
@@ -58,7 +61,12 @@ final class PostgreSQLNews: Sendable {
     private var isHeard: Bool { isListening.load(ordering: .acquiring) }
 
     /// Why a question would get no answer now, as far as is known.
-    var failure: SQLFailure? { isHeard ? nil : reason.withLock { $0 } }
+    var failure: SQLFailure? {
+        guard !isOver.load(ordering: .relaxed) else {
+            return SQLFailure(kind: .unreachable, message: "the database is closed")
+        }
+        return isHeard ? nil : reason.withLock { $0 }
+    }
 
     var revision: UInt64 {
         isHeard ? changes.load(ordering: .acquiring) : changes.wrappingAdd(1, ordering: .acquiringAndReleasing).newValue

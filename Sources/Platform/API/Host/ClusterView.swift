@@ -4,12 +4,18 @@ package protocol ClusterView: Sendable {
     var voters: [String] { get }
     /// The setting `cloud.restart-servers`.
     var restartsServers: Bool { get }
+    /// The settings `cloud.balance-servers` and `cloud.common-cpu`.
+    var balancesServers: Bool { get }
+    var usesCommonCPU: Bool { get }
     var nodesInMaintenance: Set<String> { get }
 
     /// Those of the nodes whose machines do not respond. Blocks for a few seconds at most.
     ///
     /// A machine that refuses the connection responds: its guests keep running while its node is stopped.
     func silentNodes(among nodes: [String]) -> Set<String>
+
+    /// Those of the nodes whose machines are up, but run neither their node nor the export of a guest's disk. Blocks alike.
+    func vacantNodes(among nodes: [String]) -> Set<String>
 }
 
 extension ClusterView {

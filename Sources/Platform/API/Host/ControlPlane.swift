@@ -9,7 +9,9 @@ package protocol ControlPlane: Sendable {
     func heartbeat(_ load: HostLoad) throws -> Bool
 
     /// The servers that are on this host, or are moving to or from it.
-    func summaries() throws -> [GuestSummary]
+    ///
+    /// - Parameter mustBeCurrent: otherwise they may lack the changes of the last moments.
+    func summaries(mustBeCurrent: Bool) throws -> [GuestSummary]
     /// `nil` if there is no such server, or the operation has ended: a command can arrive after it has given up.
     func assignment(of server: String, for operation: String?) throws -> GuestAssignment?
     /// What to boot. Throws `Fault.cancelled` if the assignment is out of date.
@@ -27,6 +29,19 @@ package protocol ControlPlane: Sendable {
     func activatePorts(of server: String, on host: String) throws
     /// Makes ready to copy the server's disks for the operation with this input. The returned work does it.
     func prepareCopy(of server: String, input: String) throws -> @Sendable () throws -> Void
+}
+
+/// A compute host, as it names itself to the services.
+package struct HostIdentity: StoredValue {
+    package let name, nodeID: String
+    /// Where other nodes reach it.
+    package let address: String
+
+    package init(name: String, nodeID: String, address: String) {
+        self.name = name
+        self.nodeID = nodeID
+        self.address = address
+    }
 }
 
 /// Enough of a server to see whether its guest needs a closer look.

@@ -181,7 +181,12 @@ package struct ImageClient: Sendable {
     package func download(
         _ id: String, only file: OVADisk.File? = nil, _ receive: @escaping (ByteBuffer) throws -> Void
     ) throws {
-        let query = file.map { [(name: "range", value: "bytes=\($0.offset)-\($0.offset + $0.length - 1)")] } ?? []
+        try download(id, range: file.map { $0.offset..<$0.offset + $0.length }, receive)
+    }
+
+    /// The same for a range, or with `nil` all.
+    package func download(_ id: String, range: Range<Int>?, _ receive: @escaping (ByteBuffer) throws -> Void) throws {
+        let query = range.map { [(name: "range", value: "bytes=\($0.lowerBound)-\($0.upperBound - 1)")] } ?? []
         let reply = try service.send(
             "GET", ["v2", "images", id, "file"], query: query, as: caller, requestID: requestID)
         guard let stream = reply.stream else {

@@ -1,3 +1,4 @@
+import Daemon
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -33,9 +34,9 @@ package struct VolumeExports: Sendable {
         world = .system()
     }
 
-    fileprivate init(_ context: Context, hostName: String) {
+    fileprivate init(_ context: Context, nodeID: String, hostName: String) {
         database = context.database
-        nodeID = context.configuration.nodeID
+        self.nodeID = nodeID
         self.hostName = hostName
         world = context.world
     }
@@ -114,6 +115,16 @@ package struct VolumeExports: Sendable {
 }
 
 extension BlockStorageService {
-    /// Serves the exports of this machine on the service's own connections.
-    package func exports(hostName: String) -> VolumeExports { VolumeExports(context, hostName: hostName) }
+    /// Serves the exports of a machine on the service's own connections.
+    package func exports(nodeID: String, hostName: String) -> VolumeExports {
+        VolumeExports(context, nodeID: nodeID, hostName: hostName)
+    }
+
+    /// Changes with every write but those of leases. `nil` on SQLite, where other processes' writes do not show.
+    package var revision: UInt64? { context.database.isOnServer ? context.database.revision : nil }
+
+    /// Whether a node has volumes of the `file` driver, which only its own service can work on.
+    package static func hasFiles(in directory: String) -> Bool {
+        (try? DirectoryListing.names(in: BlockStorageConfiguration.fileDirectory(in: directory)).isEmpty) == false
+    }
 }

@@ -28,14 +28,6 @@ extension Context {
         }
     }
 
-    /// Gives this host's agent a command that has come from another node.
-    func receive(_ command: JSONValue) -> AgentResponse {
-        guard let command = try? ValueDecoder.decode(AgentCommand.self, from: command, named: "command") else {
-            return .failed(Fault(501, "The compute host runs another version of Ringfort."))
-        }
-        return agent?(command) ?? .failed(Fault(503, "The server's compute host does not respond."))
-    }
-
     /// Whether the host that a signal names is still working on its guest.
     func isRunning(command signal: Signal) throws -> Bool {
         let server = signal.id.prefix { $0 != " " }

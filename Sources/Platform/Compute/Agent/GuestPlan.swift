@@ -1,3 +1,4 @@
+import SQL
 import Hypervisor
 import NIOCore
 import PlatformKit
@@ -57,6 +58,7 @@ struct GuestPlan {
         (guest.kernel, guest.ramdisk) = (image.kernelID.map(file), image.ramdiskID.map(file))
         (guest.imageProperties, guest.extraSpecs) = (image.properties, server.flavor.specs)
         guest.options = GuestProperties(image: image.properties, flavor: server.flavor).options
+        guest.peerProcessors = try zoneProcessors()
         guest.options.isRescue = !rescue.isEmpty
         // A rescue image can ask for a TPM that the server does not have.
         if firmware.isEmpty { guest.options.tpm = nil }
@@ -64,6 +66,16 @@ struct GuestPlan {
             guest.configDrive = try MetadataDocuments(context: context, server: server).configDrive()
         }
         return guest
+    }
+
+    private func zoneProcessors() throws -> [String] {
+        guard context.configuration.cluster.usesCommonCPU else { return [] }
+        return try context.read { rows in
+            let hosts = try rows.rows("SELECT name, cpu_features FROM compute_host WHERE cpu_features IS NOT NULL")
+            let zones = hosts.isEmpty ? Zones([]) : try Zones(in: rows)
+            let near = hosts.filter { zones[$0.text("name") ?? ""] == zones[server.host ?? ""] }
+            return Set(near.compactMap { $0.text("cpu_features") }).sorted()
+        }
     }
 
     private func guestDisk(_ disk: ServerDisk) -> GuestDisk {

@@ -17,14 +17,19 @@ struct HostControl: ControlPlane {
 
     func heartbeat(_ load: HostLoad) throws -> Bool {
         try context.write(locking: [.host(name)]) { change in
-            try change.rows.run(
-                "UPDATE compute_host SET updated_at = ?, lost_at = NULL, cpu_percent = ?, used_ram = ? "
-                    + "WHERE name = ? AND node_id = ?",
-                [
-                    .integer(change.now), .integer(Int64(load.cpuPercent)), .integer(Int64(load.usedMemoryMiB)),
-                    .text(name), .text(nodeID),
-                ]) > 0
+            change.rows.keepRevision()
+            return try store(load, change)
         }
+    }
+
+    func store(_ load: HostLoad, _ change: Change) throws -> Bool {
+        try change.rows.run(
+            "UPDATE compute_host SET updated_at = ?, lost_at = NULL, cpu_percent = ?, used_ram = ? "
+                + "WHERE name = ? AND node_id = ?",
+            [
+                .integer(change.now), .integer(Int64(load.cpuPercent)), .integer(Int64(load.usedMemoryMiB)),
+                .text(name), .text(nodeID),
+            ]) > 0
     }
 
     func register(_ resources: HostResources) throws {
@@ -58,6 +63,7 @@ struct HostControl: ControlPlane {
             host.virtType = resources.virtType
             host.architecture = resources.architecture
             host.cpuModel = resources.cpuModel
+            host.cpuFeatures = resources.cpuFeatures
             host.hypervisorVersion = resources.hypervisorVersion
             host.updatedAt = change.now
             host.lostAt = nil
@@ -67,7 +73,7 @@ struct HostControl: ControlPlane {
 
     // MARK: Its guests
 
-    func summaries() throws -> [GuestSummary] {
+    func summaries(mustBeCurrent: Bool) throws -> [GuestSummary] {
         let columns =
             "id, interfaces, disks, host, vm_state, task_state, power_state, last_job_id, migration_id, metadata, "
             + "is_unconfirmed"
@@ -89,7 +95,6 @@ struct HostControl: ControlPlane {
         }
     }
 
-    /// Long lists of servers show the addresses that this has last found.
     func refreshAddresses() throws { try NetworkCache(context: context).refresh(servers(NetworkCache.columns)) }
 
     private func servers(_ columns: String) throws -> [SQLRow] {

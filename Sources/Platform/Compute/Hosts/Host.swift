@@ -29,6 +29,8 @@ struct Host: Record {
     var lostAt: Int64?
     /// The `HostLoad` of its last heartbeat.
     var cpuPercent, usedRam: Int?
+    /// As in `HostResources`.
+    var cpuFeatures: String?
 
     func isUp(at now: Int64) -> Bool { !isForcedDown && silence(at: now) < Self.timeout }
 

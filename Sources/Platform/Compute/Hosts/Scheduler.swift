@@ -31,7 +31,11 @@ struct Scheduler {
 
     /// The hosts that can take the server, best first. Throws the constraint that left none.
     func rank() throws -> [Choice] {
-        let (allowed, preference) = try context.read { try filter(in: $0) }
+        let (allowed, preference) = try context.read { rows in
+            var (allowed, preference) = try filter(in: rows)
+            for host in try failedDestinations(in: rows) { preference[host] = .min }
+            return (allowed, preference)
+        }
         var request = PlacementClient.Request(resources: resources)
         for (trait, use) in scoped("trait:", server.image.properties) + scoped("trait:", flavor.specs) {
             if use == "required" { request.requiredTraits.insert(trait) }
@@ -47,6 +51,15 @@ struct Scheduler {
                     ?? "no host that meets the other constraints has the capacity and traits")
         }
         return scored.sorted { ($0.1, $0.2) > ($1.1, $1.2) }.map(\.0)
+    }
+
+    /// The hosts that a server which is leaving its own has failed to migrate to in the last hour.
+    func failedDestinations(in rows: SQLConnection) throws -> [String] {
+        guard excluded != nil, requested == nil else { return [] }
+        return try rows.rows(
+            "SELECT destination FROM server_migration WHERE server_id = ? AND status = 'error' AND updated_at > ?",
+            [.text(server.id), .integer(context.world.now - 3600 * Timestamp.second)]
+        ).compactMap { $0.text("destination") }
     }
 
     /// The allowed ones among the hosts with the most free memory, with their preference and that amount.

@@ -1,40 +1,26 @@
+import HostNetwork
 import Encoding
 import JSON
 import ServiceAPI
 import PlatformKit
 
 /// What a guest learns about its server, from the metadata service or its config drive.
-struct MetadataDocuments {
-    /// All versions have the same documents. cloud-init takes the newest that it knows.
-    static let versions = [
-        "2012-08-10", "2013-04-04", "2013-10-17", "2015-10-15", "2016-06-30", "2016-10-06", "2017-02-22", "2018-08-27",
-        "latest",
-    ]
-    static let ec2Versions = ["1.0", "2007-01-19", "2008-02-01", "2008-09-01", "2009-04-04", "latest"]
-
-    /// What the documents need besides the server's row.
-    struct Surroundings: Sendable {
-        let zone: String
-        let networkData: JSONValue
-    }
-
+struct MetadataDocuments: GuestDocuments {
     let context: Context
     let server: Server
-    /// With these, the documents read no table.
-    var known: Surroundings?
 
+    var projectID: String { server.projectID }
+    var portIDs: [String] { server.portIDs }
+    var keyName: String? { server.keyName }
+    var postedPassword: String? { server.postedPassword }
     var userData: [UInt8]? { server.userData.flatMap(Validation.base64) }
 
-    /// The names of the files below `openstack/VERSION`.
-    var names: [String] {
-        ["meta_data.json", "network_data.json", "vendor_data.json", "vendor_data2.json"]
-            + (userData == nil ? [] : ["user_data"])
-    }
+    func file(_ name: String) throws -> [UInt8]? { try file(name, isForDrive: false) }
 
-    func file(_ name: String, isForDrive: Bool = false) throws -> [UInt8]? {
+    private func file(_ name: String, isForDrive: Bool) throws -> [UInt8]? {
         switch name {
         case "meta_data.json": try metaData(isForDrive: isForDrive).encoded
-        case "network_data.json": try (known?.networkData ?? networkData()).encoded
+        case "network_data.json": try networkData().encoded
         case "vendor_data.json", "vendor_data2.json": Array("{}".utf8)
         case "user_data": userData
         default: nil
@@ -51,11 +37,7 @@ struct MetadataDocuments {
         return files
     }
 
-    func surroundings() throws -> Surroundings { Surroundings(zone: try zone(), networkData: try networkData()) }
-
-    private func zone() throws -> String {
-        try known?.zone ?? context.read { try Zones(in: $0)[server.host ?? ""] }
-    }
+    private func zone() throws -> String { try context.read { try Zones(in: $0)[server.host ?? ""] } }
 
     private func metaData(isForDrive: Bool) throws -> JSONValue {
         let seed = ByteText.base64((0..<512).map { _ in UInt8.random(in: .min ... .max) })
@@ -80,7 +62,6 @@ struct MetadataDocuments {
         return document + ["admin_pass": password.stored]
     }
 
-    /// The tree below `VERSION/meta-data`.
     func ec2() throws -> JSONValue {
         func address(_ kind: ServerAddress.Kind) -> JSONValue {
             (server.addresses.all.first { $0.version == 4 && $0.kind == kind }?.address ?? "").stored

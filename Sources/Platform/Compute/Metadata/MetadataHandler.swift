@@ -1,77 +1,45 @@
 import HostNetwork
-import JSON
-import Logging
 import PlatformKit
 import SQL
 
-/// The metadata service: OpenStack's documents below `/openstack`, and EC2's beside them.
+/// The metadata service.
 struct MetadataHandler {
     private static let maxPasswordSize = 1020
+    /// In one response to a host.
+    private static let maxCopies = 16
 
     let context: Context
-    let copies: MetadataCopies
 
-    func respond(to request: MetadataRequest) -> MetadataResponse {
-        do {
-            do {
-                let server = try context.read { try Server.find(request.deviceID, in: $0) }
-                return try respond(to: request, from: server.map { MetadataDocuments(context: context, server: $0) })
-            } catch {
-                guard request.method != "POST", let copy = copies.documents(of: request.deviceID, context) else {
-                    throw error
-                }
-                return try respond(to: request, from: copy)
-            }
-        } catch {
-            context.logger.warning("A metadata request has failed", metadata: ["reason": "\(error)"])
-            return MetadataResponse(status: 503)
+    func respond(to request: MetadataRequest) throws -> MetadataResponse {
+        guard var documents = try documents(of: request.deviceID), documents.belongs(to: request) else {
+            return MetadataResponse(status: 404)
+        }
+        let path = request.path.split(separator: "/")
+        if request.method == "POST", path.count == 3, path[0] == "openstack", path[2] == "password" {
+            return try store(request.body, for: documents.server)
+        }
+        if path.last == "public-ipv4" {
+            try NetworkCache(context: context).refresh(id: request.deviceID)
+            documents = try self.documents(of: request.deviceID) ?? documents
+        }
+        return try documents.respond(to: request)
+    }
+
+    func copies(for host: String, known: [String: String]) throws -> CopyChanges<DocumentsCopy> {
+        let rows = try context.read {
+            try $0.rows("SELECT id, updated_at FROM server WHERE deleted_at IS NULL AND host = ?", [.text(host)])
+        }
+        let generations = Dictionary(rows.map { ($0.text("id") ?? "", "\($0.integer("updated_at") ?? 0)") }) { $1 }
+        return try CopyChanges(generations, known: known, limit: Self.maxCopies) {
+            try documents(of: $0).map(DocumentsCopy.init)
         }
     }
 
-    private func respond(to request: MetadataRequest, from documents: MetadataDocuments?) throws -> MetadataResponse {
-        // Users can set a port's device_id to anything, so the server itself must have the port.
-        guard let documents, documents.server.deletedAt == nil, documents.server.projectID == request.projectID,
-            documents.server.portIDs.contains(request.portID)
-        else { return MetadataResponse(status: 404) }
-        let path = request.path.split(separator: "/").map(String.init)
-        let isPassword = path.count == 3 && path[0] == "openstack" && path[2] == "password"
-        if isPassword, request.method == "POST" { return try store(request.body, for: documents.server) }
-        guard ["GET", "HEAD"].contains(request.method) else { return MetadataResponse(status: 405) }
-        let body =
-            path.first == "openstack" ? try openStack(Array(path.dropFirst()), documents) : try ec2(path, documents)
-        let type = request.path.hasSuffix(".json") ? "application/json" : "text/plain"
-        return body.map { MetadataResponse(contentType: type, body: $0) } ?? MetadataResponse(status: 404)
-    }
-
-    private func lines(_ names: [String]) -> [UInt8] { Array(names.joined(separator: "\n").utf8) }
-
-    private func openStack(_ path: [String], _ documents: MetadataDocuments) throws -> [UInt8]? {
-        guard let version = path.first else { return lines(MetadataDocuments.versions) }
-        guard MetadataDocuments.versions.contains(version), path.count <= 2 else { return nil }
-        guard path.count == 2 else { return lines(documents.names + ["password"]) }
-        return path[1] == "password" ? Array((documents.server.postedPassword ?? "").utf8) : try documents.file(path[1])
-    }
-
-    private func ec2(_ path: [String], _ documents: MetadataDocuments) throws -> [UInt8]? {
-        guard let version = path.first else { return lines(MetadataDocuments.ec2Versions) }
-        guard MetadataDocuments.ec2Versions.contains(version) else { return nil }
-        guard path.count > 1 else { return lines(["meta-data/"] + (documents.userData == nil ? [] : ["user-data"])) }
-        guard path[1] == "meta-data" else {
-            return path.count == 2 && path[1] == "user-data" ? documents.userData : nil
+    private func documents(of id: String) throws -> MetadataDocuments? {
+        guard let server = try context.read({ try Server.find(id, in: $0) }), server.deletedAt == nil else {
+            return nil
         }
-        var server = documents.server
-        if path.last == "public-ipv4", documents.known == nil {
-            try NetworkCache(context: context).refresh(id: server.id)
-            server = try context.read { [id = server.id] in try Server.find(id, in: $0) } ?? server
-        }
-        var node = try MetadataDocuments(context: context, server: server, known: documents.known).ec2()
-        for name in path.dropFirst(2) {
-            guard let child = node[name] else { return nil }
-            node = child
-        }
-        guard let members = node.members else { return Array((node.string ?? "").utf8) }
-        guard path.last != "public-keys" else { return Array("0=\(server.keyName ?? "")".utf8) }
-        return lines(members.map { $0.name + ($0.value.members == nil ? "" : "/") })
+        return MetadataDocuments(context: context, server: server)
     }
 
     /// A guest can post its encrypted password once.

@@ -30,6 +30,8 @@ struct Migration: Record {
     var hasSwitched = false
     let createdAt: Int64
     var updatedAt: Int64
+    /// Set from its failure until `MigrationRetry` has looked at it, if any host would have done.
+    var mayRetry: Bool?
 
     var isLiveAndRunning: Bool { kind == .live && [.accepted, .preparing, .running, .cancelling].contains(status) }
 

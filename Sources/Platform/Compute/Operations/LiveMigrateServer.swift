@@ -28,7 +28,15 @@ struct LiveMigrateServer: MoveOperation {
         ]
     }
 
-    func fail(_ problem: String, _ server: inout Server, _ change: Change) throws { try failMove(&server, change) }
+    func fail(_ problem: String, _ server: inout Server, _ change: Change) throws {
+        try failMove(&server, change)
+        guard host == nil else { return }
+        try change.update(migration: migrationID) { migration in
+            if migration.status == .error, migration.destination != nil, !migration.hasSwitched {
+                migration.mayRetry = true
+            }
+        }
+    }
 
     private func renewAttachments(_ common: ServerSteps) -> ServerStep {
         ServerStep("renew attachments", recording: { server, change in server.renewAttachments(change) }).undoing {

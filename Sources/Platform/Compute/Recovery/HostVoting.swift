@@ -26,7 +26,14 @@ final class HostVoting: Sendable {
                 try Host.count(where: "lost_at IS NULL", [], in: rows)
             )
         }
-        let silentNodes = late.isEmpty ? [] : cluster.silentNodes(among: late.map(\.nodeID))
+        var silentNodes = late.isEmpty ? [] : cluster.silentNodes(among: late.map(\.nodeID))
+        // A machine that has booted without its node has lost its guests.
+        let running = "deleted_at IS NULL AND host = ? AND power_state = \(ServerPower.running.rawValue)"
+        let occupied = try late.filter { host in
+            try !silentNodes.contains(host.nodeID)
+                && context.read { try Server.count(where: running, [.text(host.name)], in: $0) } > 0
+        }
+        if !occupied.isEmpty { silentNodes.formUnion(cluster.vacantNodes(among: occupied.map(\.nodeID))) }
         let silent = late.filter { silentNodes.contains($0.nodeID) }
         for host in watch.withLock({ $0.votes(silent: silent, among: count, now: context.world.now) }) {
             guard try context.write(locking: [.host(host.name)], { try vote(against: host, $0) }) else { continue }

@@ -19,7 +19,7 @@ struct GuestProperties {
             .flatMap(GuestOptions.WatchdogAction.init)
         options.hasRandomDevice = flag(flavor.specs["hw_rng:allowed"]) ?? true
         options.randomRate = count(flavor.specs["hw_rng:rate_bytes"]).map { bytes in
-            (bytes, count(flavor.specs["hw_rng:rate_period"]) ?? 1000)
+            GuestOptions.Rate(bytes: bytes, milliseconds: count(flavor.specs["hw_rng:rate_period"]) ?? 1000)
         }
         options.hasAgentChannel = flag(image["hw_qemu_guest_agent"]) ?? true
         options.hasBootMenu = flag(flavor.specs["hw:boot_menu"] ?? image["hw_boot_menu"]) ?? false

@@ -5,6 +5,8 @@ import PlatformKit
 struct DomainXML {
     private let guest: GuestSpecification
     private let virtType: HostConfiguration.VirtType
+    /// The model and features of the guest's processor under KVM; `nil` for the host's.
+    var commonProcessor: String?
     private static let limitNames = ["total", "read", "write"].flatMap { ["\($0)_bytes_sec", "\($0)_iops_sec"] }
     /// On q35, each device takes a root port, and those for later ones must exist from the start.
     private static let sparePorts = 16
@@ -218,7 +220,8 @@ struct DomainXML {
             ?? ""
         guard virtType == .qemu else {
             let hidden = options.hidesHypervisor ? "<kvm><hidden state='on'/></kvm>" : ""
-            return "<features>\(common)\(hyperV)\(hidden)</features><cpu mode='host-model'>\(topology)\(numa)</cpu>"
+            let model = commonProcessor.map { "<cpu mode='custom' match='exact'>\($0)" } ?? "<cpu mode='host-model'>"
+            return "<features>\(common)\(hyperV)\(hidden)</features>\(model)\(topology)\(numa)</cpu>"
         }
         // The x86-64-v2 level, which several distributions require. The default translation cache has 1 GiB.
         let features = ["ssse3", "sse4.1", "sse4.2", "popcnt"].map { "<feature policy='require' name='\($0)'/>" }

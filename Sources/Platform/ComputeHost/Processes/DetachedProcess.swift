@@ -44,10 +44,10 @@ struct DetachedProcess {
         while waitpid(child, nil, 0) < 0, errno == EINTR {}
     }
 
-    func send(_ signal: Int32) {
-        guard let id = pid_t(Files.text("\(base).pid").dropLast()), id > 1, isRunning else { return }
-        kill(id, signal)
-    }
+    /// `nil` unless it is running.
+    var id: pid_t? { pid_t(Files.text("\(base).pid").dropLast()).flatMap { $0 > 1 && isRunning ? $0 : nil } }
+
+    func send(_ signal: Int32) { if let id { kill(id, signal) } }
 
     /// Asks it to end, and kills it after the timeout.
     func stop(timeout: Duration) throws {

@@ -1,3 +1,4 @@
+import DiskImages
 import Daemon
 import Glibc
 import Hypervisor
@@ -76,6 +77,21 @@ struct LibvirtDaemon: Sendable {
 
     /// Whether a private daemon has died. `connect` starts it again.
     var needsStart: Bool { kind == .own && !(logDaemon.isRunning && mainDaemon.isRunning) }
+
+    var ownProcess: pid_t? { kind == .own ? mainDaemon.id : nil }
+
+    /// Gives the system's libvirt a UUID of its own instead of the board's, which some makers give to all their boards.
+    /// Returns false if it has one already. Guests keep running.
+    func leaveBoardUUID() throws -> Bool {
+        let path = "/etc/libvirt/libvirtd.conf"
+        let text = Files.text(path)
+        guard kind == .system, !text.split(separator: "\n").contains(where: { $0.hasPrefix("host_uuid") }) else {
+            return false
+        }
+        try AtomicFile.write("\(text)\nhost_uuid = \"\(UUIDText.make())\"\n".utf8, to: path, mode: 0o644)
+        try ChildProcess.run(["systemctl", "try-restart", "libvirtd.service"], seconds: 120)
+        return true
+    }
 
     /// Starts the private daemons that are not running, and connects.
     func connect(changed: @escaping Connection.Observer) throws -> Connection {

@@ -1,3 +1,4 @@
+import Encoding
 package import JSON
 
 /// Decodes `Decodable` types from request bodies and table rows. Property `volumeID` is read from `volume_id`.
@@ -109,6 +110,10 @@ private final class Node: Decoder, SingleValueDecodingContainer {
         if type == Bool.self {
             return try required(value.bool ?? ValueDecoder.boolean(value.string ?? value.text), "boolean")
         }
+        if type == [UInt8].self {
+            return try required(value.string.flatMap { ByteText.bytes(base64: Array($0.utf8)) }, "base64")
+        }
+        if type == Set<String>.self { return Set(try decode([String].self)) }
         return try (type as? any DecodableCollection.Type)?.decode(from: self)
     }
 }

@@ -1,3 +1,4 @@
+import Encoding
 package import JSON
 
 /// Encodes `Encodable` types as `JSONValue`, in the order of their properties and with names in snake case.
@@ -5,6 +6,10 @@ package enum ValueEncoder {
     /// A property that is `nil` becomes null, as a row needs it, or is left out, as a request does.
     package static func encode(_ value: some Encodable, omittingNil: Bool = false) -> JSONValue {
         if type(of: value) == JSONValue.self, let json = value as? JSONValue { return json }
+        if type(of: value) == [UInt8].self, let bytes = value as? [UInt8] {
+            return .string(String(decoding: ByteText.base64(bytes), as: UTF8.self))
+        }
+        if type(of: value) == Set<String>.self, let set = value as? Set<String> { return set.sorted().stored }
         if let dictionary = value as? any EncodableDictionary { return dictionary.encoded(omittingNil: omittingNil) }
         let output = Output(omitsNil: omittingNil)
         // The containers never throw, so only a type's own `encode` can.

@@ -4,9 +4,10 @@ extension HealthCheck {
     /// Longer than the pause between two attempts of a task.
     private static let maxFailureTime = Duration.seconds(45)
 
-    /// Reports background tasks that keep failing, or that an operator has paused.
+    /// Reports background tasks that keep failing, or that an operator has paused, and daemons that have hung.
     static func workers(_ tasks: @escaping @Sendable () -> [PeriodicTask]) -> HealthCheck {
         HealthCheck("workers") { outcome in
+            outcome.findings = DaemonRestarts.findings
             for task in tasks().sorted(by: { $0.control.name < $1.control.name }) {
                 outcome.findings += [finding(for: task, now: .now)].compactMap { $0 }
             }

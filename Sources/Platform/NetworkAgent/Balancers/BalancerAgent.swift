@@ -16,14 +16,21 @@ package final class BalancerAgent: Sendable {
         var running, wanted: BalancerPlan?
         var retryAt: Int64 = 0
         var isConnected = false
+        var hang = HangWatch()
         var report = BalancerReport.Process()
         /// The counters when they were last read; `nil` for a process that was here before the agent.
         var counters: [String: Traffic]?
 
         init(_ process: HAProxyProcess) { self.process = process }
 
-        func readStatistics() {
-            guard let text = try? process.ask("show stat") else { return }
+        func readStatistics(_ logger: Logger) {
+            let (text, id) = (try? process.ask("show stat"), process.current)
+            // It is started again like one that has ended.
+            if hang.isHung(id, responds: text != nil), let id {
+                DaemonRestarts.note("HAProxy", logger: logger)
+                kill(id, SIGKILL)
+            }
+            guard let text else { return }
             let statistics = HAProxyStatistics(csv: text)
             for (listener, new) in statistics.traffic {
                 let old = counters.map { $0[listener] ?? Traffic() } ?? new
@@ -91,7 +98,7 @@ package final class BalancerAgent: Sendable {
         let now = WallClock.system.seconds
         let isRepair = !(0..<Self.repairInterval).contains(now - state.repairedAt)
         for balancer in state.balancers.values {
-            balancer.readStatistics()
+            balancer.readStatistics(logger)
             // If this fails, the rules stay as they are until the next second.
             if let plan = balancer.running { try? balancer.network?.forward(plan, health: balancer.report.health) }
         }
@@ -168,7 +175,7 @@ package final class BalancerAgent: Sendable {
                 try? run(last, balancer, attached: attached)
             }
             // After a restart of the node, only the process knows what it still serves.
-            balancer.readStatistics()
+            balancer.readStatistics(logger)
             if balancer.process.current == nil { balancer.report.listeners = [] }
         }
     }
@@ -181,7 +188,9 @@ package final class BalancerAgent: Sendable {
         balancer.network = network
         try network.ensure(plan.interfaces, attached: attached, scratch: "\(process.directory)/commands")
         try network.forward(plan, health: balancer.report.health)
-        if try process.run(plan, in: network, beforeReplacing: balancer.readStatistics) { balancer.counters = [:] }
+        if try process.run(plan, in: network, beforeReplacing: { balancer.readStatistics(logger) }) {
+            balancer.counters = [:]
+        }
         if plan.interfaces != balancer.running?.interfaces { balancer.isConnected = false }
         balancer.running = plan
         balancer.report.listeners = Set((plan.listeners + plan.datagramListeners).map(\.id))

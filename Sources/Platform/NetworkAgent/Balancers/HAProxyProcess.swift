@@ -68,20 +68,7 @@ struct HAProxyProcess {
     /// Sends a command to the control socket.
     func ask(_ command: String) throws -> String {
         let name = path(HAProxyConfiguration.controlSocket)
-        let type = Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue)
-        let socket = Descriptor(try FileError.check("open", name) { Glibc.socket(AF_UNIX, type, 0) })
-        var timeout = timeval(tv_sec: 2, tv_usec: 0)
-        for option in [SO_RCVTIMEO, SO_SNDTIMEO] {
-            setsockopt(socket.number, SOL_SOCKET, option, &timeout, socklen_t(MemoryLayout<timeval>.size))
-        }
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: name.utf8.prefix($0.count - 1)) }
-        try FileError.check("connect to", name) {
-            withUnsafeBytes(of: address) { bytes in
-                connect(socket.number, bytes.bindMemory(to: sockaddr.self).baseAddress, socklen_t(bytes.count))
-            }
-        }
+        let socket = try Descriptor(connectedTo: name, timeoutSeconds: 2)
         socket.sendAtOnce(Array(command.utf8) + [10])
         var response: [UInt8] = []
         var buffer = [UInt8](repeating: 0, count: 16 << 10)

@@ -10,7 +10,7 @@ enum NetworkMTU {
 
     /// The largest MTU that every host can carry for a network of this type.
     static func supported(by network: Entity, _ tx: Transaction) throws -> Int {
-        let agents = try tx.all(Agents.self)
+        let agents = try tx.all(Agents.self).filter { !Agents.isWitness($0) }
         let standard = HostReport.standardMTU
         let mtu: Int
         if let overhead = tunnelOverheads[network.text("provider:network_type")] {

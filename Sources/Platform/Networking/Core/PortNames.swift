@@ -6,7 +6,7 @@ import SQL
 
 /// The DNS names of ports. A network's guests resolve them through their host's agent.
 enum PortNames {
-    static let defaultDomain = "openstacklocal."
+    static let defaultDomain = NamePolicy.defaultDomain
 
     /// The first label of the port's name.
     static func hostName(of port: Entity) -> String? {
@@ -64,23 +64,16 @@ enum PortNames {
     {
         guard let network = try tx.find(Networks.self, networkID) else { return .refuse }
         let records = try resolve(name, on: network, tx)
-        guard records.isEmpty else { return .records(records) }
-        let subnets = try tx.all(Subnets.self, "network_id = ?", networkID)
-        guard let subnet = subnets.first(where: { $0.cidr.contains(guest) }) else { return .refuse }
-        let servers = subnet.texts("dns_nameservers").compactMap { IPAddress($0) }.filter { $0.version == 4 }
-        guard servers.isEmpty else {
-            // Refusing would make systemd-resolved stay with the next server, which does not know the ports' names.
-            let near = servers.filter { server in subnets.contains { $0.cidr.contains(server) } }
-            // A guest that is a name server must not get its own query back.
-            guard !near.contains(guest) else { return .refuse }
-            let far = try reachesOutside(network, tx) ? servers.filter { !near.contains($0) } : []
-            return .forwardToOwn(onNetwork: near.map(\.description), outside: far.map(\.description))
-        }
-        if name.hasSuffix("." + defaultDomain.dropLast()) { return .noSuchName }
-        return try reachesOutside(network, tx) ? .forward : .refuse
+        return try records.isEmpty ? policy(of: network, tx).lookUp(name, from: guest) : .records(records)
     }
 
-    /// Queries can carry data, so the host's resolvers are only for networks that have a way out anyway.
+    static func policy(of network: Entity, _ tx: Transaction) throws -> NamePolicy {
+        let subnets = try tx.all(Subnets.self, "network_id = ?", network.id).map { subnet in
+            NamePolicy.Subnet(subnet.cidr, servers: subnet.texts("dns_nameservers").compactMap { IPAddress($0) })
+        }
+        return NamePolicy(subnets: subnets, reachesOutside: try reachesOutside(network, tx))
+    }
+
     private static func reachesOutside(_ network: Entity, _ tx: Transaction) throws -> Bool {
         if network.flag("router:external") || network["provider:physical_network"].string != nil { return true }
         return try tx.count(

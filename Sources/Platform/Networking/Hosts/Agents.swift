@@ -1,3 +1,4 @@
+import Daemon
 import Addressing
 import HostNetwork
 import JSON
@@ -21,6 +22,7 @@ enum Agents: Resource {
             Attribute("is_central", .bool, .hidden, default: false),
             Attribute("ovn_servers", .name, .hidden, default: .null),
             Attribute("is_in_maintenance", .bool, .hidden, default: false),
+            Attribute("down_networks", .list(.name, maxCount: 100), .hidden),
             Attribute("has_haproxy", .bool, .hidden),
             // When a node has last found it silent. Load balancers do not use it meanwhile.
             Attribute("unreachable_at", .integer(0...Int.max), .hidden),
@@ -38,6 +40,7 @@ enum Agents: Resource {
     static func complete(_ view: inout [String: JSONValue], of agent: Entity, _ tx: Transaction) {
         func time(_ text: String) -> JSONValue { .string(String(text.dropLast().replacing("T", with: " "))) }
         view["binary"] = .string(program)
+        if isWitness(agent) { view["agent_type"] = "OVN Database agent" }
         view["topic"] = "n/a"
         view["alive"] = .bool(isAlive(agent, tx))
         view["heartbeat_timestamp"] = time(Moment.text(Int64(agent.number("heartbeat"))))
@@ -73,39 +76,65 @@ enum Agents: Resource {
         (host + resource).utf8.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
     }
 
+    /// See `HostReport.isWitness`.
+    static func isWitness(_ agent: Entity) -> Bool { agent.text("chassis").isEmpty }
+
     /// Whether a host has a bridge for a network.
     static func reaches(_ agent: Entity, _ network: Entity) -> Bool {
-        Networks.physicalNetwork(of: network).map { agent.texts("physical_networks").contains($0) } ?? true
+        Networks.physicalNetwork(of: network).map { agent.texts("physical_networks").contains($0) } ?? !isWitness(agent)
+    }
+
+    /// Whether the interface on that bridge has lost its link.
+    static func isUnplugged(_ agent: Entity, from network: Entity) -> Bool {
+        Networks.physicalNetwork(of: network).map(agent.texts("down_networks").contains) ?? false
+    }
+
+    static func noteAlive(_ nodes: [String], _ context: Context) throws {
+        try context.database.write(locking: ["heartbeats"]) { rows in
+            rows.keepRevision()
+            let now = SQLValue.integer(context.world.clock.seconds)
+            try rows.rows("UPDATE agent SET heartbeat = ? WHERE node_id IN", [now], among: nodes.map(SQLValue.text))
+        }
     }
 
     /// Records a host's report and returns what the host should have.
-    static func receive(_ report: HostReport, _ context: Context, isInCluster: (String) -> Bool) throws -> HostPlan {
+    static func receive(
+        _ report: HostReport, _ context: Context, isInCluster: (String) -> Bool, controlNodes: Set<String>
+    ) throws -> HostPlan {
         let values: [String: JSONValue] = [
             "node_id": .string(report.nodeID), "chassis": .string(report.chassis), "address": .string(report.address),
             "tunnel_address": .string(report.tunnelAddress), "physical_networks": JSONValue(report.physicalNetworks),
             "started_at": .string(Moment.text(report.startedAt)), "underlay_mtu": .integer(report.underlayMTU),
             "physical_mtus": .array(report.physicalMTUs.map { .integer($0) }),
             "ovn_servers": JSONValue(report.ovnServers), "is_in_maintenance": .bool(report.isInMaintenance ?? false),
+            "down_networks": JSONValue(report.downNetworks ?? []),
         ]
-        let current = try context.read { tx -> HostPlan? in
-            let agents = try tx.all(Self.self)
-            let members = OVNMembers(agents, tx, isInCluster: isInCluster)
-            guard let agent = agents.first(where: { $0.text("host") == report.host }),
-                values.allSatisfy({ agent[$0] == $1 }),
-                abs(Int(tx.now) - agent.number("heartbeat")) < heartbeatInterval,
-                members.retired.isEmpty, !members.admits(report)
-            else { return nil }
-            return try plan(for: report.host, agents, members, tx)
+        func members(_ agents: [Entity], _ tx: Transaction) -> OVNMembers {
+            OVNMembers(agents, tx, isInCluster: isInCluster, controlNodes: controlNodes)
         }
-        return try current
+        let current = try context.read { tx -> (plan: HostPlan, needsHeartbeat: Bool)? in
+            let agents = try tx.all(Self.self)
+            let members = members(agents, tx)
+            // A cloud without hosts needs no OVN.
+            guard !report.isWitness || !agents.isEmpty else { return (try plan(for: "", [], members, tx), false) }
+            guard let agent = agents.first(where: { $0.text("host") == report.host }),
+                values.allSatisfy({ agent[$0] == $1 }), members.retired.isEmpty, !members.admits(report),
+                members.displaced(by: report) == nil
+            else { return nil }
+            let needsHeartbeat = abs(Int(tx.now) - agent.number("heartbeat")) >= heartbeatInterval
+            return (try plan(for: report.host, agents, members, tx), needsHeartbeat)
+        }
+        if current?.needsHeartbeat == true { try noteAlive([report.nodeID], context) }
+        return try current?.plan
             ?? context.write { tx in
-                func members() throws -> OVNMembers { OVNMembers(try tx.all(Self.self), tx, isInCluster: isInCluster) }
+                func now() throws -> OVNMembers { members(try tx.all(Self.self), tx) }
                 try store(report, values, tx)
-                for agent in try members().retired { try tx.delete(Self.self, agent) }
-                if try members().admits(report), let agent = try tx.first(Self.self, "host = ?", report.host) {
+                for agent in try now().retired { try tx.delete(Self.self, agent) }
+                if let agent = try now().displaced(by: report) { try tx.set(Self.self, agent, ["is_central": false]) }
+                if try now().admits(report), let agent = try tx.first(Self.self, "host = ?", report.host) {
                     try tx.set(Self.self, agent, ["is_central": true])
                 }
-                return try plan(for: report.host, tx.all(Self.self), members(), tx)
+                return try plan(for: report.host, tx.all(Self.self), now(), tx)
             }
     }
 
@@ -147,7 +176,7 @@ enum Agents: Resource {
             """, [.text(host), .text(DeviceOwner.proxy)])
         var plan = HostPlan(
             centralNode: central?.text("node_id") ?? "", centralAddress: central?.text("address") ?? "",
-            peers: agents.filter { $0.text("host") != host }.map { $0.text("tunnel_address") },
+            peers: agents.filter { $0.text("host") != host && !isWitness($0) }.map { $0.text("tunnel_address") },
             greKeys: Dictionary(gre.map { ($0.number("gre_tag"), $0.number("provider:segmentation_id")) }) { $1 },
             networkMTUs: Dictionary(local.map { ($0.text("id") ?? "", Int($0.integer("mtu") ?? 1500)) }) { $1 })
         plan.ovnMembers = members.planned

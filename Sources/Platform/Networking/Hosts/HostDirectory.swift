@@ -3,33 +3,14 @@ import HostNetwork
 import JSON
 import PlatformKit
 import SQL
-import Synchronization
 
-/// The ports and names on one host's networks in memory, for the times when the database is down.
-final class HostDirectory: Sendable {
-    private struct Network {
-        /// Changes whenever the network or one of its ports does.
-        let revision: [Int64?]
-        /// By address. Only those that are bound to the host.
-        var ports: [IPAddress: (mac: String, identity: PortIdentity)] = [:]
-        var records: [String: [String]] = [:]
-    }
-
+/// Makes the copies of its networks that a host keeps.
+enum HostDirectory {
     /// Of one network. The host's own come first.
     private static let maxPorts = 10_000
 
-    private let networks = Mutex<[String: Network]>([:])
-
-    func identify(_ source: MetadataSource) -> PortIdentity? {
-        let port = networks.withLock { $0[source.network]?.ports[source.address] }
-        return port?.mac == source.mac.description ? port?.identity : nil
-    }
-
-    /// As `PortNames.lookUp` has it, for the names that exist.
-    func records(of name: String, on network: String) -> [String]? { networks.withLock { $0[network]?.records[name] } }
-
-    /// Reads only the networks that have changed.
-    func refresh(for host: String, _ context: Context) throws {
+    static func copies(for host: String, known: [String: String], _ context: Context) throws -> CopyChanges<NetworkCopy>
+    {
         let rows = try context.read {
             try $0.rows.rows(
                 """
@@ -39,29 +20,27 @@ final class HostDirectory: Sendable {
                 WHERE network.id IN (SELECT network_id FROM port WHERE binding_host_id = ?) GROUP BY network.id
                 """, [.text(host)])
         }
-        var current: [String: Network] = [:]
-        for row in rows {
-            guard let id = row.text("id") else { continue }
-            let latest = row.text("latest").map { Int64($0.hashValue) }
-            let revision = [row.integer("own"), row.integer("ports"), row.integer("changes"), latest]
-            let known = networks.withLock { $0[id] }
-            current[id] =
-                try known?.revision == revision ? known : context.read { try Self.read(id, revision, host, $0) }
+        // It changes whenever the network or one of its ports does.
+        let generations = rows.map { row in
+            let numbers = ["own", "ports", "changes"].map { "\(row.integer($0) ?? 0) " }
+            return (row.text("id") ?? "", numbers.joined() + (row.text("latest") ?? ""))
         }
-        networks.withLock { $0 = current }
+        return try CopyChanges(Dictionary(generations) { $1 }, known: known, limit: 4) { id in
+            try context.read { try read(id, host, $0) }
+        }
     }
 
-    private static func read(_ id: String, _ revision: [Int64?], _ host: String, _ tx: Transaction) throws -> Network? {
+    private static func read(_ id: String, _ host: String, _ tx: Transaction) throws -> NetworkCopy? {
         guard let entity = try tx.find(Networks.self, id) else { return nil }
         let condition =
             "network_id = ?1 AND (binding_host_id = ?2 OR dns_name <> '') "
             + "ORDER BY CASE WHEN binding_host_id = ?2 THEN 0 ELSE 1 END LIMIT \(maxPorts)"
-        var network = Network(revision: revision)
+        var network = NetworkCopy(try PortNames.policy(of: entity, tx))
         for port in try tx.all(Ports.self, where: (condition, [.text(id), .text(host)])) {
             let addresses = port.fixedIPs.map(\.address)
             let identity = PortIdentity(port: port.id, device: port.text("device_id"), project: port.project)
             for address in addresses where port.text("binding:host_id") == host {
-                network.ports[address] = (port.text("mac_address"), identity)
+                network.add(identity, at: address, mac: port.text("mac_address"))
             }
             guard let label = PortNames.hostName(of: port) else { continue }
             let full = PortNames.fullName(of: port, on: entity)

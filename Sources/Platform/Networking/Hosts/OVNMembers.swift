@@ -5,21 +5,47 @@ import PlatformKit
 /// Decides which hosts run OVN's databases: the first one alone, and from three hosts on, three as a Raft cluster.
 ///
 /// The first converts its databases. Only when it has reported that are the others added, so there is one founder.
+/// Control nodes count as hosts here, even without guests, and take the places of others.
 struct OVNMembers {
     private static let clusterSize = 3
+    /// In seconds. A member that has changed so recently may still be joining.
+    private static let settlingTime: Int64 = 90
 
     /// Hosts whose nodes have been removed from the cluster. OVN would keep them as gateways, and a last one would wait for them.
     let retired: [Entity]
     private let members: [Entity]
     private let isClustered: Bool
+    /// Whether all members work.
+    private let isSettled: Bool
+    private let controlNodes: Set<String>
+    /// Whether a control node could become a member.
+    private let hasWaitingControlNode: Bool
 
-    init(_ agents: [Entity], _ tx: Transaction, isInCluster: (_ node: String) -> Bool) {
+    init(_ agents: [Entity], _ tx: Transaction, isInCluster: (_ node: String) -> Bool, controlNodes: Set<String>) {
+        self.controlNodes = controlNodes
         // This node may not have heard yet of one that has just joined.
         let present = agents.filter { isInCluster($0.text("node_id")) || Agents.isAlive($0, tx) }
         members = present.filter { $0.flag("is_central") }
         retired = agents.filter { agent in !present.contains { $0.id == agent.id } }
         let canCluster = present.count >= Self.clusterSize && present.allSatisfy { $0["ovn_servers"] != .null }
         isClustered = canCluster || members.contains { !$0.text("ovn_servers").isEmpty }
+        let settled = Moment.text(tx.now - Self.settlingTime)
+        isSettled = members.allSatisfy {
+            Agents.isAlive($0, tx) && !$0.text("ovn_servers").isEmpty && $0.text("updated_at") < settled
+        }
+        hasWaitingControlNode = present.contains {
+            !$0.flag("is_central") && controlNodes.contains($0.text("node_id")) && $0["ovn_servers"] == ""
+                && Agents.isAlive($0, tx)
+        }
+    }
+
+    /// The member that gives its place to the control node that has sent a report.
+    func displaced(by report: HostReport) -> Entity? {
+        guard members.count == Self.clusterSize, isSettled, controlNodes.contains(report.nodeID),
+            report.ovnServers == "", !report.usesSiteDatabases,
+            !members.contains(where: { $0.text("host") == report.host })
+        else { return nil }
+        return members.last { !controlNodes.contains($0.text("node_id")) }
     }
 
     /// Whether the host that has sent a report is to become a member.
@@ -28,7 +54,9 @@ struct OVNMembers {
             return false
         }
         let isFounded = members.contains { !$0.text("ovn_servers").isEmpty }
-        return members.isEmpty || isFounded && members.count < Self.clusterSize && report.ovnServers == ""
+        guard !members.isEmpty else { return !report.isWitness }
+        return isFounded && members.count < Self.clusterSize && report.ovnServers == ""
+            && (controlNodes.contains(report.nodeID) || !hasWaitingControlNode)
     }
 
     var first: Entity? { members.first }

@@ -34,6 +34,7 @@ final class Reconciler {
     private var index = NorthboundIndex()
     private var hosts = SouthboundIndex()
     private var backlog = Backlog()
+    private var probe = ChangeProbe()
     /// Owners that go into the backlog before the next turn.
     private var dirty: Set<Owner> = []
     /// Owners that refer to a row which OVN lacks. They are retried after the next write, and with `postponed`.
@@ -87,6 +88,8 @@ final class Reconciler {
                 try southbound.ping()
                 lastPing = now
             }
+            try probe.run(northbound: northbound, southbound: southbound, context)
+            progress.note(lateHosts: probe.lateHosts)
             context.clearSignal()
             // `ringfort host plug` writes from another process, which SQLite's revision does not show.
             let isDue = now - lastRetry > Self.retryNanoseconds
@@ -123,8 +126,9 @@ final class Reconciler {
     private func takePending() throws -> [Owner] {
         guard try context.read(nil, { try $0.rows.row("SELECT 1 FROM pending LIMIT 1") != nil }) else { return [] }
         return try context.database.write(locking: []) { [lease] rows in
-            try rows.lockCounters()
+            rows.keepRevision()
             try lease.check(in: rows)
+            try rows.lockCounters()
             let marks = try rows.rows("SELECT owner FROM pending").compactMap { $0.text("owner") }
             try rows.run("DELETE FROM pending")
             return marks.compactMap { Owner($0) }

@@ -16,6 +16,7 @@ final class ReconcilerProgress: Sendable {
 
     private let clock: MonotonicClock
     private let state: Mutex<State>
+    private let lateHosts = Mutex<[String]>([])
 
     init(clock: MonotonicClock) {
         self.clock = clock
@@ -24,6 +25,7 @@ final class ReconcilerProgress: Sendable {
 
     /// Runs one pass of the reconciler's task. One that returns has nothing to do on this node.
     func during(_ pass: () throws -> Void) throws {
+        defer { note(lateHosts: []) }
         do {
             try pass()
             noteCaughtUp(except: [])
@@ -32,6 +34,8 @@ final class ReconcilerProgress: Sendable {
             throw error
         }
     }
+
+    func note(lateHosts hosts: [String]) { lateHosts.withLock { $0 = hosts } }
 
     func noteConnected() { state.withLock { $0.connectionFailure = nil } }
 
@@ -47,7 +51,7 @@ final class ReconcilerProgress: Sendable {
                 let members = try tx.all(Agents.self, "is_central = 1")
                 return (members.count, members.filter { !Agents.isAlive($0, tx) }.map { $0.text("host") }.sorted())
             }
-            let exposed = try context.read(nil, Self.networksOfOneHost)
+            let exposed = try context.read(nil, Self.gatewayFindings) + Self.findings(late: lateHosts.withLock { $0 })
             let state = state.withLock { $0 }
             let lag = Duration.nanoseconds(clock.nanoseconds - state.caughtUpAt)
             outcome.gauges[.ovnLag] = lag / .seconds(1)
@@ -55,13 +59,24 @@ final class ReconcilerProgress: Sendable {
         }
     }
 
-    /// External networks whose routers have only one possible gateway, in a cloud that could survive a loss.
-    private static func networksOfOneHost(_ tx: Transaction) throws -> [Finding] {
-        guard try tx.count("agent", "1 = 1") >= 3 else { return [] }
-        let agents = try tx.all(Agents.self)
-        return try tx.all(Networks.self, "router_external = 1").compactMap { network in
+    /// External networks whose routers have no gateway, or only one possible gateway in a cloud that could survive a loss.
+    private static func gatewayFindings(_ tx: Transaction) throws -> [Finding] {
+        let networks = try tx.all(Networks.self, "router_external = 1")
+        let agents = try networks.isEmpty ? [] : tx.all(Agents.self)
+        return try networks.compactMap { network in
             let hosts = agents.filter { Agents.reaches($0, network) }
-            guard hosts.count == 1 else { return nil }
+            let isServed = hosts.contains {
+                Agents.isAlive($0, tx) && $0.flag("admin_state_up") && !Agents.isUnplugged($0, from: network)
+            }
+            if !isServed, !agents.isEmpty,
+                try tx.count("router", "gateway_port_id IN (SELECT id FROM port WHERE network_id = ?)", network.id) > 0
+            {
+                return .problem(
+                    "no-gateway",
+                    "No host that is up reaches the external network \(network.id), so its floating IPs have no path.",
+                    fix: "Start a host that has its --physical-network, enable its network agent, and check its cable.")
+            }
+            guard agents.count >= 3, hosts.count == 1 else { return nil }
             return .note(
                 "single-gateway",
                 "Only host \(hosts[0].text("host")) reaches the external network \(network.id), so its floating IPs "
@@ -86,6 +101,15 @@ final class ReconcilerProgress: Sendable {
             "These resources cannot be written to OVN: \(Finding.list(state.refused.map(\.description).sorted())).",
             fix: "Search the log for their ids to find the reason, then correct or delete them.")
         return (lag > maxLag ? [behind] : []) + (state.refused.isEmpty ? [] : [refused])
+    }
+
+    private static func findings(late hosts: [String]) -> [Finding] {
+        let finding = Finding.problem(
+            "switch-behind", "Changes to networks do not reach the switches of these hosts: \(Finding.list(hosts)).",
+            fix:
+                "Run `ringfort doctor` there. If all hosts are named, read northd.log in `ovn` in the data directories."
+        )
+        return hosts.isEmpty ? [] : [finding]
     }
 
     private static func findings(down: [String], of memberCount: Int) -> [Finding] {

@@ -124,8 +124,12 @@ enum RouterTranslation {
         let network = try tx.get(Networks.self, gateway.text("network_id"))
         let hosts = try tx.all(Agents.self, "admin_state_up = 1").filter { Agents.reaches($0, network) }
         let resting = Set(hosts.filter { $0.flag("is_in_maintenance") }.map { $0.text("chassis") })
+        let unplugged = Set(hosts.filter { Agents.isUnplugged($0, from: network) }.map { $0.text("chassis") })
         func order(_ chassis: String) -> (Int, UInt64) {
-            (resting.contains(chassis) ? 1 : 0, Agents.rank(of: chassis, for: gateway.id))
+            (
+                unplugged.contains(chassis) ? 2 : resting.contains(chassis) ? 1 : 0,
+                Agents.rank(of: chassis, for: gateway.id)
+            )
         }
         return Set(hosts.map { $0.text("chassis") }).sorted { order($0) < order($1) }.prefix(maxGatewayHosts)
             .enumerated()

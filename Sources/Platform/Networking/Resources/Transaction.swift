@@ -4,6 +4,10 @@ import SQL
 
 /// The rows of the service within one database transaction, as one caller may see and change them.
 struct Transaction {
+    final class Pending {
+        var owners: Set<String> = []
+    }
+
     let rows: SQLConnection
     /// The project that the caller works in; empty if the token has none.
     var project: String
@@ -17,6 +21,7 @@ struct Transaction {
     var checksQuotas = true
     let workload = Workload()
     let changedBalancers = BalancerChanges()
+    let pending = Pending()
     /// What `BalancerCertificates` has fetched for the request.
     var certificates: [String: String] = [:]
 
@@ -180,13 +185,17 @@ struct Transaction {
     /// Has the reconciler write these resources to OVN again.
     func markPending(_ unit: Unit, _ ids: [String]) throws {
         workload.add(statements: ids.count)
-        try rows.lockCounters()
-        for id in ids where !id.isEmpty {
+        pending.owners.formUnion(ids.filter { !$0.isEmpty }.map { Owner(unit, $0).description })
+    }
+
+    /// At the end of a write. All writes lock these rows in the same order.
+    func storePending() throws {
+        guard !pending.owners.isEmpty else { return }
+        try rows.shareCounters()
+        for owner in pending.owners.sorted() {
             try rows.run(
-                """
-                INSERT INTO pending VALUES (?, 1)
-                ON CONFLICT (owner) DO UPDATE SET serial = pending.serial + 1
-                """, [.text(Owner(unit, id).description)])
+                "INSERT INTO pending VALUES (?, 1) ON CONFLICT (owner) DO UPDATE SET serial = pending.serial + 1",
+                [.text(owner)])
         }
     }
 

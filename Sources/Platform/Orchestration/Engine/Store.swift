@@ -204,10 +204,10 @@ final class Store: Sendable {
             id, event.stackID, event.name, event.typeName, event.physicalID, event.action.rawValue,
             event.status.rawValue, event.reason,
         ]
-        try rows.lockCounters()
+        let serial = try rows.newNumber { try rows.row("SELECT max(serial) AS last FROM event")?.integer("last") ?? 0 }
         try rows.run(
-            "INSERT INTO event VALUES ((SELECT coalesce(max(serial), 0) + 1 FROM event), ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-            texts.map { .text($0) } + [
+            "INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+            [.integer(serial)] + texts.map { .text($0) } + [
                 SQLValue(keepsProperties ? try seal(event.properties, for: id) : nil), .integer(Int64(now)),
             ])
     }

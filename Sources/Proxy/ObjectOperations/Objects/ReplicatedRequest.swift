@@ -112,7 +112,7 @@ extension StorageRequest {
             .deleteAccount,
             .readTable, .listTable, .status, .workers, .setWorker, .verifyObject, .replication,
             .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap, .program, .users, .reserveObject, .restoreTable,
-            .identity, .savings, .clock:
+            .identity, .nodeCall, .savings, .clock:
             return self
         }
     }

@@ -37,7 +37,7 @@ package final class ProxySettings: Sendable {
     package let cloudBroker: BrokerAddress?
     package let cloudBrokerQueues: BrokerQueueType
     package let cloudVirtualIP: String?
-    package let cloudRestartsServers: Bool
+    package let cloudRestartsServers, cloudBalancesServers, cloudUsesCommonCPU: Bool
     package let cloudBackupDays: Int
     /// Where images may come from that is not public.
     package let imageNetworks: [AddressRange]
@@ -97,6 +97,8 @@ package final class ProxySettings: Sendable {
         let virtualIP = values.text(.cloudVirtualIP)
         cloudVirtualIP = virtualIP.isEmpty ? nil : virtualIP
         cloudRestartsServers = try values.flag(.cloudRestartServers)
+        cloudBalancesServers = try values.flag(.cloudBalanceServers)
+        cloudUsesCommonCPU = try values.flag(.cloudCommonCPU)
         cloudBackupDays = Int(try values.number(.cloudBackupDays, in: 0...3650).rounded(.up))
         imageNetworks = try values.networks(.imageNetworks)
         imageCacheBytes = Int64(try values.number(.imageCache, in: 0...1_000_000) * Double(1 << 30))

@@ -39,6 +39,8 @@ package enum Setting: String, CaseIterable, Sendable {
     case cloudBrokerQueues = "cloud.broker-queues"
     case cloudVirtualIP = "cloud.virtual-ip"
     case cloudRestartServers = "cloud.restart-servers"
+    case cloudBalanceServers = "cloud.balance-servers"
+    case cloudCommonCPU = "cloud.common-cpu"
     case cloudBackupDays = "cloud.backup-days"
 
     /// What a value looks like.
@@ -142,6 +144,10 @@ package enum Setting: String, CaseIterable, Sendable {
             (.ipv4, "", "An unused address that one of the nodes with OpenStack services always serves.")
         case .cloudRestartServers:
             (.flag, "yes", "The servers of a lost host are restarted on other hosts.")
+        case .cloudBalanceServers:
+            (.flag, "no", "Servers migrate live when hosts stay unevenly loaded.")
+        case .cloudCommonCPU:
+            (.flag, "yes", "Guests get only the processor features that all hosts of their zone have.")
         case .cloudBackupDays:
             (.days, "30", "How long backups of the OpenStack services' database are kept; 0 takes none.")
         case .imageNetworks:

@@ -1,0 +1,125 @@
+import NIOCore
+import Access
+import BlockStorage
+import ClusterMap
+import ComputeHost
+import Daemon
+import DiskImages
+import Logging
+import Membership
+import OperatorTools
+import PlatformKit
+import Synchronization
+
+/// A hypervisor beyond the control nodes. It runs its host's agents and no service, and has no access to the database.
+///
+/// Its cloud port leads to a control node, so clients that know this node's address keep working.
+final class AgentOnlyAssembly: Sendable {
+    let host: HostAssembly
+    let clientSettings: ClientSettings
+    private let relay: PortRelay
+    private let password: String
+    private let subscription: Signals.Subscription
+    /// The virtual IP that the clients' files name.
+    private let published = Mutex<String??>(nil)
+
+    /// Whether nothing on this node needs the services in its own process: they alone write to OVN, and work on volumes
+    /// that are files.
+    static func isPossible(_ directory: ClusterDirectory, _ hostStart: HostStart) -> Bool {
+        hostStart.runsServers && (try? hostStart.settings())?.siteDatabases == nil && !HostAssembly.runsOVN(directory)
+            && !BlockStorageService.hasFiles(in: CloudAssembly.directory(directory))
+    }
+
+    init(
+        member: Member, proxy: ProxyAssembly, places: MemberOptions.Places, port: Int, hostStart: HostStart,
+        password: [UInt8], health: HealthMonitor, group: any EventLoopGroup, logger: Logger
+    ) throws {
+        try Self.forgetDatabase(in: member.directory)
+        let world = World.system(clock: proxy.clock.forServices)
+        host = try HostAssembly(
+            member: member, proxy: proxy, address: places.host, hostStart: hostStart, services: nil, isShared: true,
+            health: health, world: world, logger: logger)
+        do { relay = try PortRelay(host: places.listen, port: port, group: group) } catch {
+            throw CommandError("can't listen on \(places.listen):\(port): \(error). Try another --cloud-port.")
+        }
+        clientSettings = ClientSettings(places: places, proxy: proxy, directory: member.directory, port: relay.port)
+        self.password = String(decoding: password, as: UTF8.self)
+        subscription = world.signals.subscribe(to: [.command]) { [link = host.link] in
+            // If this is lost, the operation finds out within seconds.
+            _ = try? link.ask(HostCalls.commandEnded, $0.id)
+        }
+        member.share(nil)
+        proxy.users.trust(DistantIdentityService(map: member.map, clusterKey: member.identity.accessKey))
+        do {
+            try publish()
+            _ = try? findControlNode()
+            try host.start()
+        } catch {
+            close()
+            throw error
+        }
+    }
+
+    var chores: [Chore] {
+        [
+            Chore("agent-only", everySeconds: 5) { [self] _ in
+                CloudMembership.record(nil, of: host.member)
+                try publish()
+            }
+        ]
+    }
+
+    /// Also shows the state of the control plane here.
+    var healthCheck: HealthCheck {
+        let failure = Finding.problem(
+            "control-unavailable", "No control node serves this hypervisor, so its servers cannot be changed",
+            fix: "Run `ringfort doctor` on a control node, and check the network. Guests keep running.")
+        return HealthCheck("control-link", impact: .apis, failure: failure) { [self] outcome in
+            let report = try findControlNode()
+            outcome.facts = report.facts.filter { $0.key != .virtualIP }
+            outcome.facts[.virtualIP] = host.proxy.cloudVirtualIP
+            outcome.findings = report.findings.filter { $0.check == "control-plane-degraded" }.map {
+                Finding.note($0.check, $0.message, fix: $0.fix)
+            }
+        }
+    }
+
+    func close() {
+        relay.close()
+        host.close()
+        host.world.signals.cancel(subscription)
+    }
+
+    private func findControlNode() throws -> HealthReport {
+        var reason = "there is none"
+        for node in host.link.controlNodes {
+            do {
+                let health = try host.member.calls.ask(node.id, NodeHealth.call, Nothing())
+                let report = try health.report
+                guard let port = health.cloudPort, report.cloud?.ready == true else {
+                    throw CommandError("\(node.name): \(report.cloud?.reason ?? "its services are not running")")
+                }
+                relay.lead(to: node.host, port: port)
+                return report
+            } catch { reason = "\(error)" }
+        }
+        throw CommandError(reason)
+    }
+
+    private func publish() throws {
+        let address = host.proxy.cloudVirtualIP
+        guard published.withLock({ $0 != .some(address) }) else { return }
+        try clientSettings.write(password: password)
+        published.withLock { $0 = .some(address) }
+    }
+
+    /// The keys are copies of those in the database.
+    private static func forgetDatabase(in directory: ClusterDirectory) throws {
+        var file = try MemberFile.openOrCreate(directory)
+        guard !file.isAgentOnly else { return }
+        try ChildProcess.run(
+            ["rm", "-rf", CloudAssembly.keys(directory), CloudAssembly.secrets(directory)], seconds: 60)
+        (file.cloudDatabase, file.usesControlPlane) = (nil, true)
+        try file.write(to: directory)
+    }
+}

@@ -1,0 +1,63 @@
+import Daemon
+
+/// Tells clients where the OpenStack services are: the node's URLs, and its files `clouds.yaml` and `openrc`.
+struct ClientSettings: Sendable {
+    let places: MemberOptions.Places
+    let proxy: ProxyAssembly
+    let directory: ClusterDirectory
+    /// The cloud port.
+    let port: Int
+
+    var origin: String { places.frontend.cloudOrigin ?? origin(atPort: port) }
+
+    /// Never the store's public URL, at which the dashboard is refused.
+    var dashboardURL: String { "\(places.frontend.cloudPublicURL ?? origin(atPort: port))/dashboard/" }
+
+    /// Where clients sign in.
+    private var url: String { "\(origin)/identity" }
+
+    func origin(atPort port: Int) -> String {
+        "\(places.encryption.scheme)://\(Quoting.authority(proxy.cloudVirtualIP ?? places.host, port))"
+    }
+
+    /// - Parameter password: of the first user.
+    func write(password: String) throws {
+        let hasPublicURL = places.frontend.cloudOrigin != nil
+        let authority =
+            try places.encryption == .own ? ClientCertificates.trustFile(directory, hasPublicURL: hasPublicURL) : nil
+        try AtomicFile.write(Array(clouds(password, authority).utf8), to: directory.file("clouds.yaml"), mode: 0o600)
+        try AtomicFile.write(Array(variables(password, authority).utf8), to: directory.file("openrc"), mode: 0o600)
+    }
+
+    /// For `openstack --os-cloud ringfort`, with `OS_CLIENT_CONFIG_FILE`.
+    private func clouds(_ password: String, _ authority: String?) -> String {
+        """
+        clouds:
+          ringfort:
+            auth:
+              auth_url: \(url)/v3
+              username: admin
+              password: \(Quoting.yaml(password))
+              project_name: admin
+              user_domain_id: default
+              project_domain_id: default
+            region_name: RegionOne
+            identity_api_version: 3
+
+        """ + (authority.map { "    cacert: \(Quoting.shell($0) == $0 ? $0 : Quoting.yaml($0))\n" } ?? "")
+    }
+
+    private func variables(_ password: String, _ authority: String?) -> String {
+        """
+        export OS_AUTH_URL=\(Quoting.shell(url + "/v3"))
+        export OS_USERNAME=admin
+        export OS_PASSWORD=\(Quoting.shell(password))
+        export OS_PROJECT_NAME=admin
+        export OS_USER_DOMAIN_ID=default
+        export OS_PROJECT_DOMAIN_ID=default
+        export OS_REGION_NAME=RegionOne
+        export OS_IDENTITY_API_VERSION=3
+
+        """ + (authority.map { "export OS_CACERT=\(Quoting.shell($0))\n" } ?? "")
+    }
+}

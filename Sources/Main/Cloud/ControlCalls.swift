@@ -1,0 +1,110 @@
+import ClusterMap
+import ControlNode
+import Logging
+import Membership
+import PlatformKit
+import Synchronization
+
+/// What `ringfort control` asks of the nodes.
+enum ControlCalls {
+    struct Move: StoredValue {
+        let from, to: String
+    }
+
+    private static let timeout = Duration.seconds(30)
+
+    static let report = NodeCall<Nothing, ControlReport>("control.report", timeout: .seconds(3))
+    /// These take the names of nodes.
+    static let switchPrimary = NodeCall<String, Nothing>("control.switch", timeout: timeout)
+    static let move = NodeCall<Move, Nothing>("control.move", timeout: .seconds(120))
+    /// To the node that is to be promoted. The request says whether to do it, and the response what may be lost.
+    static let promote = NodeCall<Bool, String>("control.promote", timeout: timeout)
+    /// The response is the new major version; `nil` if there is none that all control nodes have.
+    static let upgrade = NodeCall<Nothing, Int?>("control.upgrade", timeout: timeout)
+    /// The major versions of PostgreSQL on a node that can be a control node.
+    private static let versions = NodeCall<Nothing, [Int]>("control.versions")
+
+    static func serve(on member: Member, supervisor current: @escaping @Sendable () -> ControlSupervisor?) {
+        @Sendable func supervisor() throws -> ControlSupervisor {
+            guard let supervisor = current() else { throw Fault.ending }
+            return supervisor
+        }
+        let calls = member.calls.own
+        calls.serve(report) { _ in try supervisor().report }
+        calls.serve(promote) { try supervisor().promote(force: $0) }
+        calls.serve(switchPrimary) {
+            try supervisor().switchPrimary(to: $0)
+            return Nothing()
+        }
+        calls.serve(move) {
+            try moveRole($0, member, supervisor().report)
+            return Nothing()
+        }
+        calls.serve(versions) { _ in
+            do { try ControlSupervisor.checkRequirements() } catch { throw Fault.conflict("\(error)") }
+            return ControlSupervisor.installedVersions
+        }
+        calls.serve(upgrade) { _ in
+            guard let map = member.map.map, map.isUpgraded else {
+                throw Fault.conflict("upgrade Ringfort on all nodes first")
+            }
+            let installed = try map.controlMembers.map { Set(try member.calls.ask($0.id, versions, Nothing())) }
+            guard let version = try supervisor().report.postgresql, let newest = installed.flatMap({ $0 }).max(),
+                newest > version
+            else { return nil }
+            if let lacking = zip(map.controlMembers, installed).first(where: { !$1.contains(newest) })?.0 {
+                throw Fault.conflict("\(lacking.name) does not have the package postgresql-\(newest)")
+            }
+            try supervisor().upgrade(to: newest)
+            return newest
+        }
+    }
+
+    /// Moves a role to a zone that has no control node, whenever all three have worked for a minute. The primary does it.
+    static func spreading(_ member: Member, _ supervisor: ControlSupervisor, _ logger: Logger) -> Chore {
+        let quietRuns = Mutex(0)
+        return Chore("control-zones", everySeconds: 10) { _ in
+            let report = supervisor.report
+            let runs = quietRuns.withLock { runs in
+                runs = report.isComplete ? runs + 1 : 0
+                return runs
+            }
+            guard runs > 6, let map = member.map.map, map.isUpgraded, let own = map.node(member.map.nodeID),
+                report.primary?.name == own.name, !map.controlMembers.contains(where: \.isInMaintenance)
+            else { return }
+            quietRuns.withLock { $0 = 0 }
+            for (from, to) in map.spreadingMoves.filter({ $0.from != own }).prefix(10) {
+                guard (try? moveRole(Move(from: from.name, to: to.name), member, report)) != nil else { continue }
+                return logger.notice(
+                    "Moving a control node's role to another zone",
+                    metadata: ["from": "\(from.name)", "to": "\(to.name)"])
+            }
+        }
+    }
+
+    private static func moveRole(_ move: Move, _ member: Member, _ report: ControlReport) throws {
+        func node(_ name: String) throws -> MapNode {
+            guard let node = member.map.map?.nodes.first(where: { $0.name == name }) else {
+                throw Fault.conflict("there is no node \(name): `ringfort node list` shows them")
+            }
+            return node
+        }
+        let (from, to) = (try node(move.from), try node(move.to))
+        let staying = report.members.filter { $0.name != from.name }
+        guard staying.contains(where: { $0.role == .primary }), !report.isUpgrading,
+            !staying.contains(where: { [.down, .waiting].contains($0.role) })
+        else { throw Fault.conflict("the other two control nodes must be up, and one of them the primary") }
+        if to.controlRole == .client, let version = report.postgresql {
+            let installed: [Int]
+            do { installed = try member.calls.ask(to.id, versions, Nothing()) } catch {
+                throw Fault.conflict("\(to.name) cannot be a control node: \(Finding.reason(error))")
+            }
+            guard installed.contains(version) else {
+                throw Fault.conflict("\(to.name) does not have the package postgresql-\(version)")
+            }
+        }
+        do { _ = try MapChanger(member.map).change(.moveControlRole(from: from.id, to: to.id)) } catch {
+            throw Fault.conflict("\(error)")
+        }
+    }
+}

@@ -1,0 +1,148 @@
+import JSON
+import Glibc
+import Logging
+import PlatformKit
+import SQL
+import Synchronization
+
+/// Follows the keys in etcd on a control node: expires them, chooses a primary where Patroni cannot, stops a primary that
+/// has lost its key, and restarts engines that hang. Decision 63 has the reasons.
+final class DatabaseGuard: Sendable {
+    private struct State {
+        var latest: (keys: DatabaseKeys, at: ContinuousClock.Instant)?
+        var rules = FailoverRules()
+        var lease = PrimaryLease()
+        var etcd = HangWatch(limit: .seconds(15))
+        /// The last write of this node's Patroni, or when it last had an excuse for making none.
+        var patroni: (process: pid_t?, index: Int?, at: ContinuousClock.Instant) = (nil, nil, .now)
+        var serverSilentSince: ContinuousClock.Instant?
+    }
+
+    /// Others have taken over long before, so this only has to be safe under overload.
+    private static let maxPatroniSilence = Duration.seconds(60)
+    private static let maxServerSilence = Duration.seconds(20)
+
+    let client: KeyClient
+    private let directory: ControlDirectory
+    private let server: PostgreSQLProcesses
+    private let etcd, patroni: EngineProcess
+    private let logger: Logger
+    private let state = Mutex(State())
+
+    init(_ directory: ControlDirectory, client: KeyClient, etcd: EngineProcess, patroni: EngineProcess, logger: Logger)
+    {
+        self.directory = directory
+        self.client = client
+        server = PostgreSQLProcesses(directory: directory)
+        (self.etcd, self.patroni) = (etcd, patroni)
+        self.logger = logger
+    }
+
+    /// `nil` unless a majority has confirmed them in the last seconds.
+    var keys: DatabaseKeys? {
+        state.withLock { $0.latest.flatMap { $0.at.duration(to: .now) < .seconds(5) ? $0.keys : nil } }
+    }
+
+    /// The standby that may be promoted although Patroni has not named it.
+    func choice(_ plan: ControlPlan) -> String? {
+        state.withLock { $0.rules.choice(among: plan.members.map(\.engineName), now: .now) }
+    }
+
+    /// To be called every second.
+    func watchKeys(as own: ControlMember, _ plan: ControlPlan) throws {
+        let read = try? client.read()
+        let now = ContinuousClock.now
+        let (etcdID, patroniID) = (etcd.id, patroni.id)
+        let etcdResponds = read?.from == own || client.responds(own)
+        let (rules, isEtcdHung, isPatroniHung) = state.withLock { state in
+            if let keys = read?.keys {
+                state.latest = (keys, now)
+                state.rules.note(keys, now: now)
+                state.lease.note(keys, own: own.engineName, now: now)
+            }
+            let index = read?.keys.entries[DatabaseKeys.Name.member(own.engineName)]?.index ?? state.patroni.index
+            if read?.from != own || patroniID != state.patroni.process || index != state.patroni.index {
+                state.patroni = (patroniID, index, now)
+            }
+            return (
+                state.rules, state.etcd.isHung(etcdID, responds: etcdResponds),
+                now - state.patroni.at > Self.maxPatroniSilence
+            )
+        }
+        if isEtcdHung, let etcdID { restart("etcd") { kill(etcdID, SIGKILL) } }
+        if isPatroniHung, let patroniID {
+            restart("Patroni") {
+                kill(patroniID, SIGKILL)
+                server.kill()
+            }
+        }
+        guard let keys = read?.keys else { return }
+        let expired = rules.expired(now: now) { name in
+            plan.member(name).map { $0 != own && PortProbe($0.host, port: $0.databasePort, seconds: 1) == .silent }
+                ?? true
+        }
+        for (name, index) in expired { try client.write(name, nil, ifAt: index) }
+        if let chosen = rules.choice(among: plan.members.map(\.engineName), now: now), chosen == own.engineName {
+            logger.warning(
+                "The last primary named no successor; promoting this node, which has every acknowledged change")
+            try promote(own, keys, discarding: [keys.sync.leader].compactMap { $0 })
+        }
+        try endAbandonedUpgrade(keys, plan, age: rules.age(of: DatabaseKeys.Name.upgrade, now: now) ?? .zero)
+    }
+
+    /// Lets Patroni promote one member and no other.
+    ///
+    /// - Parameter discarding: members whose log may have gone another way under the number of the new timeline. Patroni
+    ///   would not notice that, so they set their copies aside.
+    func promote(_ member: ControlMember, _ keys: DatabaseKeys, discarding: [String]) throws {
+        for name in discarding { try client.write(DatabaseKeys.Name.discard(name), "") }
+        try client.write(DatabaseKeys.Name.discard(member.engineName), nil)
+        let name = DatabaseKeys.Name.sync
+        guard
+            try !client.write(name, DatabaseKeys.syncValue(naming: member.engineName), ifAt: keys.entries[name]?.index)
+        else { return }
+        for name in discarding where keys.entries[DatabaseKeys.Name.discard(name)] == nil {
+            try client.write(DatabaseKeys.Name.discard(name), nil)
+        }
+        throw ControlError("another node has become the primary meanwhile")
+    }
+
+    /// To be called every second. It never waits for the network.
+    func fenceIfNeeded(isActive: Bool) {
+        let isPrimary = isActive && server.isPrimary
+        guard state.withLock({ $0.lease.hasLapsed(isPrimary: isPrimary, now: .now) }) else { return }
+        logger.error("Patroni has not renewed the leader key in time; stopping this node's PostgreSQL")
+        server.kill()
+    }
+
+    /// - Parameter canCommit: whether it is the primary, and has the standby that commits may wait for.
+    func watchServer(of own: ControlMember, canCommit: Bool) {
+        let began = ContinuousClock.now
+        let responds =
+            server.postmaster == nil || Database.responds(at: directory.serverURL(own), writes: canCommit, seconds: 5)
+        let isHung = state.withLock { state in
+            state.serverSilentSince = responds ? nil : state.serverSilentSince ?? began
+            guard let since = state.serverSilentSince, since.duration(to: .now) > Self.maxServerSilence else {
+                return false
+            }
+            state.serverSilentSince = nil
+            return true
+        }
+        if isHung { restart("PostgreSQL", server.kill) }
+    }
+
+    private func restart(_ name: String, _ kill: () -> Void) {
+        DaemonRestarts.note(name, logger: logger)
+        kill()
+    }
+
+    /// The standbys have stopped for an upgrade whose node is gone.
+    private func endAbandonedUpgrade(_ keys: DatabaseKeys, _ plan: ControlPlan, age: Duration) throws {
+        guard var upgrade = keys.upgrade, upgrade.stage == .preparing, age > .seconds(20),
+            plan.member(upgrade.node).map({ PortProbe($0.host, port: $0.storagePort, seconds: 2) }) != .accepted
+        else { return }
+        (upgrade.stage, upgrade.problem) = (.failed, "the primary was lost")
+        let name = DatabaseKeys.Name.upgrade
+        try client.write(name, upgrade.stored.text, ifAt: keys.entries[name]?.index)
+    }
+}

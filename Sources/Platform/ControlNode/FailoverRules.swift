@@ -1,0 +1,99 @@
+/// Decides when Patroni's keys have expired, and who is promoted when Patroni finds nobody. It does no I/O.
+///
+/// etcd's v2 API expires keys by comparing the wall clocks of two machines. So they get a long lifetime, and each
+/// supervisor deletes those that it has seen unchanged for too long by its own monotonic clock.
+struct FailoverRules {
+    typealias Instant = ContinuousClock.Instant
+
+    /// In seconds, for Patroni's `ttl`. It covers any clock that the certificates accept.
+    static let keyLifetime = 2 * 86_400
+    static let expiry = Duration.seconds(16)
+    /// For a primary whose machine does not respond either, which overload does not cause.
+    static let earlyExpiry = Duration.seconds(5)
+    /// A primary whose key has not been renewed for so long is stopped.
+    static let fenceTime = Duration.seconds(13)
+    /// Without a leader, before a standby is chosen. With `earlyExpiry` it is longer than `fenceTime`.
+    private static let choiceDelay = Duration.seconds(10)
+    /// For so long the standbys' positions must have stood still.
+    private static let settlingTime = Duration.seconds(4)
+
+    private var keys = DatabaseKeys()
+    private var firstSeen: [String: (index: Int, at: Instant)] = [:]
+    private var leaderlessSince: Instant?
+
+    mutating func note(_ keys: DatabaseKeys, now: Instant) {
+        self.keys = keys
+        firstSeen = Dictionary(
+            uniqueKeysWithValues: keys.entries.map { name, entry in
+                (name, firstSeen[name].flatMap { $0.index == entry.index ? $0 : nil } ?? (entry.index, now))
+            })
+        leaderlessSince = keys.leader == nil ? leaderlessSince ?? now : nil
+        let current = Dictionary(
+            uniqueKeysWithValues: memberNames.compactMap { name in keys.position(of: name).map { (name, $0) } })
+        if current != positions.value { positions = (current, now) }
+    }
+
+    private var positions: (value: [String: DatabaseKeys.Position], since: Instant?) = ([:], nil)
+
+    private var memberNames: [String] {
+        let prefix = DatabaseKeys.Name.member("")
+        return keys.entries.keys.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }
+    }
+
+    /// For how long a key has been the same; `nil` if there is none.
+    func age(of name: String, now: Instant) -> Duration? { firstSeen[name].map { now - $0.at } }
+
+    /// The keys to delete, in order, unless they have changed since.
+    func expired(now: Instant, isSilent: (_ member: String) -> Bool) -> [(name: String, index: Int)] {
+        func isOlder(_ name: String, than limit: Duration) -> Bool { age(of: name, now: now) ?? .zero >= limit }
+        let leader = DatabaseKeys.Name.leader
+        var names = (memberNames.map(DatabaseKeys.Name.member) + [leader]).filter { isOlder($0, than: Self.expiry) }
+        if let holder = keys.leader, !names.contains(leader), isOlder(leader, than: Self.earlyExpiry), isSilent(holder)
+        {
+            names += [DatabaseKeys.Name.member(holder), leader]
+        }
+        if isOlder(DatabaseKeys.Name.wanted, than: .seconds(90)) { names.append(DatabaseKeys.Name.wanted) }
+        return names.compactMap { name in keys.entries[name].map { (name, $0.index) } }
+    }
+
+    /// The standby that has every acknowledged change, when the last primary is gone and has named none that takes over.
+    ///
+    /// Each such change is on a standby, so it takes all of them to know which.
+    func choice(among members: [String], now: Instant) -> String? {
+        guard let leaderlessSince, now - leaderlessSince >= Self.choiceDelay, keys.isStrict,
+            let lost = keys.sync.leader, !keys.isPresent(lost), let since = positions.since,
+            now - since >= Self.settlingTime
+        else { return nil }
+        let others = members.filter { $0 != lost }
+        let known = others.compactMap { name in positions.value[name].map { (position: $0, name: name) } }
+        guard known.count == others.count, known.count >= ControlPlan.fullSize - 1,
+            others.allSatisfy({ keys.entries[DatabaseKeys.Name.discard($0)] == nil })
+        else { return nil }
+        return known.max { $0 < $1 }?.name
+    }
+}
+
+/// Whether this node's PostgreSQL may still be the primary. It does no I/O.
+struct PrimaryLease {
+    private var index: Int?
+    private var validUntil: ContinuousClock.Instant?
+    private var lastLook: ContinuousClock.Instant?
+
+    mutating func note(_ keys: DatabaseKeys, own: String, now: ContinuousClock.Instant) {
+        guard let entry = keys.entries[DatabaseKeys.Name.leader], entry.value == own, entry.index != index else {
+            return
+        }
+        index = entry.index
+        validUntil = now + FailoverRules.fenceTime
+    }
+
+    /// To be called every second.
+    mutating func hasLapsed(isPrimary: Bool, now: ContinuousClock.Instant) -> Bool {
+        defer { lastLook = now }
+        // A new primary, and a supervisor that has stood still itself, need time to read the key.
+        if !isPrimary || lastLook.map({ now - $0 > .seconds(5) }) ?? true {
+            validUntil = max(validUntil ?? now, now + .seconds(8))
+        }
+        return now > validUntil ?? now
+    }
+}

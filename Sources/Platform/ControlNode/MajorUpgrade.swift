@@ -1,0 +1,73 @@
+import DiskImages
+import Glibc
+import JSON
+import PlatformKit
+
+/// One member's part in the change to a newer major version of PostgreSQL. Every step can be interrupted and repeated.
+///
+/// The standbys stop, so nothing more is acknowledged. The primary converts a copy of its data, and only then switches to
+/// it. The standbys copy that. Each keeps its old data as `data-VERSION`.
+struct MajorUpgrade {
+    let directory: ControlDirectory
+    let client: KeyClient
+    let own: ControlMember
+
+    private var folder: String { "\(directory.path)/postgresql" }
+
+    /// Returns whether Patroni may run. `keys` must have just been read.
+    func advance(_ keys: DatabaseKeys, _ patroni: inout Patroni, _ plan: ControlPlan, hasPrimary: Bool) throws -> Bool {
+        guard var upgrade = keys.upgrade, upgrade.stage != .failed else { return true }
+        let stored = try patroni.storedVersion
+        func record(_ stage: DatabaseKeys.Upgrade.Stage) throws {
+            upgrade.stage = stage
+            let name = DatabaseKeys.Name.upgrade
+            try client.write(name, upgrade.stored.text, ifAt: keys.entries[name]?.index)
+        }
+        switch (upgrade.stage, upgrade.node == own.engineName) {
+        case (.preparing, true):
+            let others = plan.members.filter { $0 != own }
+            guard others.allSatisfy({ keys.state(of: $0.engineName) ?? "stopped" == "stopped" }) else { return true }
+            patroni.stop()
+            do { try convert(from: stored, to: upgrade.version) } catch {
+                _ = try? ChildProcess.run(["rm", "-rf", "\(folder)/converted"], seconds: 600)
+                upgrade.problem = "\(error)"
+            }
+            try record(upgrade.problem == nil ? .converted : .failed)
+        case (.converted, true):
+            for name in DatabaseKeys.Name.history + [DatabaseKeys.Name.leader] { try client.write(name, nil) }
+            try client.write(DatabaseKeys.Name.sync, DatabaseKeys.syncValue(naming: own.engineName))
+            if let stored, stored < upgrade.version { try patroni.setDataAside(as: "data-\(stored)") }
+            guard directory.exists("postgresql/data") || rename("\(folder)/converted", "\(folder)/data") == 0 else {
+                throw ControlError("the converted database is missing in \(folder)")
+            }
+            try record(.done)
+        case (.done, _):
+            guard let stored, stored < upgrade.version else { return true }
+            patroni.stop()
+            // Until the new primary runs, this copy is the way back.
+            if hasPrimary { try patroni.setDataAside(as: "data-\(stored)") }
+        default: patroni.stop()
+        }
+        return false
+    }
+
+    private func convert(from old: Int?, to new: Int) throws {
+        guard let old, !directory.exists("postgresql/data/standby.signal") else {
+            throw ControlError("\(own.name) is no longer the primary")
+        }
+        // The old server's own configuration admits no local connection, and waits for a standby.
+        let script = """
+            cd "$1"; rm -rf converted; sockets=$(mktemp -d); trap 'rm -rf "$sockets"' EXIT
+            "$3/initdb" -D converted -U postgres -A trust -E UTF8 --locale C --data-checksums
+            cp converted/pg_hba.conf "$sockets/hba"
+            "$3/pg_upgrade" -b "$2" -B "$3" -d data -D converted -U postgres -s "$sockets" \\
+                -o "-c hba_file=$sockets/hba -c ssl=off -c synchronous_standby_names=" >&2
+            echo ANALYZE | "$3/postgres" --single -c exit_on_error=on -D converted cloud
+            rm -f delete_old_cluster.sh; sync -f converted
+            """
+        let arguments = ["\(directory.enginePath)/postgresql", Patroni.programs(of: old), Patroni.programs(of: new)]
+        let command = directory.unprivileged(["sh", "-ec", script, "sh"] + arguments)
+        try ChildProcess.run(
+            ["env", "PATH=\(EngineProcess.searchPath)", "LC_ALL=C"] + command, named: "pg_upgrade", seconds: 3600)
+    }
+}

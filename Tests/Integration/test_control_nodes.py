@@ -1,0 +1,73 @@
+"""Three control nodes and simulated hypervisors beyond them, and `ringfort control`."""
+
+import json
+import time
+
+import isolation
+from compute_api import HOST
+from control_nodes import ControlTestCase, database_url
+from ringfort import ringfort
+from test_join import eventually
+
+
+def setUpModule():
+    # The control plane's ports are fixed by the storage port.
+    isolation.enter()
+
+
+class ControlTests(ControlTestCase):
+    # One test, because starting the cluster costs more than all the steps.
+    def test_hypervisors_need_no_database_and_the_operator_steers(self):
+        for name in ("two", "three"):
+            self.add(name)
+        four, five = self.add("four"), self.add("five")
+        api = self.api(four)
+        self.assertEqual((database_url(four), database_url(five)), (None, None))
+        refused = ringfort("identity", "rotate-keys", "--data", four.data, check=False)
+        self.assertIn("run the command on a control node", refused.stderr)
+        image = api.public_image()
+        server = api.boot(image, host="four")
+        self.assertEqual(api.do(server, "os-migrateLive", host="five", block_migration="auto")[HOST], "five")
+        self.check_that_idle_hosts_read_no_table()
+        self.check_steering(four)
+        api = self.api(self.nodes[2])
+        self.assertEqual(api.do(server, "os-migrateLive", host="three", block_migration="auto")[HOST], "three")
+        self.check_that_doctor_asks_all_nodes(five)
+
+    def check_that_idle_hosts_read_no_table(self):
+        # Only control nodes' own hosts are left to read their servers, and they too wait for a change.
+        lock = "BEGIN; LOCK compute.server; SELECT pg_sleep(17); {}; COMMIT"
+        waiting = "SELECT query FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%other_host%'"
+        time.sleep(16)
+        self.assertNotIn("other_host", self.sql(lock.format(waiting)))
+
+    def check_steering(self, four):
+        report = self.control(node=four)
+        self.assertEqual(sorted(self.roles().values()), ["primary", "standby", "synchronous"])
+        for member in report["members"]:
+            self.assertEqual(member["may_be_promoted"], member["role"] != "standby")
+        self.assertIn("MAY BE PROMOTED", ringfort("control", "--data", four.data).stdout)
+        for words, reason in {
+            ("switch", "four"): "four is not a control node",
+            ("promote", "two", "--force"): "one is the primary",
+            ("move", "four", "five"): "only one of three control nodes",
+            ("move", "two", "six"): "there is no node six",
+        }.items():
+            self.assertIn(reason, ringfort("control", *words, "--data", four.data, check=False).stderr)
+        self.assertIn("already runs on the newest", ringfort("control", "upgrade", "--data", four.data).stderr)
+        self.assertEqual(self.roles("switch", "three")["three"], "primary")
+        self.assertEqual(set(self.roles("move", "three", "four")), {"one", "two", "four"})
+        three = self.nodes[2]
+        eventually(lambda: database_url(four) and not database_url(three), "the two exchange their parts")
+        self.assertFalse((three.data / "control/postgresql/data").exists())
+        eventually(lambda: all(node.status()["cloud"]["ready"] for node in self.nodes), "all nodes serve")
+
+    def check_that_doctor_asks_all_nodes(self, five):
+        def findings():
+            done = ringfort("doctor", "--json", "--data", self.nodes[0].data, check=False)
+            return [finding["message"] for finding in json.loads(done.stdout)["findings"]]
+
+        self.nodes[1].stop()
+        self.nodes[3].stop()
+        eventually(lambda: any(text.startswith("On five: No control node serves") for text in findings()), "it is told")
+        self.assertEqual(five.status()["cloud"]["check"], "control-unavailable")

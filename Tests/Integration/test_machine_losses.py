@@ -1,0 +1,107 @@
+"""Machines of a cloud of three are lost in turn, or return without their data, their address or the time."""
+
+import shutil
+import subprocess
+
+import isolation
+from machine_clients import APIWriter, S3Writer
+from machines import VIRTUAL_IP, wait_until
+from sick_cloud import SickCloudTestCase
+
+
+def setUpModule():
+    isolation.enter()
+
+
+class LossTests(SickCloudTestCase):
+    def test_two_machines_are_lost_in_turn_and_the_first_returns(self):
+        first = self.primary()
+
+        def is_primary(machine):
+            ask = ["curl", "-ksf", "--noproxy", "*", "-m1", f"https://{machine.address}:6203/primary"]
+            return subprocess.run(ask, capture_output=True).returncode == 0
+
+        with APIWriter(self.cloud) as self.api, S3Writer(self.cloud) as self.s3:
+            first.power_off()
+            second = wait_until(
+                lambda: next(filter(is_primary, self.others(first)), None), "one is promoted", pause=0.1
+            )
+            second.power_off()
+            (third,) = set(self.others(first)) - {second}
+            self.doctor_says(third, "no-majority")
+            first.power_on()
+            self.serves()
+            self.doctor_says(third, "control-plane-degraded")
+            second.power_on()
+            self.cloud.wait_until_healthy()
+        self.assertEqual((self.api.lost(), self.s3.lost()), ([], []))
+
+    def test_a_primary_is_forced_when_no_complete_copy_is_left(self):
+        primary = self.primary()
+        roles = {member["role"]: self.cloud.machine(member["name"]) for member in primary.control()["members"]}
+        wiped, stale = roles["synchronous"], roles["standby"]
+        for machine in (primary, wiped):
+            machine.power_off()
+        shutil.rmtree(wiped.data / "control/postgresql/data")
+        wiped.power_on()
+        self.doctor_says(stale, "no-primary")
+        self.assertFalse(
+            next(one for one in stale.control()["members"] if one["name"] == stale.name)["may_be_promoted"]
+        )
+        with self.assertRaisesRegex(AssertionError, "nothing was changed. Changes that .* has not received are lost"):
+            stale.control("promote", stale.name)
+        stale.control("promote", stale.name, "--force")
+        with self.clients():
+            primary.power_on()
+        self.assertTrue((primary.data / "control/postgresql/abandoned/PG_VERSION").exists())
+
+    def test_the_first_machine_boots_without_its_data_directory(self):
+        machine = self.cloud.machines[0]
+        with self.clients():
+            machine.power_off()
+            self.serves()
+            machine.data.rename(machine.disk / "unmounted")
+            try:
+                machine.power_on()
+                log = machine.folder / "log"
+                wait_until(lambda: f"another machine responds at {VIRTUAL_IP}" in log.read_text(), "it refuses", 30)
+                self.doctor_says(self.others(machine)[0], "node-unreachable")
+                self.serves()
+            finally:
+                machine.power_off()
+                (machine.disk / "unmounted").rename(machine.data)
+                machine.power_on()
+
+    def test_the_primary_boots_without_its_database(self):
+        machine = self.primary()
+        with self.clients():
+            machine.power_off()
+            shutil.rmtree(machine.data / "control")
+            machine.power_on()
+            self.doctor_says(self.others(machine)[0], "control-plane-degraded")
+
+    def test_a_machine_boots_with_another_address(self):
+        machine = self.primary()
+        with self.clients():
+            machine.power_off()
+            old, machine.address = machine.address, f"10.0.0.{machine.number + 50}"
+            machine.arguments = [machine.address if word == old else word for word in machine.arguments]
+            machine.power_on()
+            self.doctor_says(self.others(machine)[0], "control-plane-degraded")
+        # It counts as one of the three again.
+        other = self.others(machine)[0]
+        with self.clients():
+            other.power_off()
+            self.serves()
+            other.power_on()
+
+    def test_a_clock_is_an_hour_ahead(self):
+        machine = self.primary()
+        arguments = machine.arguments
+        with self.clients():
+            machine.stop()
+            machine.start(*arguments, "--clock-offset-ms=3600000")
+            self.doctor_says(self.others(machine)[0], "clock-skew")
+            self.serves()
+            machine.stop()
+            machine.start(*arguments)
