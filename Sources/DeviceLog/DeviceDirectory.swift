@@ -6,6 +6,9 @@ struct DeviceDirectory {
     static let formatVersion = 1
     /// Of a device that may hold compressed bodies.
     static let compressedFormatVersion = 2
+    /// Of a device whose objects may share files, which an older release would cut or reuse.
+    static let sharingFormatVersion = 3
+    private static let knownFormats = formatVersion...sharingFormatVersion
     private static let identityLimit = 64 << 10
 
     let path: String
@@ -42,21 +45,19 @@ struct DeviceDirectory {
 
     /// Refuses a device of a format that this program does not know, before anything else of it is read.
     func checkFormat() throws(DeviceLogError) {
-        guard let format = try identity()?["format"]?.integer,
-            !(Self.formatVersion...Self.compressedFormatVersion).contains(format)
-        else { return }
-        throw .otherFormat(identityPath, format, known: Self.compressedFormatVersion)
+        guard let format = try identity()?["format"]?.integer, !Self.knownFormats.contains(format) else { return }
+        throw .otherFormat(identityPath, format, known: Self.knownFormats.upperBound)
     }
 
     /// Raises the format in `device.json`, unless that has been done. Durable on return.
-    func allowCompression() throws(DeviceLogError) {
+    func raiseFormat(to format: Int) throws(DeviceLogError) {
         guard let found = try identity(), let cluster = found["cluster"]?.string, let device = found["device"]?.integer
         else { throw .corrupt }
         let identity = DeviceIdentity(clusterID: cluster, deviceID: device)
         do throws(FileError) {
             // An earlier attempt may have failed between the rename and its sync.
-            if found["format"]?.integer == Self.compressedFormatVersion { return try fileSystem.syncDirectory(path) }
-            try write(Self.encode(identity, format: Self.compressedFormatVersion))
+            if found["format"]?.integer ?? 0 >= format { return try fileSystem.syncDirectory(path) }
+            try write(Self.encode(identity, format: format))
         } catch {
             throw DeviceLogError(error)
         }
@@ -78,7 +79,7 @@ struct DeviceDirectory {
         let expected = Self.encode(identity)
         do throws(FileError) {
             if let found = try fileSystem.readFile(identityPath, limit: Self.identityLimit), !found.isEmpty {
-                if found == expected || found == Self.encode(identity, format: Self.compressedFormatVersion) { return }
+                if Self.knownFormats.contains(where: { found == Self.encode(identity, format: $0) }) { return }
                 throw FileError(errno: EXDEV)
             }
             let hasLog = try !fileSystem.list(log).isEmpty

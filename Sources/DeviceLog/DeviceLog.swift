@@ -18,6 +18,8 @@ package final class DeviceLog: Sendable {
     let blobs: BlobFiles
     /// See `shareTwin`.
     let recentTwins = Mutex<[ObjectKey: [ObjectKey]]>([:])
+    /// What `device.json` is known to say at least.
+    let format = Mutex(DeviceDirectory.formatVersion)
     let reader: RecordReader
     let queue: WriteQueue
     let stream: CommitStream

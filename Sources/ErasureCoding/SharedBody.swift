@@ -92,7 +92,7 @@ package struct SharedBody: Equatable, Sendable {
 package struct BodyLink: Equatable, Sendable {
     /// The hash of the copy.
     package let owner: PathHash
-    /// Tells the first body from others of its object: the time of a replica's, or the id of the fragments.
+    /// Tells the first body from others of its object: `origin(of:at:)`, or the id of the fragments.
     package let origin: UInt64
 
     /// The top bits of the second half of each link's hash, so that the index shows which objects may be links.
@@ -122,6 +122,14 @@ package struct BodyLink: Equatable, Sendable {
     package func hash(beside body: PathHash, nonce: Timestamp) -> PathHash {
         let id = FragmentedBody.id(of: owner, nonce: nonce)
         return PathHash(high: body.high, low: Self.mark << Self.markShift | id & (1 << Self.markShift - 1))
+    }
+
+    /// Of a replicated body. Its time alone is not enough, because container sync can write other bytes with the same.
+    package static func origin(of encoded: ByteBuffer, at dataTimestamp: UInt64) -> UInt64 {
+        guard let head = try? ObjectHead(decoding: encoded) else { return dataTimestamp }
+        let dataKey = head.headers.first { $0.name.elementsEqual("s3-encryption".utf8) }?.value ?? []
+        // FNV-1a, seeded with the time.
+        return (head.etag + dataKey).reduce(dataTimestamp) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 }
     }
 
     package static func mayBe(_ hash: PathHash) -> Bool { hash.low >> markShift == mark }

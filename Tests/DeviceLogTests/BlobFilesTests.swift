@@ -52,6 +52,14 @@ struct BlobFilesTests {
         #expect(files.keep(link))
     }
 
+    @Test func aNameOfASharedFileDoesNotWaitForItsReaders() throws {
+        let files = try files()
+        let source = try write(5000, files)
+        let reader = try files.open(try files.link(source))
+        #expect(try files.detach(source)?.giveBack(atMost: 4096) == false)
+        #expect(try reader.length() == 5000)
+    }
+
     /// A crash between a link and its record leaves a name whose number is given out again.
     @Test func aLeftoverLinkIsNotTruncated() throws {
         let before = try files()

@@ -28,6 +28,18 @@ struct SharedBodyTests {
         #expect(!SharedBody.isReference(record(Self.stored, size: Int64(Self.stored.count))))
     }
 
+    @Test func bodiesWithTheSameTimeDifferInOrigin() {
+        func origin(etag: UInt8, _ name: String, _ value: UInt8) -> UInt64 {
+            let head = ObjectHead(
+                account: [1], container: [1], object: [1], size: 1, etag: [etag], contentType: [],
+                headers: [ObjectHead.Header(name: Array(name.utf8), value: [value])])
+            return BodyLink.origin(of: head.encoded(), at: 7)
+        }
+        #expect(origin(etag: 1, "color", 1) == origin(etag: 1, "color", 2))
+        #expect(origin(etag: 1, "color", 1) != origin(etag: 2, "color", 1))
+        #expect(origin(etag: 1, "s3-encryption", 1) != origin(etag: 1, "s3-encryption", 2))
+    }
+
     @Test func aDamagedReferenceIsRefused() {
         #expect(SharedBody(of: record(Self.stored, size: 1 << 21)) == nil)
         #expect(SharedBody(of: record(Self.stored + [0], size: 1 << 20)) == nil)

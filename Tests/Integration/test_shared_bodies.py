@@ -71,6 +71,9 @@ class SharedBodyTests(unittest.TestCase):
         self.assertEqual(swift("PUT", "/bucket/third", b"", {"X-Copy-From": "/other/first"}).status, 201)
         self.assertEqual(swift("POST", "/bucket/third", headers={"X-Delete-After": "1"}).status, 202)
         self.assertLessEqual(self.files(), files)
+        # An older release would cut the file with any of its names, so it must refuse these devices.
+        for device in {path.parents[2] for path in self.blobs()}:
+            eventually(lambda at=device: '"format": 3' in (at / "device.json").read_text(), "the format is raised")
         self.assertEqual(swift("HEAD", "/other").headers["X-Container-Bytes-Used"], str(len(BODY)))
         self.other.delete_object(Key="first", VersionId=first["VersionId"])
         self.store.kill()

@@ -10,9 +10,21 @@ extension DeviceLog {
     private static let (maxRelatives, maxTwins) = (64, 3)
     private static let maxFamilies = 4096
 
+    /// Makes releases that do not know links refuse the device. Call it before a link is stored. Blocks.
+    package func allowLinks() throws(DeviceLogError) { try raiseFormat(to: DeviceDirectory.sharingFormatVersion) }
+
+    func raiseFormat(to wanted: Int) throws(DeviceLogError) {
+        try format.withLock { (known) throws(DeviceLogError) in
+            guard known < wanted else { return }
+            try directory.raiseFormat(to: wanted)
+            known = wanted
+        }
+    }
+
     /// The body of a stored object, for another one. Blocks.
     package func share(_ body: StoredBody) throws(DeviceLogError) -> WriteBody {
         guard !state.withLock({ $0.isClosed }) else { throw .closed }
+        try allowLinks()
         switch body {
         case .inline(let bytes): return .inline(bytes)
         case .blob(let reader):
@@ -39,11 +51,12 @@ extension DeviceLog {
             let known = recent[family] ?? []
             // The first has probably arrived by now, and the last has the file with room for more users.
             recent[family] = known.prefix(1) + [key]
-            return known.reversed().filter { $0 != key }
+            // A link that has missed only its seal has the file itself.
+            return [key] + known.reversed().filter { $0 != key }
         }
         let (first, last) = (PathHash(high: key.hash.high, low: 0), PathHash(high: key.hash.high, low: .max))
         try? versions(policy: key.policy, from: first, through: last) { other, version in
-            if other != key, version.kind == .live, !relatives.contains(other) { relatives.append(other) }
+            if version.kind == .live, !relatives.contains(other) { relatives.append(other) }
             return relatives.count < Self.maxRelatives
         }
         var tries = 0

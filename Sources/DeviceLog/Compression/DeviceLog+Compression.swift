@@ -26,7 +26,7 @@ extension DeviceLog {
     /// compressed until the next call. Blocks.
     package func compress(spaces: Set<UInt8>) {
         do throws(DeviceLogError) {
-            if !spaces.isEmpty { try directory.allowCompression() }
+            if !spaces.isEmpty { try raiseFormat(to: DeviceDirectory.compressedFormatVersion) }
             stream.compressedSpaces.set(spaces)
         } catch {
             logger.error("Failed to enable compression on the device", metadata: ["error": "\(error)"])

@@ -203,9 +203,11 @@ private final class POSIXFile: File {
     }
 
     func giveBack(atMost count: Int64) -> Bool? {
+        // Two names of one file that waited for its readers would wait for each other.
+        guard (try? linkCount()) == 0 else { return false }
         let isShared = kernel_is_open_elsewhere(descriptor)
         guard isShared <= 0 else { return nil }
-        guard isShared == 0, (try? linkCount()) == 0, let length = try? length() else { return false }
+        guard isShared == 0, let length = try? length() else { return false }
         // A cut inside a folio would zero bytes that a socket may still be sending.
         let rest = max(0, length - count) / Self.largestFolio * Self.largestFolio
         return ftruncate(descriptor, off_t(rest)) == 0 && rest > 0

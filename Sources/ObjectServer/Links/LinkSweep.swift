@@ -19,6 +19,8 @@ final class LinkSweep: @unchecked Sendable {
         var next = PathHash(high: 0, low: 0)
         var passes = 0
         var hasLinks = false
+        /// Whether the current step has deleted one.
+        var hasGarbage = false
         /// Passes to skip before it begins.
         var rest = 0
         /// Since when links have had no record or no seal: those that this cycle has met, and the one before.
@@ -41,6 +43,8 @@ final class LinkSweep: @unchecked Sendable {
     private var cycles: [Space: Cycle] = [:]
 
     private static let timePerPass = TimeAmount.seconds(3)
+    /// While it finds garbage, which is recognized at once only as long as the copies' tombstones are there.
+    private static let extraTime = TimeAmount.seconds(60)
     private static let timeout = TimeAmount.seconds(5)
     /// Index entries and links of one step.
     private static let (maxEntries, maxLinks) = (65_536, 64)
@@ -54,9 +58,6 @@ final class LinkSweep: @unchecked Sendable {
         on eventLoop: any EventLoop
     ) {
         self.server = server
-        var settings = settings
-        // A sweep of many links often comes after the tombstone has gone, and a restart forgets how long ago.
-        settings.lostRecordAge = min(settings.lostRecordAge, .hours(24))
         self.settings = settings
         self.now = now
         self.eventLoop = eventLoop
@@ -81,7 +82,8 @@ final class LinkSweep: @unchecked Sendable {
             }.flatMap { [self] in
                 var cycle = cycles.removeValue(forKey: space) ?? Cycle()
                 cycle.hasLinks = cycle.hasLinks || !links.isEmpty
-                let goesOn = next != nil && eventLoop.now < end
+                let goesOn = next != nil && eventLoop.now < (cycle.hasGarbage ? end + Self.extraTime : end)
+                cycle.hasGarbage = false
                 if let next {
                     cycle.next = next
                     if !goesOn { cycle.passes += 1 }
@@ -114,10 +116,12 @@ final class LinkSweep: @unchecked Sendable {
         }
         let links = keys.compactMap { key -> Link? in
             guard case .live(var object)? = try? log.object(key, body: .none, mayBlock: true),
-                let link = BodyLink(head: object.metadata)
+                // `FragmentScan` leaves all fragments whose keys look like links' to this sweep.
+                Fragment.isSpace(space.keys) || BodyLink(head: object.metadata) != nil,
+                let owner = Fragment.object(ofHead: object.metadata)
             else { return nil }
             object.body = .inline(ByteBuffer())
-            return Link(key: key, owner: link.owner, object: object)
+            return Link(key: key, owner: owner, object: object)
         }
         return (links, next)
     }
@@ -160,6 +164,7 @@ final class LinkSweep: @unchecked Sendable {
         }
         var requests: [(device: UInt16, request: StorageRequest)] = []
         if use.isGarbage(sealedAt: link.sealedAt, age: age, settings) {
+            cycles[space, default: Cycle()].hasGarbage = true
             let timestamp = max(now(), Timestamp(rawValue: link.object.timestamp).next)
             requests = ring.primaries(of: link.key.hash).deviceIDs.map {
                 (

@@ -95,14 +95,16 @@ final class ObjectFetcher: @unchecked Sendable {
         guard let log = server.devices[device] else {
             return failed(.noDevice, "device \(device) is not on this node")
         }
-        let gates = gates(of: device, log)
         // Links come one after the other, so that they can share the file of the first again.
         let family = Place(device: device, key: ObjectKey(policy: policy, hash: PathHash(high: version.hash.high, low: 0)))
         let before = lastOfFamily[family] ?? eventLoop.makeSucceededFuture(.nothing)
-        let fetch = (Fragment.isSpace(policy) ? gates.fragments : gates.singles).run { [self] in
-            before.flatMap { [self] _ in start(version, place, log, source, reserveAccess) }
+        let fetch = before.flatMap { [self] _ -> EventLoopFuture<ObjectFetch.Outcome> in
+            let gates = self.gates(of: device, log)
+            let started = (Fragment.isSpace(policy) ? gates.fragments : gates.singles).run { [self] in
+                start(version, place, log, source, reserveAccess)
+            }
+            return started ?? failed(.busy, "too many fetches wait")
         }
-        guard let fetch else { return failed(.busy, "too many fetches wait") }
         let outcome = fetch.flatMapErrorThrowing { _ in .failed(StorageFailure(.closing)) }
         underWay[place] = Running(version: version, source: source, outcome: outcome)
         lastOfFamily[family] = outcome

@@ -197,7 +197,9 @@ final class ReplicationLane {
     /// The scans keep the backlog short, so that new changes do not wait behind all existing objects.
     private func advanceScans(then: @escaping ReplicationCallback<Void>) {
         guard worker.control.timeToNextStep() == nil else { return then(.success(())) }
-        var room = Self.shortBacklog - max(0, backlog.count - retries.refusedKeys)
+        // A count that was cut off may have seen only the entries of other nodes.
+        let waiting = backlog.seen >= ReplicationLink.maxCounted ? backlog.seen : backlog.count
+        var room = Self.shortBacklog - max(0, waiting - retries.refusedKeys)
         let end = now + Self.busyInterval
         // What is queued for a shard that cannot be sent yet would take the room of the others.
         let scanning = shares.filter { $0.isScanning && !$0.lease.awaitsHandover }

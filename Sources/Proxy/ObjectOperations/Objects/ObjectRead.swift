@@ -162,8 +162,8 @@ package final class ObjectRead: DeadlineQueue.Entry {
         if let elsewhere, let reply = elsewhere.reply { return elsewhere.read.sources(of: reply) }
         if let shared { return shared.body.extents.map { BodySource(policy: target.policy, extent: $0) } }
         if let fragments { return [BodySource(policy: target.policy, extent: fragments.extent)] }
-        let extent = SharedBody.Extent(
-            hash: target.hash, size: reply.bodyLength, origin: reply.dataTimestamp.rawValue, layout: nil)
+        let origin = BodyLink.origin(of: reply.head, at: reply.dataTimestamp.rawValue)
+        let extent = SharedBody.Extent(hash: target.hash, size: reply.bodyLength, origin: origin, layout: nil)
         return [BodySource(policy: target.policy, extent: extent, base: reply.dataTimestamp)]
     }
 
