@@ -45,6 +45,33 @@ struct FrameTests {
         #expect(found == payloads.map { ByteBuffer(bytes: $0) })
     }
 
+    @Test(arguments: [7, 1000, 131_080, 1_000_000])
+    func largeFramesAreReadInPlace(_ step: Int) throws {
+        let payloads = [131_072, 200_000, 0, 5, 300_000].map { (0..<$0).map { UInt8($0 % 251) } }
+        var stream = ByteBuffer()
+        for payload in payloads {
+            var output = FrameOutput()
+            _ = output.append(FrameHeader(kind: .reply, call: 7)) { _ in ByteBuffer(bytes: payload) }
+            while let bytes = output.next() { stream.writeImmutableBuffer(bytes) }
+        }
+        var decoder = FrameDecoder(maximumPayload: Frame.maximumPayload)
+        var (found, inPlace) = ([ByteBuffer](), 0)
+        func read(into buffer: UnsafeMutableRawBufferPointer) -> Int {
+            let bytes = stream.readBytes(length: min(step, buffer.count, stream.readableBytes)) ?? []
+            buffer.copyBytes(from: bytes)
+            inPlace += bytes.count
+            return bytes.isEmpty ? -1 : bytes.count
+        }
+        while let piece = stream.readSlice(length: min(3, stream.readableBytes)), piece.readableBytes > 0 {
+            decoder.append(piece)
+            repeat {
+                while let frame = try decoder.next() { found.append(frame.payload) }
+            } while decoder.receiveLargeFrame(read)
+        }
+        #expect(found == payloads.map { ByteBuffer(bytes: $0) })
+        #expect(inPlace > 400_000)
+    }
+
     @Test func aFrameWithinOnePieceIsNotCopied() throws {
         let bytes = frame([UInt8](repeating: 1, count: 5000))
         var decoder = FrameDecoder(maximumPayload: Frame.maximumPayload)

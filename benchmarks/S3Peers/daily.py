@@ -18,7 +18,7 @@ import tempfile
 import time
 from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 
 from compare import HERE, KIB, MIB
@@ -113,8 +113,8 @@ class Session:
     def cold(self, work: Round) -> Round:
         os.sync()
         for path in self.system.folder.rglob("*"):
-            if path.is_file():
-                subprocess.run(["dd", f"if={path}", "iflag=nocache", "count=0", "status=none"], check=False)
+            with suppress(OSError), path.open("rb") as file:
+                os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         return work
 
     def copy(self, size: int) -> Round:

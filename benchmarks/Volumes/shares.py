@@ -152,6 +152,7 @@ def main() -> None:
     parser.add_argument("--quick", action="store_true", help="check in a minute that it works")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--transfers-only", action="store_true", help="leave out merging, the backup and the rebuild")
+    parser.add_argument("--merging-only", action="store_true", help="measure only a volume's flushes while it merges")
     options = parser.parse_args()
     seconds, rounds, mebibytes = (1, 1, 64) if options.quick else (4, options.rounds, 2048)
     with contextlib.ExitStack() as stack:
@@ -170,6 +171,8 @@ def main() -> None:
             ("4 KiB GETs", get, "PUT"),
             ("4 KiB GETs", get, "GET"),
         ):
+            if options.merging_only:
+                break
             results: list[tuple[float, ...]] = []
             for _ in range(rounds):
                 with small() as measure:
@@ -182,10 +185,12 @@ def main() -> None:
         if options.transfers_only:
             return
         # Long enough for the volume to merge its small batches several times.
-        rates = flushes_by_second(volumes, 10 * seconds)
+        rates = flushes_by_second(volumes, 15 * seconds)
         first = statistics.mean(rates[:seconds])
         row("A volume's flushes", "Its own merging", [(first, statistics.mean(rates))])
-        row("The same", "In the worst second", [(first, min(rates))])
+        row("The same", "Its best second; its worst", [(max(rates), min(rates))])
+        if options.merging_only:
+            return
         full = volumes.create(-(-mebibytes // 1024))
         with exported(volumes, full) as export:
             fio(nbd("Ringfort", export.uri), mebibytes, ["--rw=write", "--bs=4M", "--refill_buffers", "--end_fsync=1"])

@@ -17,31 +17,53 @@ extension ObjectServer {
 
     private func send(_ read: ReadRange, from log: DeviceLog, call: ServerCall) {
         do throws(DeviceLogError) {
-            call.reply(try Self.response(to: read, from: log, mayBlock: false))
+            let state = try Self.state(for: read, in: log, mayBlock: false)
+            if read.length >= OpenBody.shortestUncopied, case .live(let object) = state,
+                case .blob(let reader) = object.body,
+                let outlet = call.outlet(for: Self.response(to: read, state, body: ByteBuffer())),
+                reader.send(offset: read.offset, length: read.length, to: outlet)
+            {
+                return
+            }
+            call.reply(try Self.response(to: read, state, mayBlock: false))
         } catch .wouldBlock {
-            log.reply(to: call) { try Self.response(to: read, from: log, mayBlock: true) }
+            log.reply(to: call) {
+                try Self.response(to: read, Self.state(for: read, in: log, mayBlock: true), mayBlock: true)
+            }
         } catch {
             call.reply(.failed(StorageFailure(error)))
         }
     }
 
-    private static func response(to read: ReadRange, from log: DeviceLog, mayBlock: Bool) throws(DeviceLogError)
-        -> StorageReply
+    /// An object that lacks the range counts as absent.
+    private static func state(for read: ReadRange, in log: DeviceLog, mayBlock: Bool) throws(DeviceLogError)
+        -> ObjectState
     {
         let key = ObjectKey(policy: read.address.policy, hash: read.address.hash)
         guard case .live(let object) = try log.object(key, body: .inline, mayBlock: mayBlock), read.length > 0,
             read.offset >= 0, read.offset <= object.bodyLength - Int64(read.length)
         else { return .absent }
+        return .live(object)
+    }
+
+    private static func response(to read: ReadRange, _ state: ObjectState, mayBlock: Bool) throws(DeviceLogError)
+        -> StorageReply
+    {
+        guard case .live(let object) = state else { return .absent }
         let bytes: ByteBuffer?
         switch object.body {
         case .inline(let body): bytes = body.getSlice(at: body.readerIndex + Int(read.offset), length: read.length)
         case .blob(let reader): bytes = try reader.read(offset: read.offset, length: read.length, mayBlock: mayBlock)
         }
-        guard let bytes else { return .absent }
+        return response(to: read, state, body: bytes)
+    }
+
+    private static func response(to read: ReadRange, _ state: ObjectState, body: ByteBuffer?) -> StorageReply {
+        guard case .live(let object) = state, let body else { return .absent }
         return .object(
             ObjectReply(
                 timestamp: Timestamp(rawValue: object.timestamp),
                 dataTimestamp: Timestamp(rawValue: object.dataTimestamp), head: ByteBuffer(),
-                bodyLength: Int64(read.length), body: bytes))
+                bodyLength: Int64(read.length), body: body))
     }
 }

@@ -50,7 +50,8 @@ extension ObjectServer {
 
     private func send(_ read: ReadBody, of body: OpenBody, at place: Int, call: ServerCall) {
         let reader = body.reader
-        if read.length >= OpenBody.shortestUncopied, body.isNext(place), let outlet = read.outlet ?? call.outlet,
+        if read.length >= OpenBody.shortestUncopied, body.isNext(place), !body.log.isAvoided,
+            let outlet = read.outlet ?? call.outlet(for: .body(ByteBuffer())),
             reader.send(offset: read.offset, length: read.length, to: outlet)
         {
             return body.end(place, read.outlet == nil ? nil : .accepted(bytes: read.length), call)

@@ -14,6 +14,8 @@ struct FrameDecoder {
     /// Header of the frame in `assembly`.
     private var awaited: FrameHeader?
 
+    private static let largePayload = 128 << 10
+
     init(maximumPayload: Int) { self.maximumPayload = maximumPayload }
 
     /// Bytes that the decoder holds memory for besides the last piece of input.
@@ -26,6 +28,25 @@ struct FrameDecoder {
         } else {
             input.writeImmutableBuffer(bytes)
         }
+    }
+
+    /// Has `read` put the rest of a large frame where it belongs, which saves a copy. Call it when `next` has
+    /// returned `nil`. Returns whether the frame is complete.
+    ///
+    /// The next frame's header is read along, so that a run of large frames is not copied at all.
+    mutating func receiveLargeFrame(_ read: (UnsafeMutableRawBufferPointer) -> Int) -> Bool {
+        guard let header = awaited, header.payloadLength >= Self.largePayload, input.readableBytes == 0 else {
+            return false
+        }
+        let size = FrameHeader.size + header.payloadLength
+        let wanted = size - assembly.readableBytes + FrameHeader.size
+        assembly.writeWithUnsafeMutableBytes(minimumWritableBytes: wanted) {
+            max(0, read(UnsafeMutableRawBufferPointer(rebasing: $0[..<wanted])))
+        }
+        guard assembly.readableBytes >= size else { return false }
+        input = ByteBuffer(bytes: assembly.readableBytesView.dropFirst(size))
+        assembly.moveWriterIndex(to: size)
+        return true
     }
 
     /// The next whole frame, `nil` until more bytes come.

@@ -51,10 +51,10 @@ struct FrameOutput {
         return true
     }
 
-    /// What comes before the bytes in the frame of a `body` reply.
-    static func head(_ header: FrameHeader, ofBody body: UnsafeRawBufferPointer) -> ByteBuffer {
+    /// What comes before the bytes in the frame of a reply whose own body is empty.
+    static func head(_ header: FrameHeader, of reply: StorageReply, body: UnsafeRawBufferPointer) -> ByteBuffer {
         var head = ByteBuffer(repeating: 0, count: FrameHeader.size)
-        _ = StorageReply.body(ByteBuffer()).encode(into: &head)
+        _ = reply.encode(into: &head)
         var checksum = CRC32C()
         head.withUnsafeReadableBytes { checksum.update(UnsafeRawBufferPointer(rebasing: $0[FrameHeader.size...])) }
         checksum.update(body)

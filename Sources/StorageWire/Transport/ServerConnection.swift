@@ -85,7 +85,7 @@ final class ServerConnection: WireConnectionOwner {
 
     // MARK: Answers
 
-    fileprivate func reply(_ reply: StorageReply, on call: RemoteServerCall) {
+    fileprivate func reply(_ reply: StorageReply, body: CachedBytes? = nil, on call: RemoteServerCall) {
         guard call.unanswered > 0, let connection else { return }
         call.unanswered -= 1
         let isLast = call.unanswered == 0 && !call.staysOpen(after: reply)
@@ -94,7 +94,9 @@ final class ServerConnection: WireConnectionOwner {
             calls.remove(call.id)
             call.close()
         }
-        if !connection.send(reply, header) {
+        if let body {
+            connection.send(reply, body: body, header)
+        } else if !connection.send(reply, header) {
             let failure = StorageReply.failed(StorageFailure(.malformed, "the reply is too large"))
             _ = connection.send(failure, header)
         }
@@ -102,13 +104,6 @@ final class ServerConnection: WireConnectionOwner {
     }
 
     fileprivate func prepareToSend() -> Bool { connection?.prepareToSend() ?? false }
-
-    /// The call has an open body, and so goes on.
-    fileprivate func reply(_ bytes: CachedBytes, on call: RemoteServerCall) {
-        guard call.unanswered > 0 else { return }
-        call.unanswered -= 1
-        connection?.send(bytes, FrameHeader(kind: .reply, call: call.id))
-    }
 
     private func refuse(_ id: UInt32, _ failure: StorageFailure) {
         _ = connection?.send(StorageReply.failed(failure), FrameHeader(kind: .reply, flags: .last, call: id))
@@ -160,6 +155,7 @@ private final class RemoteServerCall: ServerCall, CachedBytesOutlet, @unchecked 
     private var connection: ServerConnection?
     /// Messages that have had no reply.
     var unanswered = 1
+    private var replyWithoutBody = StorageReply.absent
 
     init(
         id: UInt32, connection: ServerConnection, mayContinue: Bool, eventLoop: any EventLoop, deadline: NIODeadline
@@ -174,11 +170,14 @@ private final class RemoteServerCall: ServerCall, CachedBytesOutlet, @unchecked 
         connection?.reply(reply, on: self)
     }
 
-    override var outlet: (any CachedBytesOutlet)? { self }
+    override func outlet(for reply: StorageReply) -> (any CachedBytesOutlet)? {
+        replyWithoutBody = reply
+        return self
+    }
 
     func prepareToSend() -> Bool { connection?.prepareToSend() ?? false }
 
-    func send(_ bytes: CachedBytes) { connection?.reply(bytes, on: self) }
+    func send(_ bytes: CachedBytes) { connection?.reply(replyWithoutBody, body: bytes, on: self) }
 
     /// Whether the caller may go on with the call: the handler keeps something for it, or the answer invites further messages.
     func staysOpen(after reply: StorageReply) -> Bool {

@@ -100,8 +100,8 @@ package class ServerCall: @unchecked Sendable {
         self.deadline = deadline
     }
 
-    /// Sends the bytes that it is given as a `body` reply. `nil` where the transport cannot do that.
-    package var outlet: (any CachedBytesOutlet)? { nil }
+    /// Sends `reply` with the bytes that it is given in place of its empty body. `nil` if the transport cannot.
+    package func outlet(for reply: StorageReply) -> (any CachedBytesOutlet)? { nil }
 
     /// Answers the oldest unanswered message of the call. On the event loop only; after the end it does nothing.
     package func reply(_ reply: StorageReply) {

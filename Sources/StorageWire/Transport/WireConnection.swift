@@ -46,7 +46,6 @@ final class WireConnection: ChannelInboundHandler {
     private var isFinishing = false
     /// Of a connection without TLS; valid only while the channel is active.
     private var clearSocket: CInt?
-    private var hasLookedForSocket = false
     /// Grows with each sign of life of the peer.
     private(set) var signs: UInt = 0
     private var signsSeen: UInt = 0
@@ -93,22 +92,16 @@ final class WireConnection: ChannelInboundHandler {
     /// Sends what waits. Returns whether the next bytes can then be written to the socket itself.
     func prepareToSend() -> Bool {
         guard isEstablished, reason == nil, !isPaused, !isFinishing, let context else { return false }
-        if !hasLookedForSocket {
-            hasLookedForSocket = true
-            let pipeline = context.pipeline.syncOperations
-            let isClear = (try? pipeline.context(handlerType: TLSHandler.self)) == nil
-            clearSocket = isClear ? try? pipeline.withUnsafeTransportIfAvailable(of: CInt.self) { $0 } : nil
-        }
         guard clearSocket != nil else { return false }
         flush()
         return context.channel.isActive && output.byteCount == 0
             && (try? context.channel.syncOptions?.getOption(.bufferedWritableBytes)) == 0
     }
 
-    /// Sends a `body` reply from the page cache, right after `prepareToSend`.
-    func send(_ body: CachedBytes, _ header: FrameHeader) {
+    /// Sends a reply with a body from the page cache, right after `prepareToSend`.
+    func send(_ reply: StorageReply, body: CachedBytes, _ header: FrameHeader) {
         guard let socket = clearSocket else { return }
-        var head = FrameOutput.head(header, ofBody: body.bytes)
+        var head = FrameOutput.head(header, of: reply, body: body.bytes)
         // Its checksum may be that of a page of zeros.
         guard body.isIntact else { return close(.unreachable("a cached page could not be read")) }
         head.readWithUnsafeReadableBytes { max(0, Glibc.send(socket, $0.baseAddress, $0.count, Int32(MSG_MORE))) }
@@ -151,6 +144,13 @@ final class WireConnection: ChannelInboundHandler {
         signs &+= 1
         decoder.append(unwrapInboundIn(data))
         process()
+        // The end of the stream and errors are left for the channel to find.
+        for _ in 0..<WireLimits.directReads {
+            guard let clearSocket, !isPaused, reason == nil, context.channel.isActive,
+                decoder.receiveLargeFrame({ recv(clearSocket, $0.baseAddress, $0.count, Int32(MSG_DONTWAIT)) })
+            else { break }
+            process()
+        }
     }
 
     func channelReadComplete(context: ChannelHandlerContext) {
@@ -232,6 +232,11 @@ final class WireConnection: ChannelInboundHandler {
         case .finish(let message):
             if let message { write(message) }
             isEstablished = true
+            if let pipeline = context?.pipeline.syncOperations,
+                (try? pipeline.context(handlerType: TLSHandler.self)) == nil
+            {
+                clearSocket = try? pipeline.withUnsafeTransportIfAvailable(of: CInt.self) { $0 }
+            }
             decoder.maximumPayload = Frame.maximumPayload
             watch()
             owner?.connectionEstablished(self)
