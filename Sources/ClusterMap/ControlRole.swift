@@ -18,6 +18,13 @@ extension MapNode {
 extension ClusterMap {
     package var controlMembers: [MapNode] { nodes.filter { $0.controlRole == .member } }
 
+    /// The nodes whose majority decides who has the virtual IP, and which hosts are lost.
+    package var cloudVoters: [MapNode] {
+        let members = controlMembers
+        return members.count == ControlRole.maxMembers && isUpgraded
+            ? members : nodes.filter { $0.cloudDatabase != nil }
+    }
+
     /// The clients in the order in which they take a free place: first those in a zone without a member.
     package var controlCandidates: [MapNode] {
         let (members, clients) = (controlMembers, nodes.filter { $0.controlRole == .client && !$0.isInMaintenance })

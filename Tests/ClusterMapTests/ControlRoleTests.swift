@@ -38,6 +38,9 @@ struct ControlRoleTests {
         #expect(map.spreadingMoves.map { [$0.from.name, $0.to.name] } == [["n2", "n3"], ["n1", "n3"]])
         try apply(.moveControlRole(from: Self.ids[1], to: Self.ids[2]))
         #expect(map.controlMembers.map(\.name) == ["n1", "n3", "n4"] && map.spreadingMoves.isEmpty)
+        // A node that was down when its role moved still has its database in the map.
+        for index in map.nodes.indices { map.nodes[index].cloudDatabase = .sqlite }
+        #expect(map.cloudVoters == map.controlMembers)
         let back = try? map.applying(.moveControlRole(from: Self.ids[2], to: Self.ids[1]), id: "other", now: 1_000_002)
         #expect(back == nil)
     }

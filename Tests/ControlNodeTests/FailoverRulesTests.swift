@@ -39,7 +39,8 @@ struct FailoverRulesTests {
         return rules.expired(now: start + .seconds(seconds)) { _ in isSilent }.map(\.name)
     }
 
-    private mutating func choice(at seconds: Int) -> String? {
+    private mutating func choice(at seconds: Int, reporting: [String] = ["b", "c"]) -> String? {
+        for name in reporting.map(DatabaseKeys.Name.member) { write(name, keys.entries[name]?.value) }
         rules.note(keys, now: start + .seconds(seconds))
         return rules.choice(among: ["a", "b", "c"], now: start + .seconds(seconds))
     }
@@ -61,6 +62,13 @@ struct FailoverRulesTests {
         #expect([choice(at: 11), choice(at: 15)] == [nil, "b"])
         report("c", timeline: 2, offset: 150)
         #expect([choice(at: 16), choice(at: 20)] == [nil, "c"])
+    }
+
+    @Test mutating func aPositionThatIsNoLongerReportedDoesNotCount() {
+        losePrimary()
+        report("b", offset: 200)
+        #expect([choice(at: 5, reporting: ["b"]), choice(at: 15, reporting: ["b"])] == [nil, nil])
+        #expect(choice(at: 16) == "b")
     }
 
     @Test(

@@ -237,6 +237,21 @@ class OutageTests(OnPostgreSQL, unittest.TestCase):
         eventually(lambda: ringfort_json("status", "--data", self.store.data)["cloud"]["ready"], "the cloud is ready")
         self.assertIn("have started", self.store.tail(100))
 
+    def test_a_failed_start_closes_its_connections(self):
+        def sql(statement):
+            return self.server.sql(statement, "postgres")
+
+        database = self.store.database
+        self.store.stop()
+        sql(f"ALTER DATABASE {database} CONNECTION LIMIT 6")
+        self.store.start()
+        self.assertIn("too many connections", self.store.tail(100))
+        count = f"SELECT count(*) FROM pg_stat_activity WHERE datname = '{database}' AND backend_start < "
+        count += f"'{sql('SELECT now()')}'"
+        eventually(lambda: sql(count) == "0", "the connections of the first attempt are closed")
+        sql(f"ALTER DATABASE {database} CONNECTION LIMIT -1")
+        eventually(lambda: self.health() == (200, b"OK"), "the services start")
+
     def test_no_password_is_told(self):
         self.store.stop()
         self.server.sql("ALTER ROLE ringfort PASSWORD 'another'", "postgres")

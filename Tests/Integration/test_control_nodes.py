@@ -37,7 +37,7 @@ class ControlTests(ControlTestCase):
     def check_that_idle_hosts_read_no_table(self):
         # Only control nodes' own hosts are left to read their servers, and they too wait for a change.
         lock = "BEGIN; LOCK compute.server; SELECT pg_sleep(17); {}; COMMIT"
-        waiting = "SELECT query FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%other_host%'"
+        waiting = "SELECT query FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%is_unconfirmed FROM%'"
         time.sleep(16)
         self.assertNotIn("other_host", self.sql(lock.format(waiting)))
 

@@ -135,7 +135,7 @@ class FaultTests(unittest.TestCase):
             self.assertIn("no-majority", first.problems())
             self.assertEqual(self.cloud.holders_of_virtual_ip(), [])
             second.power_on()
-            api.wait_for_success()
+            api.wait_for_success(60)
             primary.power_on()
 
     def test_the_source_and_then_the_destination_of_a_migration_is_lost(self):

@@ -87,3 +87,18 @@ class RoleTests(unittest.TestCase):
         host.power_off()
         self.guest.wait_until_active(away_from=host)
         self.guest.shell("true")
+        host.power_on()
+        self.cloud.wait_until_healthy()
+
+    def test_5_it_takes_the_place_of_a_control_node_that_is_down(self):
+        cloud, (first, second, witness, host) = self.cloud, self.cloud.machines
+        witness.power_off()
+        cloud.retry(cloud, "GET", "/compute/v2.1/servers")
+        first.control("move", witness.name, host.name)
+        wait_until(lambda: host.find("ovnsb.db"), "it has OVN's databases")
+        wait_until(lambda: not first.problems() & {"control-plane-degraded", "ovn-member-down"}, "all work", pause=2)
+        with APIWriter(cloud) as api:
+            second.power_off()
+            api.wait_for_success(60)
+            self.assertEqual(len(cloud.holders_of_virtual_ip()), 1)
+        self.assertEqual(api.lost(), [])

@@ -121,6 +121,13 @@ class Machine:
         host.run(f"{INSTALL} --reinstall {self.store} {self.hypervisor}; systemctl restart ringfort ringfort-guests")
         self.assertEqual(guest(f"touch restarted && sync && {boot_id}"), first_boot)
 
+        for pid_file in ("openvswitch/ovs-vswitchd", "ovn/ovn-controller", "libvirtd"):
+            hung = host.output(f"cat /run/{pid_file}.pid")
+            host.run(f"kill -STOP {hung}; timeout 120 tail --pid {hung} -f /dev/null")
+            host.run("timeout 120 sh -c 'until ringfort doctor; do sleep 3; done'")
+        self.assertIn("libvirtd has hung", host.output("ringfort doctor"))
+        self.assertEqual(guest(boot_id), first_boot)
+
         # Only a clean shutdown brings this to the disk.
         guest("sudo sysctl vm.dirty_writeback_centisecs=0 && echo kept >note")
         host.reboot()

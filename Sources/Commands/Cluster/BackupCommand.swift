@@ -43,6 +43,9 @@ struct BackupCommand: ParsableCommand {
 
         func run() throws {
             let backup = CreateBackup(source: ClusterDirectory(location.path), version: ProgramReport.own.version)
+            if try MemberFile.open(ClusterDirectory(location.path))?.isAgentOnly == true {
+                Terminal.say("Warning: this hypervisor's backup lacks the cloud's database. Back up a control node.")
+            }
             guard file != "-" else {
                 _ = try backup.write(to: FileStream(creating: file))
                 return

@@ -18,10 +18,7 @@ struct MapClusterView: ClusterView {
     private static let maxVoters = 5
     private static let (requestTimeout, connectTimeout) = (TimeAmount.milliseconds(1500), TimeAmount.seconds(1))
 
-    var voters: [String] {
-        let nodes = (service.map?.nodes ?? []).filter { $0.cloudDatabase != nil }
-        return nodes.prefix(Self.maxVoters).map(\.id)
-    }
+    var voters: [String] { (service.map?.cloudVoters ?? []).prefix(Self.maxVoters).map(\.id) }
 
     var restartsServers: Bool { proxy?.cloudRestartsServers ?? false }
     var balancesServers: Bool { proxy?.cloudBalancesServers ?? false }

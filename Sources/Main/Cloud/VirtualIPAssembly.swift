@@ -102,7 +102,7 @@ final class VirtualIPAssembly: Sendable {
     }
 
     private func serve(_ address: String?, _ state: inout State) throws {
-        let candidates = (member.map.map?.nodes ?? []).filter { $0.cloudDatabase != nil }
+        let candidates = member.map.map?.cloudVoters ?? []
         guard let address, let own = candidates.first(where: { $0.id == member.map.nodeID }) else {
             reports.withLock { $0 = Reports() }
             state.rules = AddressRules()

@@ -1,5 +1,6 @@
 import Daemon
 import Glibc
+import HAProxy
 import HostNetwork
 import Logging
 import NetworkAgent
@@ -71,7 +72,11 @@ final class NetworkingAssembly: ServiceAssembly {
             HostCalls.report, revision: { $0.host.nodeID == nodeID ? nil : networking.revision },
             repeated: { request in _ = alive.withLock { $0.insert(request.host.nodeID) } },
             { try networking.receive($0.value, isInCluster: cluster.contains, controlNodes: cluster.controlNodes) })
-        calls.serve(HostCalls.balancers, revision: { _ in networking.revision }) { try networking.exchange($0.value) }
+        // Traffic is stored without a new revision, so a report that has some is never a repetition.
+        calls.serve(
+            HostCalls.balancers,
+            revision: { $0.value.processes.values.allSatisfy(\.traffic.isEmpty) ? networking.revision : nil },
+            { try networking.exchange($0.value) })
         calls.serve(HostCalls.networkCopies, revision: { _ in networking.revision }) {
             try networking.copies(for: $0.host.name, known: $0.value)
         }

@@ -30,7 +30,12 @@ struct Housekeeping: Sendable {
         try Outbox.deliver(from: context.database, leases: context.leases, publish: context.configuration.publish)
     }
 
-    func heartbeat() throws { try context.write { try HostService.heartbeat(context.configuration, $0) } }
+    func heartbeat() throws {
+        try context.database.write(locking: ["heartbeats"]) { rows in
+            rows.keepRevision()
+            try HostService.heartbeat(context.configuration, context.change(in: rows))
+        }
+    }
 
     /// Deletes the disks and snapshots that operations have discarded. One that fails does not hold up the others.
     func deleteGarbage(goesOn: () -> Bool) throws {
@@ -41,7 +46,7 @@ struct Housekeeping: Sendable {
             guard goesOn() else { break }
             do {
                 try context.backends.driver(for: item.disk.backend).delete(item.disk.id, isSnapshot: item.isSnapshot)
-                try context.write { try item.delete(in: $0.rows) }
+                try context.database.write(locking: []) { try item.delete(in: $0) }
             } catch  where !(error is Wait) {
                 failure = failure ?? error
             } catch {}

@@ -65,7 +65,7 @@ struct Housekeeping: Sendable {
                 failure = failure ?? error
                 continue
             }
-            try context.write { change in
+            try context.write(locking: [.server(server.id)]) { change in
                 guard var server = try Server.find(server.id, in: change.rows) else { return }
                 server.disks.removeAll { disk in disks.contains { $0.attachmentID == disk.attachmentID } }
                 try change.save(&server)

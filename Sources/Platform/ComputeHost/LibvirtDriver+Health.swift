@@ -35,10 +35,10 @@ extension LibvirtDriver {
         return [libvirt, exports, HealthCheck("flavors") { [self] in $0.findings = shareFindings() }]
     }
 
-    /// Kills a private libvirtd that hangs. The next call starts it again.
+    /// Kills a libvirtd that hangs. The next call or systemd starts it again.
     package var watchdog: Chore {
         Chore("libvirt-watchdog", everySeconds: 5) { [self] _ in
-            let process = daemon.ownProcess
+            let process = daemon.restartableProcess
             let isHung = state.withLock { state in
                 state.hang.isHung(process, responds: state.askedAt.map { $0.duration(to: .now) < .seconds(10) } ?? true)
             }

@@ -21,7 +21,11 @@ extension ControlSupervisor {
             guard let status = known.status, plan.isEstablished else { return }
             outcome.facts[.databasePrimary] = status.primary?.name ?? "none"
             outcome.facts[.databaseStandbys] = names(status.standbys)
-            let missing = plan.members.filter { $0 != status.primary && !status.standbys.contains($0) }
+            // A standby whose Patroni hangs still gets the changes, but cannot be promoted.
+            let keys = databaseGuard.keys
+            let missing = plan.members.filter {
+                $0 != status.primary && (!status.standbys.contains($0) || keys?.isPresent($0.engineName) == false)
+            }
             if outage != nil {
                 outcome.findings.append(Self.noMajority(names(status.unresponsive)))
             } else if let primary = status.primary, plan.members.count < ControlPlan.fullSize {
@@ -66,7 +70,7 @@ extension ControlSupervisor {
     private static func degraded(_ names: String) -> Finding {
         .problem(
             "control-plane-degraded",
-            "These control nodes have no current copy of the database, so the cloud does not survive another loss: \(names).",
+            "These control nodes cannot take the database over, so the cloud does not survive another loss: \(names).",
             fix: "A node that has just joined or started needs a minute. Otherwise start it, or read "
                 + "control/patroni.log in its data directory. To replace it, run "
                 + "`ringfort node remove NODE --force` and join another.")

@@ -184,18 +184,20 @@ package final class ControlSupervisor: Sendable {
         if let known = databaseGuard.keys,
             known.entries[discard] != nil || known.upgrade.map({ $0.concerns(version: stored) }) == true
         {
-            summary.withLock { $0.runsPatroni = false }
+            summary.withLock { ($0.runsPatroni, $0.version) = (false, stored) }
             let keys = try databaseGuard.client.read().keys
             let hasPrimary = status?.primary != nil && status?.primary != own
             if keys.entries[discard] != nil {
                 patroni.stop()
-                guard hasPrimary else { return }
+                // After `node forget`, this is the only copy.
+                if plan.members.count == 1 { try databaseGuard.client.write(discard, nil) }
+                guard hasPrimary, plan.members.count > 1 else { return }
                 try patroni.setDataAside()
                 try databaseGuard.client.write(discard, nil)
                 return
             }
             mayRun = try MajorUpgrade(directory: directory, client: databaseGuard.client, own: own).advance(
-                keys, &patroni, plan, hasPrimary: hasPrimary && status?.version == keys.upgrade?.version)
+                keys, &patroni, plan, upgraded: hasPrimary && status?.version == keys.upgrade?.version ? status : nil)
         }
         summary.withLock { [mayRun] in ($0.runsPatroni, $0.version) = (mayRun, stored) }
         if mayRun { try patroni.run(as: own, plan, primaryVersion: status?.version) }

@@ -66,7 +66,10 @@ struct FailoverRules {
         else { return nil }
         let others = members.filter { $0 != lost }
         let known = others.compactMap { name in positions.value[name].map { (position: $0, name: name) } }
+        // A position that is no longer reported stands still too, and may be from before the last changes.
+        let ages = others.compactMap { age(of: DatabaseKeys.Name.member($0), now: now) }
         guard known.count == others.count, known.count >= ControlPlan.fullSize - 1,
+            ages.allSatisfy({ $0 < Self.settlingTime }),
             others.allSatisfy({ keys.entries[DatabaseKeys.Name.discard($0)] == nil })
         else { return nil }
         return known.max { $0 < $1 }?.name

@@ -15,7 +15,11 @@ struct MajorUpgrade {
     private var folder: String { "\(directory.path)/postgresql" }
 
     /// Returns whether Patroni may run. `keys` must have just been read.
-    func advance(_ keys: DatabaseKeys, _ patroni: inout Patroni, _ plan: ControlPlan, hasPrimary: Bool) throws -> Bool {
+    ///
+    /// - Parameter upgraded: `nil` until another member is the primary on the new version.
+    func advance(
+        _ keys: DatabaseKeys, _ patroni: inout Patroni, _ plan: ControlPlan, upgraded: DatabaseWatch.Status?
+    ) throws -> Bool {
         guard var upgrade = keys.upgrade, upgrade.stage != .failed else { return true }
         let stored = try patroni.storedVersion
         func record(_ stage: DatabaseKeys.Upgrade.Stage) throws {
@@ -44,8 +48,12 @@ struct MajorUpgrade {
         case (.done, _):
             guard let stored, stored < upgrade.version else { return true }
             patroni.stop()
-            // Until the new primary runs, this copy is the way back.
-            if hasPrimary { try patroni.setDataAside(as: "data-\(stored)") }
+            // Until the new version is on two machines, the last standby's copy is the way back.
+            guard let upgraded, let first = plan.members.first(where: { $0 != upgraded.primary }),
+                first == own || !upgraded.standbys.isEmpty
+                    || PortProbe(first.host, port: first.storagePort, seconds: 2) != .accepted
+            else { break }
+            try patroni.setDataAside(as: "data-\(stored)")
         default: patroni.stop()
         }
         return false

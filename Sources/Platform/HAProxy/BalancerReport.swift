@@ -23,6 +23,9 @@ package struct BalancerReport: Sendable, Codable {
     /// The serials of the plans that the host has, and need not be sent.
     package var knownSerials: [String: Int] = [:]
 
+    /// Whether it adds to a listener's statistics.
+    package var hasCounts: Bool { processes.values.contains { $0.traffic.values.contains(where: \.hasCounts) } }
+
     package init(host: String, hasHAProxy: Bool) { (self.host, self.hasHAProxy) = (host, hasHAProxy) }
 }
 

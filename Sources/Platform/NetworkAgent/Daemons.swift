@@ -140,15 +140,27 @@ final class Daemons: Sendable {
         "\(runDirectory)/\(name)\(name == "ovn-controller" ? ".\(id)" : "").ctl"
     }
 
-    /// Kills those of the node's own daemons that hang. The agent then starts them again.
+    /// The process and the control socket of the daemon in use.
+    private func watched(_ name: String) -> (id: pid_t, socket: String)? {
+        if let id = Self.process(in: "\(runDirectory)/\(name).pid") { return (id, controlSocket(of: name, id)) }
+        let isController = name == "ovn-controller"
+        let base = "\(isController ? SystemUnit.controllerDirectory : SystemUnit.switchDirectory)/\(name)"
+        // Without systemd, nothing would start the system's again.
+        guard Self.hostNames.contains(name), isController ? usesSystemController : usesSystemSwitch,
+            SystemUnit.isUnderSystemd, let id = Self.process(in: "\(base).pid"), access("\(base).\(id).ctl", F_OK) == 0
+        else { return nil }
+        return (id, "\(base).\(id).ctl")
+    }
+
+    /// Kills the daemons that hang. The agent or systemd then starts them again.
     func watchdog(logger: Logger) -> Chore {
         let watches = Mutex<[String: HangWatch]>([:])
         return Chore("network-watchdog", everySeconds: 3) { [self] _ in
             // The start of ovs-vswitchd waits for its database, and would keep the agent from restarting that.
             var isDatabaseSilent = false
             for name in Self.centralNames + Self.hostNames.reversed() {
-                let id = Self.process(in: "\(runDirectory)/\(name).pid")
-                let responds = id.map { Self.responds(at: controlSocket(of: name, $0)) } ?? false
+                let daemon = watched(name)
+                let (id, responds) = (daemon?.id, daemon.map { Self.responds(at: $0.socket) } ?? false)
                 let isHung = watches.withLock { $0[name, default: HangWatch()].isHung(id, responds: responds) }
                 if name == "ovsdb-server" { isDatabaseSilent = id != nil && !responds && !isHung }
                 guard isHung, !isDatabaseSilent, let id else { continue }

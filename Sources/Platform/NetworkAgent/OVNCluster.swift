@@ -153,6 +153,8 @@ struct OVNCluster: Sendable {
         try Command.run(
             ["ovsdb-tool", "join-cluster", draft, database.name, raftAddress(database)]
                 + Self.addresses(of: others, port: database.raftPort))
+        // The join may never succeed, if the others have moved too.
+        if hasMoved { try Command.run(["cp", "--backup=numbered", file(database), file(database) + ".moved"]) }
         try replace(file(database), with: draft)
     }
 

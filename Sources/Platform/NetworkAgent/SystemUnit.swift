@@ -11,11 +11,12 @@ struct SystemUnit: Sendable {
     let logDirectory: String
 
     static let switchDirectory = "/run/openvswitch"
+    static let controllerDirectory = "/run/ovn"
     static let openVSwitch = SystemUnit(
         installedUnit: "openvswitch-switch", startedUnit: "openvswitch-switch",
         pidFile: "\(switchDirectory)/ovs-vswitchd.pid", logDirectory: "/var/log/openvswitch")
     static let controller = SystemUnit(
-        installedUnit: "ovn-host", startedUnit: "ovn-controller", pidFile: "/run/ovn/ovn-controller.pid",
+        installedUnit: "ovn-host", startedUnit: "ovn-controller", pidFile: "\(controllerDirectory)/ovn-controller.pid",
         logDirectory: "/var/log/ovn")
 
     var process: pid_t? { Daemons.process(in: pidFile) }
@@ -32,7 +33,7 @@ struct SystemUnit: Sendable {
         if process == nil, isEnabled { try Command.run(line: startCommand) }
     }
 
-    private static var isUnderSystemd: Bool {
+    static var isUnderSystemd: Bool {
         guard access("/run/systemd/system", F_OK) == 0,
             (try? AtomicFile.read("/proc/1/comm", limit: 64)) == Array("systemd\n".utf8)
         else { return false }

@@ -126,7 +126,7 @@ package final class DetachedProxy: Sendable {
             for device in map.devices(of: node.id) { devices[UInt16(truncatingIfNeeded: device.id)] = remote }
         }
         nodes.set(devices)
-        let voters = map.nodes.filter { $0.cloudDatabase != nil }.compactMap { remotes["\($0.host):\($0.storagePort)"] }
+        let voters = map.cloudVoters.compactMap { remotes["\($0.host):\($0.storagePort)"] }
         state.withLock { ($0.remotes, $0.voters) = (remotes, voters) }
         for remote in previous.values { _ = remote.close() }
     }

@@ -45,12 +45,16 @@ package struct VolumeExports: Sendable {
     ///
     /// With an `attachment`, that one is served and nothing is added or removed.
     package func attach(_ reference: String, readOnly: Bool, using attachment: String? = nil) throws -> Export {
-        try database.write { rows in
+        let id = try database.read { rows in
             let found =
                 try Volume.find(reference, in: rows).map { [$0] }
                 ?? Volume.all(where: "name = ?", [.text(reference)], in: rows)
-            guard var volume = found.first else { throw Fault.notFound(Volume.kind, reference) }
+            guard let volume = found.first else { throw Fault.notFound(Volume.kind, reference) }
             guard found.count == 1 else { throw Fault.conflict("Several volumes have that name. Use the id.") }
+            return volume.id
+        }
+        return try database.write(locking: [Volume.lock(id)]) { rows in
+            guard var volume = try Volume.find(id, in: rows) else { throw Fault.notFound(Volume.kind, reference) }
             let disk = try volume.existingDisk()
             guard disk.backend.driver == .store || disk.backend.node == nodeID else {
                 throw Fault.invalid("The volume is a file on another node. Export it there.")
@@ -103,7 +107,7 @@ package struct VolumeExports: Sendable {
 
     /// Removes an attachment that `attach` created, if it still exists.
     package func detach(attachment id: String, from volumeID: String) throws {
-        try database.write { rows in
+        try database.write(locking: [Volume.lock(volumeID)]) { rows in
             guard let attachment = try VolumeAttachment.find(id, in: rows), attachment.isExport,
                 var volume = try Volume.find(volumeID, in: rows)
             else { return }

@@ -53,7 +53,7 @@ struct HostControl: ControlPlane {
             changed["MEMORY_MB"] = .init(total: total, reserved: Host.reservedMemory(of: total))
         }
         if !changed.isEmpty { try context.placement("").ensureProvider(host.id, name: name, totals: changed) }
-        try context.write { change in
+        try context.write(locking: [.host(name)]) { change in
             host = try Host.find(host.id, in: change.rows) ?? host
             host.nodeID = nodeID
             host.ipAddress = ipAddress

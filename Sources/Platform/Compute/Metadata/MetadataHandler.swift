@@ -48,7 +48,7 @@ struct MetadataHandler {
         else {
             return MetadataResponse(status: 400)
         }
-        let changed = try context.write { change in
+        let changed = try context.write(locking: [.server(server.id)]) { change in
             try change.rows.run(
                 "UPDATE server SET posted_password = ? WHERE id = ? AND posted_password IS NULL",
                 [.text(String(decoding: password, as: UTF8.self)), .text(server.id)])

@@ -100,7 +100,7 @@ struct ConsoleHandlers: Sendable {
             throw Fault.conflict("Instance \(server.id) is not running")
         }
         let token = UUIDText.make()
-        try context.write { change in
+        try context.write(locking: [.server(server.id)]) { change in
             let condition = "server_id = ? ORDER BY expires_at DESC"
             let older = try ConsoleToken.all(where: condition, [.text(server.id)], in: change.rows)
             for token in older.dropFirst(ConsoleToken.maxCount - 1) { try token.delete(in: change.rows) }

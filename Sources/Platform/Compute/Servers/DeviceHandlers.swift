@@ -120,7 +120,7 @@ struct DeviceHandlers: Sendable {
         guard try Validation.uuid(request.volumeId, "volumeId") == call["volume"].lowercased() else {
             return try refuseSwap(call)
         }
-        try context.write { change in
+        try context.write(locking: [.server(call["id"])]) { change in
             var server = try call.server(in: change.rows)
             let disk = try disk(of: server, call)
             try server.requireUnlocked(call)

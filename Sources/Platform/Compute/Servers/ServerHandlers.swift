@@ -32,7 +32,7 @@ struct ServerHandlers: Sendable {
 
     private func update(_ call: Call) throws -> Reply {
         let request: ServerFields = try call.request("server", ServerFields.members)
-        return try context.write { change in
+        return try context.write(locking: [.server(call["id"])]) { change in
             var server = try call.server(in: change.rows)
             try server.requireUnlocked(call)
             try request.apply(to: &server, given: call.body["server"], call)
@@ -43,8 +43,9 @@ struct ServerHandlers: Sendable {
 
     func delete(_ call: Call) throws -> Reply {
         var cancelled: [ServerAction] = []
-        try context.operations.begin { rows in
+        try context.operations.begin(locking: [Lock.server(call["id"]).name]) { rows in
             var server = try call.server(in: rows)
+            try rows.lock(Lock.project(server.projectID).name)
             try server.requireUnlocked(call)
             guard server.taskState != .deleting else { return nil }
             cancelled = try ServerAction.all(

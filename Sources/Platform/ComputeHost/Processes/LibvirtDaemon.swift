@@ -78,7 +78,12 @@ struct LibvirtDaemon: Sendable {
     /// Whether a private daemon has died. `connect` starts it again.
     var needsStart: Bool { kind == .own && !(logDaemon.isRunning && mainDaemon.isRunning) }
 
-    var ownProcess: pid_t? { kind == .own ? mainDaemon.id : nil }
+    /// The libvirtd in use, if this node or systemd starts it again after a kill.
+    var restartableProcess: pid_t? {
+        guard kind == .system else { return kind == .own ? mainDaemon.id : nil }
+        guard let id = pid_t(Files.text("/run/libvirtd.pid").filter(\.isNumber)) else { return nil }
+        return Files.text("/proc/\(id)/cgroup").contains("/libvirtd.service") ? id : nil
+    }
 
     /// Gives the system's libvirt a UUID of its own instead of the board's, which some makers give to all their boards.
     /// Returns false if it has one already. Guests keep running.

@@ -15,8 +15,8 @@ struct OVNMembers {
     let retired: [Entity]
     private let members: [Entity]
     private let isClustered: Bool
-    /// Whether all members work.
-    private let isSettled: Bool
+    /// The members that are down, or may still be joining.
+    private let unsettled: [Entity]
     private let controlNodes: Set<String>
     /// Whether a control node could become a member.
     private let hasWaitingControlNode: Bool
@@ -30,8 +30,8 @@ struct OVNMembers {
         let canCluster = present.count >= Self.clusterSize && present.allSatisfy { $0["ovn_servers"] != .null }
         isClustered = canCluster || members.contains { !$0.text("ovn_servers").isEmpty }
         let settled = Moment.text(tx.now - Self.settlingTime)
-        isSettled = members.allSatisfy {
-            Agents.isAlive($0, tx) && !$0.text("ovn_servers").isEmpty && $0.text("updated_at") < settled
+        unsettled = members.filter {
+            !Agents.isAlive($0, tx) || $0.text("ovn_servers").isEmpty || $0.text("updated_at") >= settled
         }
         hasWaitingControlNode = present.contains {
             !$0.flag("is_central") && controlNodes.contains($0.text("node_id")) && $0["ovn_servers"] == ""
@@ -41,11 +41,12 @@ struct OVNMembers {
 
     /// The member that gives its place to the control node that has sent a report.
     func displaced(by report: HostReport) -> Entity? {
-        guard members.count == Self.clusterSize, isSettled, controlNodes.contains(report.nodeID),
+        guard members.count == Self.clusterSize, unsettled.count <= 1, controlNodes.contains(report.nodeID),
             report.ovnServers == "", !report.usesSiteDatabases,
             !members.contains(where: { $0.text("host") == report.host })
         else { return nil }
-        return members.last { !controlNodes.contains($0.text("node_id")) }
+        // The two that stay must work.
+        return (unsettled.isEmpty ? members : unsettled).last { !controlNodes.contains($0.text("node_id")) }
     }
 
     /// Whether the host that has sent a report is to become a member.

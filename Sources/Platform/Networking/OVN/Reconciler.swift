@@ -260,7 +260,11 @@ final class Reconciler {
     private func storeStatuses() throws {
         guard !statuses.isEmpty else { return }
         defer { statuses = [] }
-        try context.database.write { [lease, statuses] rows in
+        // The statuses of anything but ports change rarely, and lock the service.
+        let ports = statuses.filter { $0.owner.unit == .port }.map { SQLValue.text($0.owner.id) }
+        let store = { [lease, statuses] (rows: SQLConnection) throws in
+            let networks = try rows.rows("SELECT network_id FROM port WHERE id IN", among: ports)
+            for id in Set(networks.compactMap { $0.text("network_id") }).sorted() { try rows.lock("network \(id)") }
             try lease.check(in: rows)
             // `pending` is emptied only between turns: an owner in it has changed again, and gets its status later.
             for status in statuses
@@ -268,6 +272,7 @@ final class Reconciler {
                 try rows.run(status.sql, status.values)
             }
         }
+        try ports.count == statuses.count ? context.database.write(locking: [], store) : context.database.write(store)
         for status in statuses where status.owner.unit == .port {
             context.world.signals.raise(Signal(.port, status.owner.id))
         }

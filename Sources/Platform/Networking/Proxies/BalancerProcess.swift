@@ -44,7 +44,7 @@ struct BalancerProcess: Record, Equatable {
 
     /// Writes only if the report has news.
     static func receive(_ report: BalancerReport, _ context: Context) throws -> BalancerAssignments {
-        let (assignments, hasNews) = try context.read { tx in
+        let (assignments, hasNews, hasTraffic) = try context.read { tx in
             let serials = try serials(on: report.host, tx)
             var assignments = serials.mapValues { _ in BalancerAssignment.unchanged }
             for (id, serial) in serials where report.knownSerials[id] != serial {
@@ -55,13 +55,25 @@ struct BalancerProcess: Record, Equatable {
                 } catch  where !(error is SQLFailure) {}
             }
             let outdated = "host = ? AND (has_haproxy IS NULL OR has_haproxy <> \(report.hasHAProxy ? 1 : 0))"
-            let hasNews =
-                try tx.count("agent", outdated, report.host) > 0 || !changes(in: report, among: serials, tx).isEmpty
-                || report.processes.values.contains { $0.traffic.values.contains(where: \.hasCounts) }
-            return (assignments, hasNews)
+            let changed = try changes(in: report, among: serials, tx)
+            let hasNews = try tx.count("agent", outdated, report.host) > 0 || changed.contains { $0.differs(from: $1) }
+            return (assignments, hasNews, !changed.isEmpty || report.hasCounts)
         }
-        if hasNews { try context.write { try store(report, $0) } }
+        guard hasNews || hasTraffic else { return assignments }
+        // Traffic is reported all the time. It must not hold up other writes, or make idle hosts read their plans.
+        try context.write(takesLocks: !hasNews) { tx in
+            try tx.rows.lock("traffic")
+            try store(report, tx)
+            if !hasNews, tx.pending.owners.isEmpty { tx.rows.keepRevision() }
+        }
         return assignments
+    }
+
+    /// In more than its traffic.
+    private func differs(from old: BalancerProcess?) -> Bool {
+        var same = self
+        same.openConnections = old?.openConnections ?? [:]
+        return same != old
     }
 
     private static func store(_ report: BalancerReport, _ tx: Transaction) throws {
@@ -69,9 +81,7 @@ struct BalancerProcess: Record, Equatable {
             "UPDATE agent SET has_haproxy = ? WHERE host = ?", [SQLValue(report.hasHAProxy), .text(report.host)])
         for (new, old) in try changes(in: report, among: serials(on: report.host, tx), tx) {
             try old == nil ? new.insert(in: tx.rows) : new.update(in: tx.rows)
-            var same = new
-            same.openConnections = old?.openConnections ?? [:]
-            if same != old { try tx.markPending(.loadBalancer, [new.loadbalancerID]) }
+            if new.differs(from: old) { try tx.markPending(.loadBalancer, [new.loadbalancerID]) }
         }
         for process in report.processes.values {
             for (listener, traffic) in process.traffic where traffic.hasCounts {
