@@ -211,6 +211,7 @@ extension HTTPConnection {
     /// Tells the handler that its request is over.
     func endRequest(_ reason: DisconnectReason) {
         let ended = handler
+        exchange?.disconnectReason = reason
         releaseExchange()
         ended?.disconnected(reason)
     }

@@ -226,7 +226,11 @@ extension HTTPConnection {
         if let isTrusted = loop.configuration.isTrustedProxy { exchange.forwarding = (head, isTrusted) }
         self.exchange = exchange
         let handler = loop.application.accept(head, exchange: exchange)
-        guard self.exchange === exchange else { return }
+        guard self.exchange === exchange else {
+            // A direct write within `accept` can find the client gone.
+            if let reason = exchange.disconnectReason { handler.disconnected(reason) }
+            return
+        }
         self.handler = handler
         if request.awaitsContinue, !request.isPaused, !response.isStarted { sendContinue() }
     }

@@ -85,6 +85,9 @@ package final class HTTPExchange: @unchecked Sendable {
         active.write(bytes)
     }
 
+    /// Set if the request has ended before its response did.
+    var disconnectReason: DisconnectReason?
+
     /// Sends what was written so far. Returns whether `writeDirectly` can follow.
     package func prepareDirectWrite() -> Bool { active?.prepareDirectWrite() ?? false }
 

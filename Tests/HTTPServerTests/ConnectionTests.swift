@@ -26,6 +26,23 @@ import Testing
         }
     }
 
+    @Test func aHandlerLearnsOfADisconnectDuringAccept() async throws {
+        let (reasons, continuation) = AsyncStream.makeStream(of: DisconnectReason.self)
+        try await TestServer.run { _, exchange in
+            exchange.start(.ok, headers: ResponseHeaders(), contentLength: 10)
+            exchange.writeDirectly(count: 5) { _ in nil }
+            let handler = TestHandler()
+            handler.onDisconnect = { continuation.yield($0) }
+            return handler
+        } _: { server in
+            let client = try server.connect()
+            client.send("GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+            _ = client.receiveAll()
+        }
+        continuation.finish()
+        #expect(await reasons.reduce(0) { count, _ in count + 1 } == 1)
+    }
+
     @Test func answersPipelinedRequestsInOrder() async throws {
         // The first answer is given later: the second request must not be accepted before.
         let held = Mutex<HTTPExchange?>(nil)
