@@ -122,7 +122,10 @@ enum RouterTranslation {
     /// OVN uses the live host with the highest priority.
     private static func gatewayHosts(of gateway: Entity, _ tx: Transaction) throws -> [DesiredRow] {
         let network = try tx.get(Networks.self, gateway.text("network_id"))
-        let hosts = try tx.all(Agents.self, "admin_state_up = 1").filter { Agents.reaches($0, network) }
+        var hosts = try tx.all(Agents.self, "admin_state_up = 1").filter { Agents.reaches($0, network) }
+        // A host without any live tunnel takes itself to be cut off, and stays passive unless no other is listed.
+        let reachable = hosts.filter { $0["unreachable_at"] == .null }
+        if reachable.count == 1, !Agents.isUnplugged(reachable[0], from: network) { hosts = reachable }
         let resting = Set(hosts.filter { $0.flag("is_in_maintenance") }.map { $0.text("chassis") })
         let unplugged = Set(hosts.filter { Agents.isUnplugged($0, from: network) }.map { $0.text("chassis") })
         func order(_ chassis: String) -> (Int, UInt64) {

@@ -54,8 +54,11 @@ final class ProxyHostWatch: Sendable {
     }
 
     private func updateReachability() throws {
-        let watched =
-            "(unreachable_at IS NOT NULL OR host IN (SELECT binding_host_id FROM port WHERE device_owner = ?))"
+        // Of only two hosts, one that is left does not become the routers' gateway by itself.
+        let watched = """
+            (unreachable_at IS NOT NULL OR host IN (SELECT binding_host_id FROM port WHERE device_owner = ?)
+            OR chassis <> '' AND (SELECT count(*) FROM agent WHERE chassis <> '') = 2)
+            """
         let agents = try context.read { try $0.all(Agents.self, watched, DeviceOwner.proxy) }
         let lost = agents.isEmpty ? [] : silent(agents.map { $0.text("node_id") })
         /// The new value of `unreachable_at`. A host that has been silent must also have reported since.
@@ -79,6 +82,7 @@ final class ProxyHostWatch: Sendable {
                     "UPDATE agent SET unreachable_at = ? WHERE id = ?", [SQLValue(json: new), .text(agent.id)])
                 guard (new == .null) != (agent["unreachable_at"] == .null) else { continue }
                 if new == .null { returned.append(agent.text("host")) }
+                try Agents.invalidate(agent, tx)
                 try tx.markPending(.loadBalancer, Array(BalancerProcess.serials(on: agent.text("host"), tx).keys))
             }
             for host in returned { try BalancerProcess.removeSuperseded(on: host, tx) }
