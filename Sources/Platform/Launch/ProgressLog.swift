@@ -16,7 +16,7 @@ package final class ProgressLog {
     }
 
     /// Shows how far a transfer is: in place on a terminal, and otherwise as a line every ten seconds.
-    func transfer(_ bytes: Int64, of total: Int64?) {
+    package func transfer(_ bytes: Int64, of total: Int64?) {
         var line = "  \(bytes >> 20) MiB"
         if let total, total > 0, (0...total).contains(bytes) {
             line += " of \(total >> 20) MiB (\(Int(Double(bytes) / Double(total) * 100))%)"
@@ -24,9 +24,10 @@ package final class ProgressLog {
         show(line)
     }
 
-    func progress(percent: Int) { show("  \(percent)%") }
+    package func progress(percent: Int) { show("  \(percent)%") }
 
-    private func show(_ line: String) {
+    /// Shows a line of progress, which the next one replaces on a terminal. The caller makes it `printable`.
+    package func show(_ line: String) {
         if let lastShown, ContinuousClock.now - lastShown < (isTerminal ? .milliseconds(500) : .seconds(10)) { return }
         lastShown = .now
         put(isTerminal ? Self.eraseLine + line : line + "\n")
