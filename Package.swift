@@ -215,7 +215,10 @@ let package = Package(
             ]),
         target(
             "Launch", "Platform/Launch",
-            ["JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "PlatformKit", "ServiceAPI", "CCrypto"]),
+            [
+                "JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "PlatformKit", "ServiceAPI",
+                "CCrypto", "CSSL", .product(name: "Yams", package: "Yams"),
+            ]),
         .target(
             name: "DashboardAssets", path: "Sources/Platform/DashboardAssets",
             exclude: ["panels", "static", "templates"]),
@@ -248,6 +251,9 @@ let package = Package(
 
         // Floor 4
         target(
+            "ObjectClient", "Operator/ObjectClient",
+            ["LocalNode", "JSON", "Encoding", "Cryptography", "Daemon", "HTTPClient", "S3Protocol", "CKernel", nioCore]),
+        target(
             "OperatorTools", "Operator/Tools",
             [
                 "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Membership",
@@ -268,6 +274,8 @@ let package = Package(
         target(
             "CloudCommands", "Commands/Cloud",
             ["CommandKit", "Setup", "JSON", "Access", "Daemon", "PlatformKit", "ServiceAPI", "Launch", arguments]),
+        target(
+            "ObjectCommands", "Commands/Objects", ["CommandKit", "ObjectClient", "JSON", "Daemon", "Launch", arguments]),
         target(
             "ClusterCommands", "Commands/Cluster",
             [
@@ -296,7 +304,7 @@ let package = Package(
                 "Addressing", "HostNetwork", "Networking", "NetworkAgent", "HAProxy", "KeyManager",
                 "Placement",
                 "Setup", "LocalNode", "OperatorTools", "VolumeExport",
-                "CommandKit", "CloudCommands", "ClusterCommands", "StoreCommands",
+                "CommandKit", "CloudCommands", "ObjectCommands", "ClusterCommands", "StoreCommands",
                 "Compute",
                 "Orchestration",
                 "Metering",
@@ -448,7 +456,7 @@ if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
         "Sources/Platform/", "Sources/Operator/", "Sources/Commands/", "Sources/Main", "Sources/Base/SQL",
         "Sources/Base/Messaging", "Sources/Base/AMQP", "Sources/Base/Addressing", "Tests/", "benchmarks/",
     ]
-    let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups", "VolumeExport"]
+    let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups", "VolumeExport", "ObjectClient"]
     for target in package.targets where target.swiftSettings != nil {
         let isOptimized = dataPaths.contains(target.name) || !unoptimized.contains { target.path?.hasPrefix($0) == true }
         target.swiftSettings = settings + [.unsafeFlags(["-enable-testing", isOptimized ? "-O" : "-Onone"])]

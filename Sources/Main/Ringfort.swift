@@ -4,6 +4,7 @@ import CloudCommands
 import ClusterCommands
 import Daemon
 import Glibc
+import ObjectCommands
 import OperatorTools
 import StorageWire
 import StoreCommands
@@ -19,15 +20,23 @@ struct Ringfort: ParsableCommand {
         commandName: "ringfort",
         abstract: "A distributed object store with the S3 and Swift APIs, and OpenStack services built on it.",
         discussion: """
-            Start a complete store in one process, and use it with any S3 or Swift client:
+            Try a store in a directory, and use it from a second terminal:
 
               ringfort up --data ./data
               . ./data/credentials.env
-              swift upload photos ~/Pictures
-              aws s3 ls s3://photos
+              ringfort bucket create photos
+              ringfort sync ~/Pictures s3://photos
 
-            Add --cloud-port 5000 to also run the OpenStack services and the dashboard, and --hypervisor to run \
-            servers on this machine.
+            Make this machine a cloud, as root, and boot a server:
+
+              ringfort init
+              ringfort launch debian-13
+
+            Use a cloud from another machine:
+
+              ringfort login https://HOST:5000
+              ringfort server list
+              ringfort ls
 
             Use --help with any command for details, and --json for output that scripts can parse. To install shell \
             completion:
@@ -35,14 +44,19 @@ struct Ringfort: ParsableCommand {
               ringfort --generate-completion-script bash > /etc/bash_completion.d/ringfort
             """,
         version: ProgramReport.own.text,
-        subcommands: subcommands)
-
-    private static var subcommands: [any ParsableCommand.Type] {
-        var all: [any ParsableCommand.Type] = [InitCommand.self, UpCommand.self, TokenCommand.self, JoinCommand.self]
-        all += clusterCommands + storeCommands
-        all += [CloudCommand.self, ControlCommand.self, IdentityCommand.self, VolumeCommand.self, HostCommand.self]
-        return all + cloudCommands + [StorageCommand.self, ProxyCommand.self]
-    }
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Setup", subcommands: [InitCommand.self, UpCommand.self, TokenCommand.self, JoinCommand.self]),
+            CommandGroup(name: "Cloud", subcommands: cloudCommands),
+            CommandGroup(name: "Object", subcommands: objectCommands),
+            CommandGroup(name: "Store administration", subcommands: clusterCommands + storeCommands),
+            CommandGroup(
+                name: "Cloud administration",
+                subcommands: [
+                    CloudCommand.self, ControlCommand.self, IdentityCommand.self, VolumeCommand.self, HostCommand.self,
+                ]),
+            CommandGroup(name: "Separate process", subcommands: [StorageCommand.self, ProxyCommand.self]),
+        ])
 
     static func main() {
         CryptographyLibrary.staysUntilTheEnd()

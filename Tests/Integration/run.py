@@ -43,7 +43,7 @@ OTHERS_IN_CI = (
     "test_dashboard_servers", "test_dashboard_tasks", "test_federation", "test_gone_clients", "test_iam_web_identity",
     "test_image_cache", "test_kubernetes", "test_launch", "test_ldap", "test_network_reconciler", "test_options",
     "test_outbound", "test_placement", "test_s3_commands", "test_s3_notifications", "test_settings",
-    "test_stack_servers", "test_stack_types",
+    "test_object_commands", "test_stack_servers", "test_stack_types",
 )  # fmt: skip
 AFTER_MAKE_TEST = GUARDING_DATA + OTHERS_IN_CI
 # They keep every core busy or measure response times.
@@ -84,7 +84,7 @@ PARTS = {
         "test_placement", "test_released", "test_secrets", "test_server", "test_stack", "test_volume",
         "test_ldap",
     ),
-    "s3": ("test_s3", "test_iam"),
+    "s3": ("test_s3", "test_iam", "test_object_"),
     "cluster": (
         "test_admin", "test_audit", "test_clock", "test_cluster", "test_disks", "test_durability", "test_encryption", "test_erasure",
         "test_join", "test_manual", "test_operations", "test_policies", "test_reaper", "test_rebalance",

@@ -114,6 +114,10 @@ class HowToTests(unittest.TestCase):
         self.start()
         self.assertRegex(self.follow("README.md"), r"\d README.md\n")
 
+    def test_object_commands(self):
+        self.start()
+        self.assertIn("hello\n", self.follow("Documentation/object-commands.md"))
+
     def test_quick_start(self):
         printed = self.follow("Documentation/quick-start.md")
         self.assertEqual(printed.count("meow\n"), 2, printed)

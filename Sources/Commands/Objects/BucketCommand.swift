@@ -1,0 +1,128 @@
+import ArgumentParser
+import JSON
+import ObjectClient
+
+/// `ringfort bucket`
+struct BucketCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "bucket", abstract: "Create, delete, configure and rewind buckets.",
+        discussion: "`ringfort ls` lists them.",
+        subcommands: [Create.self, Delete.self, Show.self, Change.self, Rewind.self])
+
+    struct Create: EndpointCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create a bucket.", discussion: "Example: ringfort bucket create photos --versioning on")
+
+        @Argument(help: "The bucket's name.", transform: bucket(named:)) var name: S3Location
+        @OptionGroup var settings: BucketOptions
+        @OptionGroup var access: EndpointOptions
+
+        func run(_ client: S3Client) throws {
+            let bucket = Bucket(name, client)
+            let quota = try settings.quotaAccess(to: bucket)
+            try bucket.create()
+            do { try settings.apply(to: bucket, quota) } catch {
+                throw CommandError("the bucket \(bucket.name) was created, but not configured: \(error)")
+            }
+            access.show(.fields(["name": .string(bucket.name)]), or: "Created the bucket \(bucket.name).")
+        }
+    }
+
+    struct Delete: EndpointCommand {
+        static let configuration = CommandConfiguration(abstract: "Delete an empty bucket.")
+
+        @Argument(help: "The bucket's name.", completion: .buckets, transform: bucket(named:)) var name: S3Location
+        @OptionGroup var access: EndpointOptions
+
+        func run(_ client: S3Client) throws {
+            try Bucket(name, client).delete()
+            access.show(.fields(["name": .string(name.bucket)]), or: "Deleted the bucket \(name.bucket).")
+        }
+    }
+
+    struct Show: EndpointCommand {
+        static let configuration = CommandConfiguration(abstract: "Show a bucket's settings.")
+
+        @Argument(help: "The bucket's name.", completion: .buckets, transform: bucket(named:)) var name: S3Location
+        @OptionGroup var access: EndpointOptions
+
+        func run(_ client: S3Client) throws { try show(Bucket(name, client), json: access.json) }
+    }
+
+    struct Change: EndpointCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "set", abstract: "Change a bucket's versioning, quotas or public reading.",
+            discussion: "Example: ringfort bucket set photos --quota 10GiB --public on")
+
+        @Argument(help: "The bucket's name.", completion: .buckets, transform: bucket(named:)) var name: S3Location
+        @OptionGroup var settings: BucketOptions
+        @OptionGroup var access: EndpointOptions
+
+        func validate() throws {
+            guard !settings.isEmpty else {
+                throw ValidationError("Give --versioning, --public, --quota or --max-objects.")
+            }
+        }
+
+        func run(_ client: S3Client) throws {
+            let bucket = Bucket(name, client)
+            try settings.apply(to: bucket, settings.quotaAccess(to: bucket))
+            try show(bucket, json: access.json)
+        }
+    }
+
+    struct Rewind: EndpointCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Take a versioned bucket back to an earlier time.",
+            discussion: """
+                It only adds versions and delete markers, so another rewind can undo it.
+
+                  ringfort bucket rewind photos --to '10m ago' --dry-run
+                """)
+
+        @Argument(help: "The bucket's name, or BUCKET/FOLDER.", completion: .buckets, transform: location(named:))
+        var name: S3Location
+        @Option(help: ArgumentHelp(TimeOption.examples, valueName: "time"), transform: ObjectTime.init(parsing:))
+        var to: ObjectTime
+        @OptionGroup var plan: PlanOptions
+        @OptionGroup var access: EndpointOptions
+
+        func run(_ client: S3Client) throws {
+            try plan.run(client, json: access.json) { try .rewind(name, to: to, $0) }
+        }
+    }
+
+    private static func location(named text: String) throws -> S3Location {
+        try S3Location(parsing: S3Location.hasScheme(text) ? text : S3Location.scheme + text)
+    }
+
+    private static func bucket(named text: String) throws -> S3Location {
+        let location = try location(named: text)
+        guard location.key.isEmpty else { throw ValidationError("expected a bucket's name, without a key") }
+        return location
+    }
+
+    /// Leaves out what these keys or this endpoint cannot tell.
+    private static func show(_ bucket: Bucket, json: Bool) throws {
+        let versioning = try bucket.versioning().rawValue
+        var rows: [(label: String, text: String, member: JSONMember)] = [
+            ("Name", bucket.name, JSONMember("name", .string(bucket.name))),
+            ("Versioning", versioning, JSONMember("versioning", .string(versioning))),
+        ]
+        func add(_ label: String, _ field: String, _ number: Int?, isSize: Bool) {
+            let text = number.map { isSize ? readableSize(Int64($0)) : String($0) } ?? "none"
+            rows.append((label, text, JSONMember(field, number.map(JSONValue.integer) ?? .null)))
+        }
+        if let isPublic = try bucket.isPublic() {
+            rows.append(("Public", isPublic ? "on" : "off", JSONMember("public", .bool(isPublic))))
+        }
+        if let usage = try BucketQuota(of: bucket)?.usage() {
+            add("Size", "bytes", usage.bytes, isSize: true)
+            add("Quota", "quota", usage.maxBytes, isSize: true)
+            add("Objects", "objects", usage.objects, isSize: false)
+            add("Max objects", "max_objects", usage.maxObjects, isSize: false)
+        }
+        if json { return print(JSONValue.object(rows.map(\.member)).text) }
+        for row in rows { print(row.label.padded(13) + row.text.escapedForTerminal) }
+    }
+}

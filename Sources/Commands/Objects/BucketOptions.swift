@@ -1,0 +1,62 @@
+import ArgumentParser
+import Daemon
+import ObjectClient
+
+/// The settings of `bucket create` and `bucket set`.
+struct BucketOptions: ParsableArguments {
+    enum Switch: String, CaseIterable, ExpressibleByArgument {
+        case on, off
+    }
+
+    /// A number, or `none`.
+    struct Limit {
+        let value: Int64?
+
+        init(_ text: String, expected: String, parse: (String) -> Int64?) throws {
+            value = parse(text)
+            guard value.map({ $0 >= 0 }) ?? (text == "none") else {
+                throw ValidationError("expected none, or \(expected)")
+            }
+        }
+    }
+
+    @Option(help: ArgumentHelp("Keep old versions. Turning it off keeps those that exist.", valueName: "state"))
+    var versioning: Switch?
+
+    @Option(
+        name: .customLong("public"),
+        help: ArgumentHelp("Let anyone download objects, but not list them.", valueName: "state"))
+    var publicReading: Switch?
+
+    @Option(
+        help: ArgumentHelp("The maximum total size, or none. Only on Ringfort.", valueName: "size"),
+        transform: { text in
+            try Limit(text, expected: "a size such as \(Quantities.sizeExamples)") { Quantities.bytes($0) }
+        })
+    var quota: Limit?
+
+    @Option(
+        help: ArgumentHelp("The maximum number of objects, or none. Only on Ringfort.", valueName: "count"),
+        transform: { text in try Limit(text, expected: "a whole number") { Int64($0) } })
+    var maxObjects: Limit?
+
+    var isEmpty: Bool { versioning == nil && publicReading == nil && quota == nil && maxObjects == nil }
+
+    /// `nil` if no quota changes. Call it first, so that missing access fails before anything has changed.
+    func quotaAccess(to bucket: Bucket) throws -> BucketQuota? {
+        guard quota != nil || maxObjects != nil else { return nil }
+        guard let access = try BucketQuota(of: bucket) else {
+            throw CommandError(
+                "S3 has no quotas, so they need Ringfort's Swift API: pass --data DIR, or load a credentials.env. "
+                    + "A Swift client can also set them: swift post BUCKET -m quota-bytes:BYTES")
+        }
+        return access
+    }
+
+    func apply(to bucket: Bucket, _ access: BucketQuota?) throws {
+        if let quota { try access?.set(.bytes, to: quota.value) }
+        if let maxObjects { try access?.set(.objects, to: maxObjects.value) }
+        if let versioning { try bucket.setVersioning(versioning == .on) }
+        if let publicReading { try bucket.setPublic(publicReading == .on) }
+    }
+}

@@ -1,0 +1,30 @@
+package import ArgumentParser
+import Daemon
+import Glibc
+import ObjectClient
+
+/// The commands that work on any S3 endpoint, in the order of `ringfort --help`.
+package var objectCommands: [any ParsableCommand.Type] {
+    [
+        ListCommand.self, CopyCommand.self, SyncCommand.self, RemoveCommand.self, CatCommand.self, UsageCommand.self,
+        ShareCommand.self, BucketCommand.self,
+    ]
+}
+
+/// A command that talks to an S3 endpoint.
+protocol EndpointCommand: ParsableCommand {
+    var access: EndpointOptions { get }
+
+    func run(_ client: S3Client) throws
+}
+
+extension EndpointCommand {
+    /// Errors can hold names and messages from the endpoint.
+    func run() throws {
+        do { try run(S3Client(access.resolve())) } catch  where !(error is ExitCode) {
+            Terminal.flush()
+            throw CommandError("\(error)".escapedForTerminal)
+        }
+        try FileError.check("write", "standard output") { fflush(nil) }
+    }
+}

@@ -1,0 +1,80 @@
+import ArgumentParser
+import JSON
+import ObjectClient
+
+/// Options of the commands that change many objects.
+struct PlanOptions: ParsableArguments {
+    @Flag(name: [.customShort("n"), .long], help: "List the changes without making them.") var dryRun = false
+    @Flag(name: .shortAndLong, help: "Print only warnings and errors.") var quiet = false
+    @Option(help: ArgumentHelp("The maximum number of requests at a time.", valueName: "count"))
+    var parallel = TransferSettings().parallelism
+
+    func validate() throws {
+        guard TransferSettings.parallelisms.contains(parallel) else {
+            throw ValidationError("--parallel must be from 1 to \(TransferSettings.parallelisms.upperBound).")
+        }
+    }
+
+    /// Makes a plan, carries it out and prints the result.
+    func run(
+        _ client: S3Client, settings: TransferSettings = TransferSettings(), json: Bool,
+        plan: (TransferContext) throws -> Plan
+    ) throws {
+        var settings = settings
+        settings.parallelism = parallel
+        let progress = TransferProgress(showsProgress: !quiet, listsChanges: !quiet && !json)
+        let context = TransferContext(client, settings: settings, progress: progress)
+        let run = PlanRun(try plan(context), context)
+        let report = dryRun ? run.rehearse() : try run.run()
+        if json {
+            print(report.json.text)
+        } else if !quiet || !report.isSuccess {
+            print(report.summary)
+        }
+        if !report.isSuccess { throw ExitCode.failure }
+    }
+}
+
+/// Options of `cp` and `sync`.
+struct TransferOptions: ParsableArguments {
+    @Option(
+        help: ArgumentHelp("Transfer larger objects in parts of this size. (default: 16MiB)", valueName: "size"),
+        transform: OptionValues.size)
+    var partSize: Int64?
+
+    @Option(help: ArgumentHelp("The type of uploaded files. (default: by their extensions)", valueName: "type"))
+    var contentType: String?
+
+    @Flag(help: noVerifyHelp) var noVerify = false
+
+    static var noVerifyHelp: ArgumentHelp { "Accept a download that does not match its checksum or ETag." }
+
+    func validate() throws {
+        guard partSize.map(TransferSettings.partSizes.contains) != false else {
+            throw ValidationError("--part-size must be from 5MiB to 5GiB.")
+        }
+        guard let contentType else { return }
+        guard contentType.contains("/"), contentType.utf8.allSatisfy({ 32..<127 ~= $0 }) else {
+            throw ValidationError("--content-type must be a media type, such as text/plain.")
+        }
+    }
+
+    /// Refuses a direction that is not supported, or in which an option would be ignored.
+    func validate(from source: Place, to target: Place, readsVersion: Bool) throws {
+        if case .standardStream = target { throw ValidationError("Use `ringfort cat` to write to standard output.") }
+        guard source.location == nil else {
+            guard contentType == nil else { throw ValidationError("--content-type applies only to uploads.") }
+            return
+        }
+        guard target.location != nil else { throw ValidationError("The source or the target must begin with s3://.") }
+        guard !readsVersion else { throw ValidationError("Only a source that begins with s3:// has earlier versions.") }
+    }
+
+    var settings: TransferSettings {
+        var settings = TransferSettings()
+        settings.partSize = partSize
+        settings.contentType = contentType.map { $0[...].withoutSpaces }
+        settings.verifiesDownloads = !noVerify
+        return settings
+    }
+}

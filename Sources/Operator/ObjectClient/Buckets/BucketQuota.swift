@@ -1,0 +1,62 @@
+import HTTPClient
+import LocalNode
+
+/// A bucket's quotas and usage. S3 has no requests for them, so this uses the Swift API of the same endpoint.
+package struct BucketQuota {
+    /// What a quota counts.
+    package enum Measure: String {
+        case bytes = "Bytes"
+        case objects = "Count"
+
+        fileprivate var header: String { "X-Container-Meta-Quota-" + rawValue }
+    }
+
+    /// The quotas are `nil` where there is none.
+    package struct Usage {
+        package let bytes, objects, maxBytes, maxObjects: Int?
+    }
+
+    private let client: S3Client
+    private let url: String
+    private let token: String
+
+    /// Signs in. `nil` if the keys are not also a Swift user's.
+    package init?(of bucket: Bucket) throws {
+        let endpoint = bucket.client.endpoint
+        guard let authURL = endpoint.swiftAuthURL else { return nil }
+        let keys = [HTTPField("X-Auth-User", endpoint.accessKey), HTTPField("X-Auth-Key", endpoint.secretKey)]
+        let response = try Self.send(HTTPClientRequest("GET", authURL, headers: keys), bucket.client)
+        guard let token = response.header("X-Auth-Token"),
+            let account = response.header("X-Storage-Url").flatMap({ HTTPURL($0) })
+        else { throw CommandError("the Swift sign-in at \(authURL) returned no token") }
+        client = bucket.client
+        url = endpoint.scheme + endpoint.url.authority + account.path + bucket.location.path
+        self.token = token
+    }
+
+    /// `nil` for a bucket of another account.
+    package func usage() throws -> Usage? {
+        guard let response = try S3Failure.ignoring(403, 404, in: { try send("HEAD", []) }) else { return nil }
+        func number(_ name: String) -> Int? { response.header(name).flatMap { Int($0) } }
+        return Usage(
+            bytes: number("X-Container-Bytes-Used"), objects: number("X-Container-Object-Count"),
+            maxBytes: number(Measure.bytes.header), maxObjects: number(Measure.objects.header))
+    }
+
+    /// Sets a quota, or removes it for `nil`.
+    package func set(_ measure: Measure, to limit: Int64?) throws {
+        _ = try send("POST", [(measure.header, limit.map { String($0) } ?? "")])
+    }
+
+    private func send(_ method: String, _ headers: [(name: String, value: String)]) throws -> HTTPClientResponse {
+        try Self.send(HTTPClientRequest(method, url: url, headers: headers + [("X-Auth-Token", token)]), client)
+    }
+
+    private static func send(_ request: HTTPClientRequest, _ client: S3Client) throws -> HTTPClientResponse {
+        try client.retrying {
+            let response = try client.http.send(request)
+            guard response.isSuccess else { throw S3Failure(response, signedFor: client.endpoint.region) }
+            return response
+        }
+    }
+}

@@ -1,0 +1,92 @@
+import Cryptography
+import Encoding
+import HTTPClient
+import LocalNode
+import S3Protocol
+
+/// An S3 endpoint and the keys for it.
+package struct S3Endpoint: Sendable {
+    let url: HTTPURL
+    let accessKey: String
+    let secretKey: String
+    let sessionToken: String?
+    let region: String
+    let caFile: String?
+    let maxAttempts: Int
+    /// False for endpoints that refuse `x-amz-checksum-*`. Uploads then carry only `Content-MD5`.
+    let acceptsChecksums: Bool
+    /// Where the keys are also a Swift user and password. Always on this endpoint.
+    let swiftAuthURL: HTTPURL?
+    private let isVirtualHosted: Bool
+
+    /// Signature Version 4 allows a week at most.
+    package static let linkLifetimes = 1...604_800
+    static let defaultRegion = "us-east-1"
+
+    /// Throws if the URL or a key is missing: there is no default for either.
+    package init(_ settings: EndpointSettings) throws {
+        guard let text = settings.url else {
+            throw CommandError(
+                "no S3 endpoint. Run `ringfort login URL`, pass --data DIR or --endpoint URL, set AWS_ENDPOINT_URL, "
+                    + "or add endpoint_url to the AWS profile.")
+        }
+        guard let url = HTTPURL(text), url.query == nil, url.path == "/" else {
+            throw CommandError("the endpoint must be an http or https URL without credentials, a path or a query")
+        }
+        guard let accessKey = settings.accessKey, let secretKey = settings.secretKey else {
+            throw CommandError(
+                "no keys for \(url.authority). Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a profile "
+                    + "with aws_access_key_id and aws_secret_access_key.")
+        }
+        guard let maxAttempts = Int(settings.maxAttempts ?? "8"), (1...100).contains(maxAttempts) else {
+            throw CommandError("AWS_MAX_ATTEMPTS, or the profile's max_attempts, must be a number from 1 to 100")
+        }
+        region = settings.region ?? Self.defaultRegion
+        guard region.utf8.allSatisfy({ $0.isLetterOrDigit || "._-".utf8.contains($0) }) else {
+            throw CommandError("a region's name has only letters, digits, dots, dashes and underscores")
+        }
+        self.url = url
+        self.accessKey = accessKey
+        self.secretKey = secretKey
+        self.maxAttempts = maxAttempts
+        sessionToken = settings.sessionToken
+        caFile = settings.caFile
+        acceptsChecksums = settings.checksumCalculation?.lowercased() != "when_required"
+        isVirtualHosted = settings.addressingStyle?.lowercased() == "virtual"
+        let authURL = settings.swiftAuthURL.flatMap { HTTPURL($0) }
+        swiftAuthURL = authURL?.description.hasPrefix(url.description) == true ? authURL : nil
+    }
+
+    var scheme: String { url.isTLS ? "https://" : "http://" }
+
+    /// The host and encoded path of a bucket or object, or of the service for `nil`.
+    func address(of location: S3Location?) -> (host: String, path: String) {
+        guard let location else { return (url.authority, "/") }
+        guard isVirtualHosted, location.bucket.utf8.allSatisfy({ $0.isLetterOrDigit || $0 == UInt8(ascii: "-") }) else {
+            return (url.authority, location.path)
+        }
+        return (location.bucket + "." + url.authority, "/" + location.key.encodedPath)
+    }
+
+    /// A presigned URL with which anyone can download the object for `lifetime` seconds.
+    package func link(to object: ObjectEntry, lifetime: Int) -> (url: String, expires: ObjectTime) {
+        let now = ObjectTime.now
+        let time = now.description.filter { $0 != "-" && $0 != ":" }
+        let scope = [String(time.prefix(8)), region, "s3", "aws4_request"]
+        var request = S3Request("GET", object)
+        request.query["X-Amz-Algorithm"] = "AWS4-HMAC-SHA256"
+        request.query["X-Amz-Credential"] = ([accessKey] + scope).joined(separator: "/")
+        request.query["X-Amz-Date"] = time
+        request.query["X-Amz-Expires"] = String(lifetime)
+        request.query["X-Amz-Security-Token"] = sessionToken
+        request.query["X-Amz-SignedHeaders"] = "host"
+        let (host, path) = address(of: object.location)
+        let canonical = "GET\n\(path)\n\(request.encodedQuery)\nhost:\(host)\n\nhost\nUNSIGNED-PAYLOAD"
+        let signed = "AWS4-HMAC-SHA256\n\(time)\n\(scope.joined(separator: "/"))\n\(Checksum.sha256Hex(canonical))"
+        let signature = (scope + [signed]).reduce(Array("AWS4\(secretKey)".utf8)) { key, message in
+            KeyedDigest.sha256.code(of: Array(message.utf8), key: key)
+        }
+        let url = "\(scheme)\(host)\(path)?\(request.encodedQuery)&X-Amz-Signature=\(ByteText.hex(signature).text)"
+        return (url, ObjectTime(seconds: now.seconds + Int64(lifetime)))
+    }
+}

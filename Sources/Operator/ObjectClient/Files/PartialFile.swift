@@ -1,0 +1,63 @@
+import Daemon
+import Glibc
+import LocalNode
+import S3Protocol
+
+/// A download in progress, under a hidden name beside its target. The next attempt finds it under the same name.
+struct PartialFile: Sendable {
+    let file: OpenFile
+    /// Whether an earlier attempt left it behind.
+    let isResumed: Bool
+    private let folder: OpenFile
+    private let name: String
+    private let target: LocalPath
+    /// Those of the file that it replaces.
+    private let permissions: mode_t?
+
+    private static let prefix = ".ringfort-partial-"
+    private static let hashLength = 24
+
+    static func isName(_ name: String) -> Bool {
+        name.utf8.count == prefix.utf8.count + hashLength && name.hasPrefix(prefix)
+    }
+
+    init(for target: LocalPath) throws {
+        let folder = try target.openParent(creating: true)
+        let name = Self.prefix + Checksum.sha256Hex(target.fileName).prefix(Self.hashLength)
+        let existing = try folder.status(of: target.fileName)
+        guard existing?.isFile != false else { throw CommandError("\(target) exists and is not a regular file") }
+        permissions = existing.map { $0.mode & 0o777 }
+        let created = try? OpenFile(
+            name, in: folder, flags: O_RDWR | O_CREAT | O_EXCL, mode: existing == nil ? 0o666 : 0o600)
+        file = try created ?? OpenFile(name, in: folder, flags: O_RDWR | O_CREAT | O_NOFOLLOW, mode: 0o600)
+        isResumed = created == nil
+        let status = try file.status()
+        // The holder of the lock may have renamed the file since it was opened here.
+        guard file.lock(), try folder.status(of: name)?.inode == status.inode else {
+            throw CommandError("another process is downloading to \(target)")
+        }
+        guard !isResumed || (status.isFile && status.isExclusive) else {
+            throw CommandError("\(file.path) is not a download of this user; remove it")
+        }
+        self.folder = folder
+        self.name = name
+        self.target = target
+    }
+
+    /// Gives the file its final name.
+    func publish(modified: ObjectTime?) throws {
+        // Network file systems report failed writes on close. Closing a duplicate keeps the lock.
+        try FileError.check("write", file.path) { close(dup(file.descriptor)) }
+        // Some file systems have no permissions or times to set.
+        if let permissions { fchmod(file.descriptor, permissions) }
+        if let modified {
+            let time = timespec(tv_sec: Int(modified.seconds), tv_nsec: 0)
+            futimens(file.descriptor, [time, time])
+        }
+        try FileError.check("rename", target.description) {
+            renameat(folder.descriptor, name, folder.descriptor, target.fileName)
+        }
+    }
+
+    func discard() { unlinkat(folder.descriptor, name, 0) }
+}

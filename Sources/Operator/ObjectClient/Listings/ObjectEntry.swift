@@ -1,0 +1,52 @@
+import HTTPClient
+
+/// A row of a listing.
+package struct ObjectEntry: Sendable {
+    /// The raw values appear in JSON output.
+    package enum Kind: String, Sendable {
+        case object, folder, bucket
+        case deleteMarker = "delete_marker"
+    }
+
+    package let location: S3Location
+    package var kind = Kind.object
+    package var size: Int64 = 0
+    package var modified: ObjectTime?
+    /// Without quotation marks.
+    package var etag: String?
+    /// `nil` stands for whichever version is current.
+    package var versionID: String?
+    package var isLatest = true
+
+    /// 1 PiB, far above S3's limit, so that offsets cannot overflow.
+    private static let maxSize: Int64 = 1 << 50
+
+    /// A header that makes a request fail if the object has been replaced.
+    func condition(_ name: String) -> [HTTPField] { etag.map { [HTTPField(name, "\"\($0)\"")] } ?? [] }
+
+    static func unquoted(_ etag: String) -> String { etag.utf8.filter { $0 != UInt8(ascii: "\"") }.text }
+
+    static func size(_ text: String) throws -> Int64 {
+        guard let size = Int64(text), (0...maxSize).contains(size) else {
+            throw S3Failure.malformed("an object has an impossible size")
+        }
+        return size
+    }
+}
+
+/// The versions and delete markers of one key, in the endpoint's order: the newest first.
+struct ObjectHistory: Sendable {
+    var entries: [ObjectEntry] = []
+
+    /// `nil` if the object is deleted.
+    var current: ObjectEntry? { entries.first { $0.isLatest && $0.kind == .object } }
+
+    /// `nil` if the object was deleted then, or not yet written.
+    func version(at time: ObjectTime) -> ObjectEntry? {
+        let earlier = entries.filter { entry in entry.modified.map { $0 <= time } == true }
+        // Some endpoints list delete markers apart from versions, so the order only breaks ties.
+        let newest = earlier.compactMap(\.modified).max()
+        let found = earlier.first(where: \.isLatest) ?? earlier.first { $0.modified == newest }
+        return found?.kind == .object ? found : nil
+    }
+}

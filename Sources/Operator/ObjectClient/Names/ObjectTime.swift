@@ -1,0 +1,45 @@
+import Daemon
+import Encoding
+import LocalNode
+import S3Protocol
+
+/// A time in whole seconds, which is all that S3 promises.
+package struct ObjectTime: Comparable, Sendable, CustomStringConvertible {
+    /// Since 1970.
+    let seconds: Int64
+
+    /// How far an endpoint's clock may be ahead before S3 refuses our signatures.
+    private static let maxClockSkew: Int64 = 900
+
+    static var now: ObjectTime { ObjectTime(seconds: WallClock.system.seconds) }
+
+    init(seconds: Int64) { self.seconds = seconds }
+
+    /// Parses a past time: `2030-01-31T14:05:00Z`, a day in UTC, or `10m ago`.
+    package init(parsing text: String) throws {
+        if text.hasSuffix(" ago"), let age = Quantities.wholeSeconds(String(text.dropLast(4))) {
+            seconds = Self.now.seconds - age
+        } else if let parsed = Moment.seconds(text.utf8.map { $0 == UInt8(ascii: " ") ? UInt8(ascii: "T") : $0 }) {
+            seconds = parsed
+        } else {
+            throw CommandError("expected a time with its zone, such as 2030-01-31T14:05:00Z, or one such as '10m ago'")
+        }
+        guard seconds <= Self.now.seconds + Self.maxClockSkew else { throw CommandError("this time is in the future") }
+    }
+
+    /// Rounds a listing's time up, so that a version never counts as older than it is.
+    init?(listed text: [UInt8]) {
+        guard let whole = Moment.seconds(text) else { return nil }
+        let fraction = text.drop { $0 != UInt8(ascii: ".") }.dropFirst().prefix { $0 &- 48 < 10 }
+        seconds = whole + (fraction.contains { $0 != UInt8(ascii: "0") } ? 1 : 0)
+    }
+
+    package var description: String {
+        func padded(_ number: Int) -> String { number < 10 ? "0\(number)" : "\(number)" }
+        let date = CivilDate(epochSeconds: seconds)
+        let day = "\(date.year)-\(padded(date.month))-\(padded(date.day))"
+        return "\(day)T\(padded(date.hour)):\(padded(date.minute)):\(padded(date.second))Z"
+    }
+
+    package static func < (left: ObjectTime, right: ObjectTime) -> Bool { left.seconds < right.seconds }
+}

@@ -1,0 +1,56 @@
+package import JSON
+
+/// What came of a plan.
+package struct PlanReport: Sendable {
+    let plan: Plan
+    var isDryRun = false
+    /// By their indexes in the plan.
+    var copied: [(index: Int, size: Int64)] = []
+    var removed: [Int] = []
+    var failures: [Failure] = []
+
+    package var isSuccess: Bool { failures.isEmpty }
+
+    private var bytes: Int64 { copied.reduce(0) { $0 &+ $1.size } }
+
+    /// One line for people.
+    package var summary: String {
+        let counts = [
+            (copied.count, "\(isDryRun ? "to copy" : "copied") (\(readableSize(bytes)))"),
+            (removed.count, isDryRun ? "to remove" : "removed"), (plan.unchangedCount, "unchanged"),
+            (plan.skipped.count, "skipped"), (plan.copies.count + plan.failures.count - copied.count, "not copied"),
+            (plan.removals.count - removed.count, "not removed"),
+        ]
+        let text = counts.filter { count, _ in count > 0 }.map { count, what in "\(count) \(what)" }
+        return (isDryRun ? "Dry run: " : "") + (text.isEmpty ? "Nothing to do" : text.joined(separator: ", ")) + "."
+    }
+
+    package var json: JSONValue {
+        let copies = copied.sorted { $0.index < $1.index }.map { index, size in
+            let copy = plan.copies[index]
+            return JSONValue.fields([
+                "source": .string(copy.sourceName), "target": .string(copy.targetName), "size": .integer(Int(size)),
+                "version_id": copy.source?.object?.versionID.map(JSONValue.string),
+            ])
+        }
+        let removals = removed.sorted().map { index in
+            let item = plan.removals[index]
+            return JSONValue.fields([
+                "target": .string(item.description), "version_id": item.object?.versionID.map(JSONValue.string),
+            ])
+        }
+        return .fields([
+            "dry_run": .bool(isDryRun), "copied": .array(copies), "bytes": .integer(Int(bytes)),
+            "removed": .array(removals), "unchanged": .integer(plan.unchangedCount),
+            "skipped": .array(plan.skipped.map { .string($0.description) }),
+            "failed": .array(failures.map { .fields(["name": .string($0.name), "error": .string($0.reason)]) }),
+        ])
+    }
+}
+
+extension JSONValue {
+    /// An object with those of the fields that have a value.
+    package static func fields(_ fields: KeyValuePairs<String, JSONValue?>) -> JSONValue {
+        .object(fields.compactMap { name, value in value.map { JSONMember(name, $0) } })
+    }
+}

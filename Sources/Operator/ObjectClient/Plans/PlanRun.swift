@@ -1,0 +1,114 @@
+import HTTPClient
+import LocalNode
+import Synchronization
+
+/// Carries out a plan: first the copies, and the removals only if every copy has succeeded.
+package final class PlanRun: Sendable {
+    private let plan: Plan
+    private let context: TransferContext
+    private let report: Mutex<PlanReport>
+    private let failuresInARow = Atomic(0)
+
+    /// After this many, the cause is not in single files, and the rest is not attempted.
+    private static let maxFailuresInARow = 20
+
+    package init(_ plan: Plan, _ context: TransferContext) {
+        self.plan = plan
+        self.context = context
+        report = Mutex(PlanReport(plan: plan))
+    }
+
+    /// Lists the changes without making them.
+    package func rehearse() -> PlanReport {
+        reportProblems()
+        var result = report.withLock { $0 }
+        result.isDryRun = true
+        result.copied = plan.copies.enumerated().map { ($0.offset, $0.element.size) }
+        result.removed = plan.failures.isEmpty ? Array(plan.removals.indices) : []
+        for copy in plan.copies { context.progress.list("would " + copy.label) }
+        for index in result.removed { context.progress.list("would remove " + plan.removals[index].label) }
+        return result
+    }
+
+    /// Failures of single files are in the report, and do not throw.
+    package func run() throws -> PlanReport {
+        defer { context.progress.end() }
+        reportProblems()
+        context.progress.begin(count: plan.copies.count, bytes: plan.copies.reduce(0) { $0 &+ $1.size })
+        _ = try context.threads.map(count: plan.copies.count) { [self] index in
+            let copy = plan.copies[index]
+            guard let size = attempt(copy.sourceName, { try copy.run(context) }) else { return }
+            report.withLock { $0.copied.append((index, size)) }
+            context.progress.list(copy.label)
+            context.progress.advance(count: 1)
+        }
+        if report.withLock({ $0.failures.isEmpty }) { try removeAll() }
+        return report.withLock { $0 }
+    }
+
+    private func reportProblems() {
+        for path in plan.skipped { context.progress.note("Skipped \(path): not a regular file or folder") }
+        for failure in plan.failures { record(failure) }
+    }
+
+    private func removeAll() throws {
+        context.progress.begin(count: plan.removals.count)
+        for item in plan.removals { context.progress.list("remove " + item.label) }
+        Terminal.flush()
+        let batches = removalBatches()
+        _ = try context.threads.map(count: batches.count, width: 4) { [self] in remove(batches[$0]) }
+    }
+
+    /// Runs of removals that fit one request.
+    private func removalBatches() -> [Range<Int>] {
+        var batches: [Range<Int>] = []
+        var rest = plan.removals[...]
+        while let first = rest.first {
+            let batch = rest.prefix(S3Client.maxDeletionsPerRequest)
+                .prefix { $0.object?.location.bucket == first.object?.location.bucket }
+            batches.append(batch.indices)
+            rest = rest.dropFirst(batch.count)
+        }
+        return batches
+    }
+
+    private func remove(_ batch: Range<Int>) {
+        let objects = plan.removals[batch].compactMap(\.object)
+        let name = "\(plan.removals[batch.lowerBound]) and \(batch.count - 1) more"
+        guard let remaining = attempt(name, { try context.client.deleteTogether(objects) }) else { return }
+        for index in batch {
+            let item = plan.removals[index]
+            let isRemoved = item.object.map { !remaining.contains($0.location.key) } == true
+            guard isRemoved || attempt(item.label, { try removeAlone(item) }) != nil else { continue }
+            report.withLock { $0.removed.append(index) }
+            context.progress.advance(count: 1)
+        }
+    }
+
+    private func removeAlone(_ item: Item) throws {
+        switch item {
+        case .file(let file): try file.remove()
+        case .object(let object): try context.client.send(S3Request("DELETE", object))
+        }
+    }
+
+    /// `nil` if it failed, or if the run has given up.
+    private func attempt<Value>(_ name: @autoclosure () -> String, _ body: () throws -> Value) -> Value? {
+        guard failuresInARow.load(ordering: .relaxed) < Self.maxFailuresInARow else { return nil }
+        do {
+            let value = try body()
+            failuresInARow.store(0, ordering: .relaxed)
+            return value
+        } catch {
+            // Files that cannot be read or written fail at once, and must not keep the others from being copied.
+            if error is S3Failure || error is HTTPClientError { failuresInARow.add(1, ordering: .relaxed) }
+            record(Failure(name: name(), reason: "\(error)"))
+            return nil
+        }
+    }
+
+    private func record(_ failure: Failure) {
+        report.withLock { $0.failures.append(failure) }
+        context.progress.note("Error: \(failure.name): \(failure.reason)")
+    }
+}

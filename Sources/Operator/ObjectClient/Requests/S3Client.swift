@@ -1,0 +1,108 @@
+import Glibc
+import HTTPClient
+import S3Protocol
+import Synchronization
+
+/// Sends signed requests to one endpoint and retries temporary failures. It blocks; any number of threads may use it.
+package final class S3Client: Sendable {
+    package let endpoint: S3Endpoint
+    let http: HTTPClient
+    private let signer: RequestSigner
+    private let deadline: ContinuousClock.Instant?
+    private let hasResponded = Atomic(false)
+    private let hasEchoedChecksum = Atomic(false)
+
+    private static let firstPause = Duration.milliseconds(200)
+    private static let maxPause = Duration.seconds(10)
+    private static let maxErrorBytes = 64 << 10
+
+    /// - Parameter deadline: for all requests together. With one, nothing is retried.
+    package init(_ endpoint: S3Endpoint, deadline: ContinuousClock.Instant? = nil) {
+        self.endpoint = endpoint
+        self.deadline = deadline
+        http = HTTPClient(HTTPClientConfiguration(caFile: endpoint.caFile))
+        signer = RequestSigner(
+            accessKey: Array(endpoint.accessKey.utf8), secretKey: Array(endpoint.secretKey.utf8),
+            region: endpoint.region)
+    }
+
+    /// Whether the endpoint has shown that it checks CRC32C. Older ones ignore the header.
+    var verifiesCRC: Bool { hasEchoedChecksum.load(ordering: .relaxed) }
+
+    /// Returns a successful response. `body` makes a new stream for each attempt.
+    @discardableResult
+    func send(_ request: S3Request, body: (() -> HTTPClientBody)? = nil) throws -> HTTPClientResponse {
+        try retrying { try sendOnce(request, body: body?()) }
+    }
+
+    /// Returns the response's document, whose root element must be `root`.
+    func document(_ root: StaticString, _ request: S3Request) throws -> XMLElement {
+        try retrying {
+            var response = try sendOnce(request, body: nil)
+            // A slow request gets 200 and white space first, and may still end with an error.
+            response.body = Array(response.body.drop { $0 <= UInt8(ascii: " ") })
+            let document = try? XMLElement.parse(response.body)
+            if document?.has("Error") == true { throw S3Failure(response, signedFor: endpoint.region) }
+            guard let document, document.has(root) else { throw S3Failure.malformed("expected a \(root)") }
+            return document
+        }
+    }
+
+    /// Makes one attempt, and leaves the body of a successful response to the caller.
+    func open(_ request: S3Request) throws -> HTTPResponseStream {
+        let stream = try http.open(signed(request))
+        hasResponded.store(true, ordering: .relaxed)
+        if stream.head.isSuccess { return stream }
+        var response = stream.head
+        while response.body.count < Self.maxErrorBytes, let chunk = try stream.next() { response.body += chunk }
+        throw S3Failure(response, signedFor: endpoint.region)
+    }
+
+    /// Repeats `attempt` after temporary failures, with exponential backoff and jitter.
+    func retrying<Value>(_ attempt: () throws -> Value) throws -> Value {
+        var pause = Self.firstPause
+        for _ in 1..<(deadline == nil ? endpoint.maxAttempts : 1) {
+            do { return try attempt() } catch  where isTemporary(error) {
+                usleep(UInt32(pause / .microseconds(1) * Double.random(in: 0.5...1)))
+                pause = min(pause * 2, Self.maxPause)
+            }
+        }
+        return try attempt()
+    }
+
+    func isTemporary(_ error: any Error) -> Bool {
+        guard let error = error as? HTTPClientError else { return (error as? S3Failure)?.isTemporary == true }
+        switch error.kind {
+        case .timedOut, .interrupted: return true
+        // A wrong address or an untrusted certificate is reported at once.
+        case .unreachable: return hasResponded.load(ordering: .relaxed)
+        case .invalidRequest, .responseTooLarge, .badRedirect, .cancelled: return false
+        }
+    }
+
+    private func sendOnce(_ request: S3Request, body: HTTPClientBody?) throws -> HTTPClientResponse {
+        let content = body ?? request.body.map(HTTPClientBody.bytes) ?? HTTPClientBody.none
+        let response = try http.send(signed(request), body: content)
+        hasResponded.store(true, ordering: .relaxed)
+        guard response.isSuccess else { throw S3Failure(response, signedFor: endpoint.region) }
+        if !verifiesCRC,
+            response.bytes(of: "x-amz-checksum-crc32c") ?? response.bytes(of: "x-amz-checksum-algorithm") != nil
+        {
+            hasEchoedChecksum.store(true, ordering: .relaxed)
+        }
+        return response
+    }
+
+    private func signed(_ request: S3Request) throws -> HTTPClientRequest {
+        let (host, path) = endpoint.address(of: request.location)
+        let target = request.query.isEmpty ? path : path + "?" + request.encodedQuery
+        var headers = request.headers + [HTTPField("Host", host)]
+        if let token = endpoint.sessionToken { headers.append(HTTPField("x-amz-security-token", token)) }
+        var signed = try HTTPClientRequest(request.method, url: endpoint.scheme + host + target, deadline: deadline)
+        signed.headers = signer.sign(
+            method: request.method, target: Array(target.utf8), headers: headers.map { ($0.name, $0.value) },
+            now: ObjectTime.now.seconds
+        ).map { HTTPField(name: $0.name, value: $0.value) }
+        return signed
+    }
+}

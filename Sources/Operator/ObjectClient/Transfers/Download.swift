@@ -1,0 +1,128 @@
+import CKernel
+import LocalNode
+import S3Protocol
+
+/// Reads an object into a file, which gets its name only when it is complete and verified.
+///
+/// A large object is read in ranges. Past the end of its content, the partial file has a receipt for each finished
+/// range: a hash of the object's identity and the range's checksum. A later run keeps a range only if its bytes give
+/// the same receipt, so neither a crash nor a replaced object can leave wrong bytes.
+package struct Download: Sendable {
+    private let object: ObjectEntry
+    private let context: TransferContext
+
+    private static let receiptSize = Int64(ChecksumAlgorithm.sha256.length)
+
+    package init(_ object: ObjectEntry, _ context: TransferContext) {
+        self.object = object
+        self.context = context
+    }
+
+    /// Writes the object to standard output. A wrong checksum throws after the last byte.
+    package func writeToStandardOutput() throws { _ = try stream(to: StandardStreams.write) }
+
+    func save(to target: LocalPath) throws {
+        if target.name.isFolder {
+            _ = try target.openParent(creating: true)
+        } else if object.size > context.settings.partSize(for: object.size) {
+            try saveRanges(of: context.client.head(object), to: target)
+        } else {
+            try saveWhole(in: PartialFile(for: target))
+        }
+    }
+
+    private func saveWhole(in partial: PartialFile) throws {
+        do {
+            if partial.isResumed { try partial.file.resize(to: 0) }
+            var offset: Int64 = 0
+            let received = try stream { chunk in
+                try partial.file.write(chunk, at: offset)
+                offset += Int64(chunk.count)
+            }
+            try partial.publish(modified: received.modified)
+        } catch {
+            partial.discard()
+            throw error
+        }
+    }
+
+    /// Returns the object that was read, which may be newer than the listed one.
+    private func stream(to write: ([UInt8]) throws -> Void) throws -> ObjectEntry {
+        var received = object
+        var check: ContentCheck?
+        try context.client.read(object) { head in
+            received = head.entry
+            check = try contentCheck(for: head)
+        } receive: { chunk in
+            check?.update(chunk)
+            try write(chunk)
+            context.progress.advance(bytes: chunk.count)
+        }
+        guard try check?.finish() != false || isMisleading(check, of: received) else { throw ContentCheck.mismatch }
+        return received
+    }
+
+    private func saveRanges(of head: ObjectHead, to target: LocalPath) throws {
+        var check = try contentCheck(for: head)
+        let combined = check?.isCombinable == true ? check?.expected : nil
+        let size = head.entry.size
+        let partSize = context.settings.partSize(for: size)
+        let receipts = size..<size + Int64((0..<size).pieceCount(of: partSize)) * Self.receiptSize
+        let partial = try PartialFile(for: target)
+        try partial.file.resize(to: receipts.upperBound)
+        let ranges = try context.mapParts(of: size, partSize: partSize) { index, range in
+            let slot = receipts.piece(index, of: Self.receiptSize)
+            let checksum = try save(
+                range, of: head.entry, in: partial.file, receiptAt: slot, combined?.algorithm ?? .crc32c)
+            return (checksum: checksum, length: UInt64(range.count))
+        }
+        let matches = try combined.map { $0 == Checksum.fullObject(ranges) } ?? check?.matches(partial.file, size: size)
+        guard try matches != false || isMisleading(check, of: head.entry) else {
+            partial.discard()
+            throw ContentCheck.mismatch
+        }
+        try partial.file.resize(to: size)
+        try partial.publish(modified: head.entry.modified)
+    }
+
+    private func save(
+        _ range: Range<Int64>, of object: ObjectEntry, in file: OpenFile, receiptAt slot: Range<Int64>,
+        _ algorithm: ChecksumAlgorithm
+    ) throws -> Checksum {
+        func receipt(_ checksum: Checksum) -> [UInt8]? {
+            object.etag.map {
+                Checksum(.sha256, of: Array("\(object.location) \($0) \(range) \(checksum.hex)".utf8)).value
+            }
+        }
+        let saved = try file.read(slot)
+        if saved.contains(where: { $0 != 0 }) {
+            let checksum = try Payload.file(file, range).checksum(algorithm)
+            if receipt(checksum) == saved {
+                context.progress.advance(bytes: range.count)
+                return checksum
+            }
+        }
+        // Only an optimization: where it fails, the writes allocate the blocks or report the full disk.
+        _ = kernel_allocate(file.descriptor, Int(range.lowerBound), range.count)
+        var running = RunningChecksum(algorithm)
+        var offset = range.lowerBound
+        try context.client.read(object, range: range) { chunk in
+            chunk.withUnsafeBytes { running.update($0) }
+            try file.write(chunk, at: offset)
+            offset += Int64(chunk.count)
+            context.progress.advance(bytes: chunk.count)
+        }
+        let checksum = Checksum(algorithm, running.finish())
+        if let receipt = receipt(checksum) { try file.write(receipt, at: slot.lowerBound) }
+        return checksum
+    }
+
+    /// Takes requests, so it is asked only after a mismatch.
+    private func isMisleading(_ check: ContentCheck?, of object: ObjectEntry) throws -> Bool {
+        try check?.expected.hex == object.etag && context.client.isSwiftManifest(object)
+    }
+
+    private func contentCheck(for head: ObjectHead) throws -> ContentCheck? {
+        context.settings.verifiesDownloads ? try ContentCheck(head, context) : nil
+    }
+}

@@ -1,0 +1,52 @@
+import HTTPClient
+import S3Protocol
+
+/// Has the endpoint copy an object, with its metadata and tags. No content passes through this machine.
+struct ServerCopy: Sendable {
+    let source: ObjectEntry
+    let target: S3Location
+    let context: TransferContext
+
+    private static let defaultPartSize: Int64 = 512 << 20
+
+    func run() throws {
+        let client = context.client
+        // A restored version keeps its storage class and encryption; other copies take the target bucket's defaults.
+        let storage = source.location == target ? try client.head(source).storageHeaders : []
+        guard source.size > context.settings.partSize ?? TransferSettings.partSizes.upperBound else {
+            _ = try client.document("CopyObjectResult", S3Request("PUT", target, headers: [sourceHeader] + storage))
+            return context.progress.advance(bytes: Int(source.size))
+        }
+        let head = try client.head(source)
+        let metadata = head.metadata.map { HTTPField($0.key, $0.value) }
+        let upload = try MultipartUpload.create(target, headers: metadata + storage + tagHeader(), client)
+        let partSize = context.settings.partSize(for: head.entry.size, default: Self.defaultPartSize)
+        try upload.completeOrAbort {
+            try context.mapParts(of: head.entry.size, partSize: partSize) { index, range in
+                var request = upload.request(forPart: index)
+                request.headers = [sourceHeader] + head.entry.condition("x-amz-copy-source-if-match")
+                request.headers.append(
+                    HTTPField("x-amz-copy-source-range", "bytes=\(range.lowerBound)-\(range.upperBound - 1)"))
+                let etag = try client.document("CopyPartResult", request).required("ETag")
+                context.progress.advance(bytes: range.count)
+                return StoredPart(etag: etag, crc: nil)
+            }
+        }
+    }
+
+    private var sourceHeader: HTTPField {
+        let version = source.versionID == nil ? "" : "?" + S3Request("GET", source).encodedQuery
+        return HTTPField("x-amz-copy-source", source.location.path + version)
+    }
+
+    private func tagHeader() throws -> [HTTPField] {
+        var request = S3Request("GET", source)
+        request.query["tagging"] = ""
+        let document = try S3Failure.ignoring(501) { try context.client.document("Tagging", request) }
+        let tags = (document?.child("TagSet")?.all("Tag") ?? []).map { tag in
+            [tag.value(of: "Key"), tag.value(of: "Value")]
+                .map { ObjectKey(bytes: $0 ?? []).percentEncoded(keepingSlashes: false) }.joined(separator: "=")
+        }
+        return tags.isEmpty ? [] : [HTTPField("x-amz-tagging", tags.joined(separator: "&"))]
+    }
+}
