@@ -1,7 +1,7 @@
 # The benchmarks, on the release build. See benchmarks/README.md.
 .PHONY: bench-network bench-compute bench-failover bench-databases bench-metering bench-orchestration bench
 .PHONY: bench-cluster bench-listings bench-s3 bench-compression bench-s3-peers bench-builds bench-images bench-volumes
-.PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-s3-daily
+.PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-s3-daily bench-commands
 
 # New ports on a real OVN, against ovn-nbctl and at two sizes; then load balancers. As root. `make bench-network ARGS="--ports 2000"`.
 bench-network: release
@@ -68,6 +68,11 @@ bench-scale: release
 bench-s3: release
 	scripts/install-dependencies peers
 	.venv/bin/python benchmarks/S3/bench.py $(ARGS)
+
+# `ringfort cp`, `sync` and `ls` beside s5cmd, and `server list`. `make bench-commands ARGS="--peers DIRECTORY"`.
+bench-commands: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Commands/bench.py $(ARGS)
 
 # CPU time of PUT and GET with and without compression. `make bench-compression ARGS="--sizes 1024 --runs 30"`.
 bench-compression: release
