@@ -11,25 +11,40 @@ struct CloudAccessOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Sign in with the openrc file in this node's data directory.",
-            discussion: "Defaults to the OS_* variables, then to RINGFORT_DATA, then to the package's service.",
+            discussion: "Defaults to OS_AUTH_URL, RINGFORT_DATA, OS_CLOUD, the saved login, or the package's service.",
             valueName: "dir"),
         completion: .directory)
     var data: String?
+
+    @Option(help: ArgumentHelp("Sign in to this cloud of clouds.yaml.", valueName: "name"), completion: .clouds)
+    var osCloud: String?
 
     @Flag(help: "Print JSON.") var json = false
 
     func validate() throws {
         guard data != "" else { throw ValidationError("--data must not be empty") }
+        guard data == nil || osCloud == nil else { throw ValidationError("Give either --data or --os-cloud.") }
     }
 
-    func signIn() throws -> CloudSession {
-        if data == nil, Self.variable("OS_AUTH_URL") != nil {
-            return try CloudSession(CloudCredentials(variable: Self.variable))
+    /// A variable that is set, and takes precedence over the saved login.
+    static var variableBeforeLogin: String? {
+        ["OS_AUTH_URL", "RINGFORT_DATA", "OS_CLOUD"].first { variable($0) != nil }
+    }
+
+    func signIn() throws -> CloudSession { try Self.signIn(data: data, cloud: osCloud) }
+
+    /// Options come before variables, and variables before files.
+    static func signIn(data: String?, cloud: String?) throws -> CloudSession {
+        if let data { return try CloudSession.signIn(openrcIn: data) }
+        if let cloud { return try CloudSession(CloudsFile().credentials(of: cloud)) }
+        if variable("OS_AUTH_URL") != nil { return try CloudSession(CloudCredentials(variable: variable)) }
+        if let data = try CommandEnvironment.value(of: "RINGFORT_DATA") { return try signIn(data: data, cloud: nil) }
+        if let cloud = variable("OS_CLOUD") { return try signIn(data: nil, cloud: cloud) }
+        if let login = try SavedLogin.current() { return try login.signIn() }
+        let directory = (try? EnvironmentFile.read())?.variables["RINGFORT_DATA"] ?? DataOptions.packageDirectory
+        do { return try CloudSession.signIn(openrcIn: directory) } catch let error as CommandError {
+            throw CommandError("\(error) Or sign in with: ringfort login URL")
         }
-        let given = try data ?? CommandEnvironment.value(of: "RINGFORT_DATA")
-        let directory =
-            given ?? (try? EnvironmentFile.read())?.variables["RINGFORT_DATA"] ?? DataOptions.packageDirectory
-        return try CloudSession.signIn(openrcIn: directory)
     }
 
     func run(_ command: (CloudSession) throws -> CommandResult) throws {

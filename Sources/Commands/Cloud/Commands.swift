@@ -3,7 +3,8 @@ package import ArgumentParser
 /// The commands that call only the cloud's public APIs, in the order of `ringfort --help`.
 package var cloudCommands: [any ParsableCommand.Type] {
     [
-        LaunchCommand.self, ImageCommand.self, ServerCommand.self, ScheduleCommand.self,
+        LoginCommand.self, LogoutCommand.self, LaunchCommand.self, ImageCommand.self, ServerCommand.self,
+        ScheduleCommand.self,
     ]
 }
 

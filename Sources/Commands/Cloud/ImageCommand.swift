@@ -40,7 +40,7 @@ struct ImageCommand: ParsableCommand {
 
                 Example: ringfort image pull debian-13
                 """)
-        @Argument(help: "A name from `ringfort image catalog`.") var name: String
+        @Argument(help: "A name from `ringfort image catalog`.", completion: .names(.catalogEntry)) var name: String
         @OptionGroup var cloud: CloudAccessOptions
 
         func run() throws {

@@ -18,17 +18,32 @@ struct LaunchCommand: ParsableCommand {
             """)
 
     @Argument(
-        help: "A name from `ringfort image catalog`, an image's name or id, a file or a URL.", completion: .file())
+        help: "A name from `ringfort image catalog`, an image's name or id, a file or a URL.",
+        completion: .names(.catalogEntry, .image, orFiles: true))
     var image: String
     @OptionGroup var cloud: CloudAccessOptions
     @Option(help: "The server's name. Defaults to the image's.") var name: String?
-    @Option(help: "A flavor's name or id. Defaults to the smallest that the image fits.") var flavor: String?
+    @Option(help: "A flavor's name or id. Defaults to the smallest that the image fits.", completion: .names(.flavor))
+    var flavor: String?
+    @OptionGroup var size: SizeOptions
+    @Option(
+        help: ArgumentHelp("The root disk, such as 40GiB. A bare number is in GiB.", valueName: "size"),
+        transform: SizeOptions.gibibytes)
+    var disk: Int?
+    @Option(
+        help: ArgumentHelp(
+            "A cloud-init file or a script for the first boot; - for standard input.", valueName: "file"),
+        completion: .file())
+    var userData: String?
+    @Option(help: "Launch so many servers, named NAME-1, NAME-2 and so on.") var count: Int?
     @Option(
         help: ArgumentHelp("An SSH public key. Defaults to one in ~/.ssh, or to a new one.", valueName: "file.pub"),
         completion: .file(extensions: ["pub"]))
     var key: String?
     @Option(help: "The login user for the ssh command. Defaults to the image's, then to root.") var user: String?
-    @Option(help: "A network's name or id. Defaults to the project's oldest with a route out.") var network: String?
+    @Option(
+        help: "A network's name or id. Defaults to the project's oldest with a route out.", completion: .names(.network)
+    ) var network: String?
     @Option(help: ArgumentHelp("What a file or URL must match: sha256:HEX or sha512:HEX.", valueName: "sum"))
     var checksum: String?
     @Option(help: "The format of a file or URL, such as qcow2 or raw. Defaults to the file's, or the URL's suffix.")
@@ -51,12 +66,25 @@ struct LaunchCommand: ParsableCommand {
         request.network = network
         request.checksum = checksum
         request.format = format
-        let server = try LaunchServer(request, cloud.signIn(), log: ProgressLog()).run()
-        let command = server.sshCommand.map(Quoting.shell).joined(separator: " ")
-        let document: JSONValue = [
-            "id": .string(server.id), "name": .string(server.name), "address": .string(server.address),
-            "user": .string(server.user), "identity_file": JSONValue(server.identityFile), "ssh": .string(command),
+        request.size = try ServerSize(cpus: size.cpus, memory: size.memory, disk: disk)
+        request.userData = userData
+        request.count = count
+        guard flavor == nil || request.size == nil else {
+            throw ValidationError("--flavor excludes --cpus, --memory and --disk")
+        }
+        let servers = try LaunchServer(request, cloud.signIn(), log: ProgressLog()).run()
+        let document: JSONValue = count == nil ? servers[0].document : ["servers": .array(servers.map(\.document))]
+        print(cloud.json ? document.text : servers.map(\.commandLine).joined(separator: "\n"))
+    }
+}
+
+extension LaunchedServer {
+    var commandLine: String { sshCommand.map(Quoting.shell).joined(separator: " ") }
+
+    var document: JSONValue {
+        [
+            "id": .string(id), "name": .string(name), "address": .string(address), "user": .string(user),
+            "identity_file": JSONValue(identityFile), "ssh": .string(commandLine),
         ]
-        print(cloud.json ? document.text : command)
     }
 }

@@ -6,7 +6,8 @@ struct RestoreOptions: ParsableArguments {
     @Option(help: "Only this disk, such as vdb. Can be repeated.") var disk: [String] = []
     @Option(help: ArgumentHelp("Create a server with this name, and leave the old one as it is.", valueName: "name"))
     var newServer: String?
-    @Option(help: "The new server's flavor. Defaults to the old one's.") var flavor: String?
+    @Option(help: "The new server's flavor. Defaults to the old one's.", completion: .names(.flavor)) var flavor:
+        String?
     @Option(help: "A network for the new server, or none. Can be repeated. Defaults to the old one's.")
     var network: [String] = []
     @Option(help: ArgumentHelp("Create a volume with this name from one --disk.", valueName: "name"))

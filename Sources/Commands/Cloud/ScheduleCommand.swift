@@ -23,9 +23,9 @@ struct ScheduleCommand: ParsableCommand {
         @Argument(help: "The schedule's name.") var name: String
         @OptionGroup var cloud: CloudAccessOptions
         @Flag(help: "What to take.") var kind: Kind
-        @Option(help: "A server's name or id. Can be repeated.") var server: [String] = []
+        @Option(help: "A server's name or id. Can be repeated.", completion: .names(.server)) var server: [String] = []
         @Option(help: "All servers with this tag.") var tag: String?
-        @Option(help: "A volume's name or id. Can be repeated.") var volume: [String] = []
+        @Option(help: "A volume's name or id. Can be repeated.", completion: .names(.volume)) var volume: [String] = []
         @Option(help: ArgumentHelp("All volumes with this property.", valueName: "key=value")) var volumeProperty:
             String?
         @Option(help: "A database instance's name or id. Can be repeated.") var database: [String] = []

@@ -13,7 +13,7 @@ struct ServerBackupCommand: ParsableCommand {
             abstract: "Back up all disks of a server as they are at one instant.",
             discussion: "Example: ringfort server backup create web --target offsite")
 
-        @Argument(help: "The server's name or id.") var server: String
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The backup's name. Defaults to one with the time.") var name: String?
         @Option(help: "A description.") var description: String?
         @Option(help: "A backup target, or local for this store. Defaults to the default target.") var target: String?
@@ -31,7 +31,8 @@ struct ServerBackupCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List backups, newest first.", discussion: "Example: ringfort server backup list web")
 
-        @Argument(help: "A server's name or id. Defaults to all of the project.") var server: String?
+        @Argument(help: "A server's name or id. Defaults to all of the project.", completion: .names(.server))
+        var server: String?
         @OptionGroup var cloud: CloudAccessOptions
 
         func run() throws {
@@ -45,7 +46,7 @@ struct ServerBackupCommand: ParsableCommand {
                 "Restart a server from a backup, after a snapshot of the present; or make a new server or volume.",
             discussion: "Example: ringfort server backup restore web --new-server web")
 
-        @Argument(help: "The server's name or id.") var server: String
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The backup's name or id. Defaults to the newest.") var name: String?
         @OptionGroup var options: RestoreOptions
         @OptionGroup var cloud: CloudAccessOptions
@@ -60,7 +61,7 @@ struct ServerBackupCommand: ParsableCommand {
             abstract: "Read a backup back, and check every chunk.",
             discussion: "Example: ringfort server backup verify web")
 
-        @Argument(help: "The server's name or id.") var server: String
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The backup's name or id. Defaults to the newest.") var name: String?
         @OptionGroup var cloud: CloudAccessOptions
 
@@ -77,7 +78,7 @@ struct ServerBackupCommand: ParsableCommand {
             abstract: "Delete a backup. No other depends on it.",
             discussion: "Example: ringfort server backup delete web monday")
 
-        @Argument(help: "The server's name or id.") var server: String
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The backup's name or id.") var name: String
         @Flag(help: "For administrators: forget it even if its target is gone.") var force = false
         @OptionGroup var cloud: CloudAccessOptions

@@ -1,12 +1,15 @@
 import ArgumentParser
 import Launch
 
-/// `ringfort server`: what OpenStack's client has no command for.
+/// `ringfort server`
 struct ServerCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "server", abstract: "Snapshot, back up and rewind servers, and grow their root disks.",
-        discussion: "Everything else is done with `openstack server`.",
-        subcommands: [ServerSnapshotCommand.self, ServerBackupCommand.self, Rewind.self, Grow.self])
+        commandName: "server", abstract: "List, log in to, change, back up and delete servers.",
+        discussion: "`ringfort launch` creates one.",
+        subcommands: [
+            List.self, Show.self, SSH.self, Console.self, Start.self, Stop.self, Reboot.self, Resize.self, Grow.self,
+            Attach.self, Detach.self, ServerSnapshotCommand.self, ServerBackupCommand.self, Rewind.self, Delete.self,
+        ])
 
     static let timeHelp = ArgumentHelp(
         "A time with its zone, such as 2030-01-31T14:05:00Z, or one such as '10m ago'.", valueName: "time")
@@ -22,7 +25,7 @@ struct ServerCommand: ParsableCommand {
                   ringfort server rewind web --to '10m ago'
                 """)
 
-        @Argument(help: "The server's name or id.") var server: String
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @OptionGroup var cloud: CloudAccessOptions
         @Option(help: ServerCommand.timeHelp) var to: String?
         @Option(help: "Rewind only this disk, such as vdb. Can be repeated.") var disk: [String] = []
@@ -48,7 +51,7 @@ struct ServerCommand: ParsableCommand {
             abstract: "Grow a server's root disk while it runs.",
             discussion: "Example: ringfort server grow web --size 40")
 
-        @Argument(help: "The server's name or id.") var server: String
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @OptionGroup var cloud: CloudAccessOptions
         @Option(help: "The new size in GiB.") var size: Int
 

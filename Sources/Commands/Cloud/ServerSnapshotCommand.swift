@@ -13,7 +13,7 @@ struct ServerSnapshotCommand: ParsableCommand {
             abstract: "Take a snapshot of all disks of a server at one instant.",
             discussion: "Example: ringfort server snapshot create web before-upgrade")
 
-        @Argument(help: "The server's name or id.") var server: String
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The snapshot's name. Defaults to one with the time.") var name: String?
         @Option(help: "A description.") var description: String?
         @OptionGroup var cloud: CloudAccessOptions
@@ -29,7 +29,8 @@ struct ServerSnapshotCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List snapshots, newest first.", discussion: "Example: ringfort server snapshot list web")
 
-        @Argument(help: "A server's name or id. Defaults to all of the project.") var server: String?
+        @Argument(help: "A server's name or id. Defaults to all of the project.", completion: .names(.server))
+        var server: String?
         @OptionGroup var cloud: CloudAccessOptions
 
         func run() throws {
@@ -43,7 +44,7 @@ struct ServerSnapshotCommand: ParsableCommand {
                 "Restart a server from a snapshot, after a snapshot of the present; or make a new server or volume.",
             discussion: "Example: ringfort server snapshot rollback web before-upgrade")
 
-        @Argument(help: "The server's name or id.") var server: String
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The snapshot's name or id. Defaults to the newest.") var name: String?
         @OptionGroup var options: RestoreOptions
         @OptionGroup var cloud: CloudAccessOptions
@@ -58,7 +59,7 @@ struct ServerSnapshotCommand: ParsableCommand {
             abstract: "Delete a snapshot. No other depends on it.",
             discussion: "Example: ringfort server snapshot delete web monday")
 
-        @Argument(help: "The server's name or id.") var server: String
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The snapshot's name or id.") var name: String
         @OptionGroup var cloud: CloudAccessOptions
 

@@ -8,7 +8,7 @@ struct VolumeRewindCommand: ParsableCommand {
         abstract: "Make a new volume of any second in a volume's rewind window, or show that window.",
         discussion: "Example: ringfort volume rewind data --to '10m ago' --name before-the-mistake")
 
-    @Argument(help: "The volume's name or id.") var volume: String
+    @Argument(help: "The volume's name or id.", completion: .names(.volume)) var volume: String
     @OptionGroup var cloud: CloudAccessOptions
     @Option(help: ServerCommand.timeHelp) var to: String?
     @Option(help: "The name of the new volume.") var name: String?

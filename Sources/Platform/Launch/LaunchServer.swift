@@ -7,6 +7,12 @@ package struct LaunchRequest {
     package let image: String
     package var name: String?
     package var flavor: String?
+    /// Instead of a flavor.
+    package var size: ServerSize?
+    /// The path of a file for cloud-init, or `-`.
+    package var userData: String?
+    /// With a count, the servers' names end in `-1`, `-2` and so on.
+    package var count: Int?
     /// The path of a public key.
     package var key: String?
     package var user: String?
@@ -45,15 +51,30 @@ package struct LaunchedServer {
 /// Every step looks for its resource before it creates one, so an interrupted run can be repeated. All input is checked
 /// before the first change.
 package struct LaunchServer {
+    /// What the request names, found and checked.
+    private struct Inputs {
+        let key: SSHKey?
+        let userData: UserData?
+        let flavor: FlavorChoice.Flavor?
+        let image: ImageChoice
+    }
+
+    /// A server that exists, but may not run yet.
+    private typealias Pending = (server: LaunchCompute.Server, key: SSHKey)
+
     private let request: LaunchRequest
     private let session: CloudSession
     private let log: ProgressLog
     private var compute: LaunchCompute { LaunchCompute(session: session, log: log) }
+    private var flavors: FlavorChoice { FlavorChoice(session: session, log: log) }
     private var networking: LaunchNetwork { LaunchNetwork(session: session, log: log) }
 
     /// The server's metadata, by which a later run recognizes it.
     private static let imageKey = "ringfort_launch"
-    private static let userKey = "ringfort_login"
+    static let userKey = "ringfort_login"
+    private static let sizeKey = "ringfort_size"
+    private static let userDataKey = "ringfort_user_data"
+    private static let maxCount = 100
     private static let maxNameLength = 255
     private static let statusInterval = Duration.seconds(5)
 
@@ -63,28 +84,40 @@ package struct LaunchServer {
         self.log = log
     }
 
-    package func run() throws -> LaunchedServer {
+    /// Returns the servers in the order of their numbers. All are created before the first is waited for.
+    package func run() throws -> [LaunchedServer] {
         if let user = request.user { try Self.check(user: user) }
-        let ownKey = try request.key.map { try SSHKey.read($0) } ?? SSHKey.find(for: InvokingUser())
-        let flavor = try request.flavor.map { try compute.flavor(named: $0) }
-        let choice = try ImageChoice(request, session, log: log)
-        let name = request.name ?? choice.name
-        guard (1...Self.maxNameLength).contains(name.unicodeScalars.count), name.first != " ", name.last != " ",
+        guard (1...Self.maxCount).contains(request.count ?? 1) else {
+            throw LaunchError("--count takes 1 to \(Self.maxCount)")
+        }
+        let inputs = try Inputs(
+            key: request.key.map { try SSHKey.read($0) } ?? SSHKey.find(for: InvokingUser()),
+            userData: request.userData.map { try UserData(path: $0, log: log) },
+            flavor: request.flavor.map(flavors.flavor(named:)),
+            image: ImageChoice(request.image, checksum: request.checksum, format: request.format, session, log: log))
+        let names = try names(from: request.name ?? inputs.image.name)
+        var pending: [String: Pending] = [:]
+        for name in names { pending[name] = try earlierServer(named: name).map { ($0, try resume($0, inputs)) } }
+        let missing = names.filter { pending[$0] == nil }
+        if !missing.isEmpty { pending.merge(zip(missing, try create(missing, inputs))) { $1 } }
+        let deadline = ContinuousClock.now + request.timeout
+        return try names.compactMap { pending[$0] }.map { try finish($0.server, $0.key, deadline: deadline) }
+    }
+
+    private func names(from name: String) throws -> [String] {
+        let suffixes = request.count.map { count in (1...count).map { "-\($0)" } } ?? [""]
+        let maxLength = Self.maxNameLength - suffixes[suffixes.count - 1].count
+        guard (1...maxLength).contains(name.unicodeScalars.count), name.first != " ", name.last != " ",
             name == name.printable
-        else {
-            throw LaunchError(
-                "--name takes 1 to \(Self.maxNameLength) printable characters, without spaces at its ends")
-        }
-        let (server, key): (LaunchCompute.Server, SSHKey)
-        if let earlier = try earlierServer(named: name) {
-            server = earlier
-            key = try resume(earlier, choice, flavor, ownKey)
-        } else {
-            (server, key) = try create(name, choice, flavor, ownKey)
-        }
+        else { throw LaunchError("--name takes 1 to \(maxLength) printable characters, without spaces at its ends") }
+        return suffixes.map { name + $0 }
+    }
+
+    private func finish(_ server: LaunchCompute.Server, _ key: SSHKey, deadline: ContinuousClock.Instant) throws
+        -> LaunchedServer
+    {
         let user = request.user ?? server.metadata[Self.userKey] ?? "root"
         try Self.check(user: user)
-        let deadline = ContinuousClock.now + request.timeout
         try compute.activate(server.id, deadline: deadline)
         let (address, isPrivate) = try networking.address(of: server.id)
         if isPrivate {
@@ -93,7 +126,8 @@ package struct LaunchServer {
         } else {
             try waitForSSH(of: server, at: address, deadline: deadline)
         }
-        return LaunchedServer(id: server.id, name: name, address: address, user: user, identityFile: key.identityFile)
+        return LaunchedServer(
+            id: server.id, name: server.name, address: address, user: user, identityFile: key.identityFile)
     }
 
     private func earlierServer(named name: String) throws -> LaunchCompute.Server? {
@@ -104,9 +138,8 @@ package struct LaunchServer {
     }
 
     /// Returns the server's key. Throws unless an earlier run has created the server for the same request.
-    private func resume(
-        _ server: LaunchCompute.Server, _ choice: ImageChoice, _ flavor: LaunchCompute.Flavor?, _ key: SSHKey?
-    ) throws -> SSHKey {
+    private func resume(_ server: LaunchCompute.Server, _ inputs: Inputs) throws -> SSHKey {
+        let choice = inputs.image
         func conflict(_ difference: String) -> LaunchError {
             LaunchError("a server named \(server.name) exists, \(difference); choose another --name")
         }
@@ -114,45 +147,57 @@ package struct LaunchServer {
         guard let identity = server.metadata[Self.imageKey], identity == choice.identity || hasImage else {
             throw conflict("but was not launched from \(choice.name) by this command")
         }
-        if let flavor, server.flavor["original_name"]?.string != flavor.name { throw conflict("with another flavor") }
-        guard let key, let pair = server.keyName, try compute.keyPairs(with: key).contains(pair) else {
+        if let flavor = inputs.flavor, server.flavor["original_name"]?.string != flavor.name {
+            throw conflict("with another flavor")
+        }
+        if let size = request.size, server.metadata[Self.sizeKey] != size.description {
+            throw conflict("with other sizes")
+        }
+        if let data = inputs.userData, server.metadata[Self.userDataKey] != data.digest {
+            throw conflict("with other user data")
+        }
+        guard let key = inputs.key, let pair = server.keyName, try compute.keyPairs(with: key).contains(pair) else {
             throw conflict("with another SSH key")
         }
         log.step("The server \(server.name) exists; pass --name to launch another")
         return key
     }
 
-    private func create(_ name: String, _ choice: ImageChoice, _ flavor: LaunchCompute.Flavor?, _ key: SSHKey?) throws
-        -> (LaunchCompute.Server, SSHKey)
-    {
+    private func create(_ names: [String], _ inputs: Inputs) throws -> [Pending] {
         let knownNetwork = try networking.find(request.network)
-        let image = try choice.image(session, log: log)
-        let flavor = try flavor ?? compute.flavor(for: image)
+        let image = try inputs.image.image(session, log: log)
+        let flavor = try inputs.flavor ?? flavors.flavor(for: image, size: request.size)
         let user = request.user ?? image.loginUser
         if user == nil { log.step("The image names no login user; pass --user if it is not root") }
         try Self.check(user: user ?? "root")
-        let key = try key ?? SSHKey.generate(for: InvokingUser(), log: log)
+        let key = try inputs.key ?? SSHKey.generate(for: InvokingUser(), log: log)
         let pair = try compute.keyPair(for: key)
         let network = try knownNetwork ?? networking.create()
+        var metadata = [Self.imageKey: inputs.image.identity, Self.userKey: user ?? "root"]
+        metadata[Self.sizeKey] = request.size?.description
+        metadata[Self.userDataKey] = inputs.userData?.digest
         var fields: JSONValue = [
-            "name": .string(name), "imageRef": .string(image.id), "flavorRef": .string(flavor.id),
-            "key_name": .string(pair), "networks": [["uuid": .string(network.id)]],
-            "metadata": [Self.imageKey: .string(choice.identity), Self.userKey: .string(user ?? "root")],
+            "imageRef": .string(image.id), "flavorRef": .string(flavor.id), "key_name": .string(pair),
+            "networks": [["uuid": .string(network.id)]], "metadata": metadata.stored,
         ]
+        if let data = inputs.userData { fields = fields.with([JSONMember("user_data", .string(data.base64))]) }
         if network.portSecurityEnabled != false {
             let groups: JSONValue = [["name": "default"], ["name": .string(try networking.securityGroup())]]
             fields = fields.with([JSONMember("security_groups", groups)])
         }
-        log.step("Creating the server \(name) with the flavor \(flavor.name)")
-        let created: Identified = try session.send(.compute, "POST", "/servers", ["server": fields]).decoded("server")
-        return (try compute.server(created.id), key)
+        return try names.map { name in
+            log.step("Creating the server \(name) with the flavor \(flavor.name)")
+            let body: JSONValue = ["server": fields.with([JSONMember("name", .string(name))])]
+            let created: Identified = try session.send(.compute, "POST", "/servers", body).decoded("server")
+            return (try compute.server(created.id), key)
+        }
     }
 
     private func waitForSSH(of server: LaunchCompute.Server, at address: String, deadline: ContinuousClock.Instant)
         throws
     {
         log.step("Waiting for SSH at \(address)")
-        let hint = "See its console log in the dashboard, or with: openstack console log show \(server.id)"
+        let hint = "See its console log in the dashboard, or with: ringfort server console --log \(server.id)"
         var nextStatus = ContinuousClock.now + Self.statusInterval
         let isUp = try waitFor(until: deadline) { () -> Bool? in
             if SSHProbe.isGreeted(by: address) { return true }
@@ -172,7 +217,7 @@ package struct LaunchServer {
     }
 
     /// The name may come from another project's image, and must not become an option of `ssh`.
-    private static func check(user: String) throws {
+    static func check(user: String) throws {
         let isPlain = user.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) }
         guard isPlain, (1...64).contains(user.count), user.first != "-" else {
             throw LaunchError("\"\(user.prefix(100))\" is no valid login name; pass one with --user")

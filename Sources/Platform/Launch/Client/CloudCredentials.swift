@@ -1,3 +1,4 @@
+import HTTPClient
 import JSON
 import PlatformKit
 
@@ -13,9 +14,12 @@ package struct CloudCredentials {
     /// Takes an application credential, or a password with a project.
     ///
     /// - Parameter variable: returns a variable's value, or `nil` if it is unset or empty.
-    package init(variable: (String) -> String?) throws {
+    package init(variable: (String) -> String?) throws { try self.init(variable: variable, label: { $0 }) }
+
+    /// - Parameter label: returns what errors call a variable.
+    init(variable: (String) -> String?, label: (String) -> String) throws {
         func required(_ name: String) throws -> JSONValue {
-            guard let value = variable(name) else { throw LaunchError("\(name) is not set") }
+            guard let value = variable(name) else { throw LaunchError("\(label(name)) is not set") }
             return .string(value)
         }
         func reference(_ kind: String, name: String) throws -> JSONValue {
@@ -24,7 +28,10 @@ package struct CloudCredentials {
             let byID = variable("OS_\(kind)_DOMAIN_ID").map { JSONMember("id", .string($0)) }
             return ["name": try required(name), "domain": .object([byID ?? byName ?? JSONMember("id", "default")])]
         }
-        guard let url = variable("OS_AUTH_URL")?.withoutFinalSlash else { throw LaunchError("OS_AUTH_URL is not set") }
+        guard let url = variable("OS_AUTH_URL")?.withoutFinalSlash else {
+            throw LaunchError("\(label("OS_AUTH_URL")) is not set")
+        }
+        guard HTTPURL(url) != nil else { throw LaunchError("\(label("OS_AUTH_URL")) is not a valid URL") }
         tokenURL = url + (url.hasSuffix("/v3") ? "" : "/v3") + "/auth/tokens"
         if let id = variable("OS_APPLICATION_CREDENTIAL_ID") {
             let proof: JSONValue = ["id": .string(id), "secret": try required("OS_APPLICATION_CREDENTIAL_SECRET")]

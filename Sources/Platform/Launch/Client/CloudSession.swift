@@ -16,6 +16,8 @@ package final class CloudSession {
         /// The networking service's name for the error.
         let type: String?
         let description: String
+        /// The password was right, but is not enough.
+        let needsSecondFactor: Bool
     }
 
     private struct Token {
@@ -29,30 +31,51 @@ package final class CloudSession {
     private var token: Token
 
     private static let computeVersion = "compute 2.79"
+    private static let signInTimeout = Duration.seconds(20)
     /// By default, longer than the image service takes to read a publisher's index and checksums.
     package var idleTimeout = Duration.seconds(120)
 
     /// Signs in.
-    package init(_ credentials: CloudCredentials) throws {
+    ///
+    /// - Parameter earlier: a token of the same credentials, which is used if it is still valid. Checking it is much
+    ///   quicker than checking a secret.
+    package init(_ credentials: CloudCredentials, reusing earlier: String? = nil) throws {
         let client = HTTPClient(HTTPClientConfiguration(caFile: credentials.caFile))
         self.credentials = credentials
         self.client = client
-        token = try Self.signIn(credentials, client)
+        token = try earlier.flatMap { try Self.validate($0, credentials, client) } ?? Self.signIn(credentials, client)
     }
 
     /// The id of the token's project.
     var project: String { token.project }
+    var tokenText: String { token.text }
+    var caFile: String? { credentials.caFile }
 
     /// Returns the body of the response, or null if it has none.
     @discardableResult
     func send(
         _ service: Service, _ method: String, _ path: String, _ body: JSONValue? = nil, headers: [HTTPField] = []
     ) throws -> JSONValue {
-        func attempt() throws -> JSONValue {
+        try Self.document(response(service, method, path, body, headers: headers))
+    }
+
+    /// Sends a request, and returns the id that the service has given it.
+    func requestID(_ service: Service, _ method: String, _ path: String, _ body: JSONValue?) throws -> String {
+        guard let id = try response(service, method, path, body, headers: []).header("X-OpenStack-Request-ID") else {
+            throw LaunchError(
+                "the \(service.rawValue) service has accepted the request, but sent no id to follow it by")
+        }
+        return id
+    }
+
+    private func response(
+        _ service: Service, _ method: String, _ path: String, _ body: JSONValue?, headers: [HTTPField]
+    ) throws -> HTTPClientResponse {
+        func attempt() throws -> HTTPClientResponse {
             var request = try self.request(service, method, path)
             request.headers += headers + (body == nil ? [] : [HTTPField("Content-Type", "application/json")])
             let bytes: HTTPClientBody = body.map { .bytes($0.encoded) } ?? .none
-            return try Self.document(Self.exchange(request, bytes, client))
+            return try Self.exchange(request, bytes, client)
         }
         do { return try attempt() } catch let refusal as Refusal where refusal.status == 401 {
             // A long download can outlast a token.
@@ -100,12 +123,25 @@ package final class CloudSession {
     private static func signIn(_ credentials: CloudCredentials, _ client: HTTPClient) throws -> Token {
         guard let url = HTTPURL(credentials.tokenURL) else { throw LaunchError("OS_AUTH_URL is not a valid URL") }
         var request = HTTPClientRequest("POST", url, headers: [HTTPField("Content-Type", "application/json")])
-        request.idleTimeout = .seconds(20)
+        request.idleTimeout = signInTimeout
         let response: HTTPClientResponse
         do { response = try exchange(request, .bytes(credentials.request.encoded), client) } catch let error as Refusal
         {
             throw LaunchError("cannot sign in at \(url.authority): \(error)", isTemporary: error.status == 503)
         }
+        return try token(in: response, from: url)
+    }
+
+    /// `nil` if the token has expired or is revoked.
+    private static func validate(_ text: String, _ credentials: CloudCredentials, _ client: HTTPClient) throws -> Token?
+    {
+        var request = try HTTPClientRequest(
+            "GET", url: credentials.tokenURL, headers: [("X-Auth-Token", text), ("X-Subject-Token", text)])
+        request.idleTimeout = signInTimeout
+        do { return try token(in: exchange(request, .none, client), from: request.url) } catch is Refusal { return nil }
+    }
+
+    private static func token(in response: HTTPClientResponse, from url: HTTPURL) throws -> Token {
         let token = try document(response)["token"]
         guard let text = response.header("X-Subject-Token"), let project = token?["project"]?["id"]?.string,
             let catalog = token?["catalog"]?.array
@@ -113,7 +149,7 @@ package final class CloudSession {
         return Token(text: text, project: project, catalog: catalog)
     }
 
-    private static func exchange(_ request: HTTPClientRequest, _ body: HTTPClientBody, _ client: HTTPClient) throws
+    static func exchange(_ request: HTTPClientRequest, _ body: HTTPClientBody, _ client: HTTPClient) throws
         -> HTTPClientResponse
     {
         let response: HTTPClientResponse
@@ -127,10 +163,12 @@ package final class CloudSession {
         let message = fault?["message"]?.string ?? fault?.members?.compactMap { $0.value["message"]?.string }.first
         let fallback = "\(request.method) \(request.url) has failed with status \(response.status)"
         let type = fault?["NeutronError"]?["type"]?.string
-        throw Refusal(status: response.status, type: type, description: (message ?? fallback).printable)
+        throw Refusal(
+            status: response.status, type: type, description: (message ?? fallback).printable,
+            needsSecondFactor: response.header("Openstack-Auth-Receipt") != nil)
     }
 
-    private static func document(_ response: HTTPClientResponse) throws -> JSONValue {
+    static func document(_ response: HTTPClientResponse) throws -> JSONValue {
         guard !response.body.isEmpty else { return .null }
         do { return try JSONValue(parsing: response.body) } catch {
             throw LaunchError("the cloud sent a response that is not JSON")

@@ -12,6 +12,7 @@ struct CloudImage: Decodable {
     let minDisk: Int
     /// In MiB.
     let minRam: Int
+    let diskFormat: String?
     let virtualSize: Int64?
     let osDistro: String?
     let osAdminUser: String?
@@ -29,6 +30,9 @@ struct CloudImage: Decodable {
     var loginUser: String? { osAdminUser ?? osDistro.flatMap { Self.users[$0] } }
 
     var title: String { name ?? id }
+
+    /// The size of the smallest disk that takes it.
+    var neededGibibytes: Int { max(minDisk, Int(max(0, (virtualSize ?? 1) - 1) >> 30) + 1) }
 }
 
 extension CloudSession {
@@ -38,6 +42,9 @@ extension CloudSession {
     func image(_ id: String) throws -> CloudImage {
         try send(.image, "GET", "/v2/images/\(RequestTarget.encoded(id))").decoded()
     }
+
+    /// A server can outlive its image.
+    func imageIfVisible(_ id: String) throws -> CloudImage? { try ifFound { try image(id) } }
 
     /// The project's own or a public image with this name, or any image with this id; `nil` if there is none.
     ///

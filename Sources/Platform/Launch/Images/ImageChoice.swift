@@ -27,10 +27,11 @@ struct ImageChoice {
 
     /// Tries a URL, an image of the cloud, the catalog and a file, in that order. A path that exists and has a slash
     /// is always a file.
-    init(_ request: LaunchRequest, _ session: CloudSession, log: ProgressLog) throws {
-        let text = request.image
-        let checksum = try request.checksum.map { given -> ImageChecksum in
-            guard let checksum = ImageChecksum(given) else {
+    init(
+        _ text: String, checksum: String? = nil, format given: String? = nil, _ session: CloudSession, log: ProgressLog
+    ) throws {
+        let checksum = try checksum.map { sum -> ImageChecksum in
+            guard let checksum = ImageChecksum(sum) else {
                 throw LaunchError("--checksum takes \(ImageChecksum.syntax)")
             }
             return checksum
@@ -40,7 +41,7 @@ struct ImageChoice {
                 throw LaunchError("the image's URL must be http or https, percent-encoded and without credentials")
             }
             let file = try Self.fileName(url.path)
-            guard let format = request.format ?? Self.formatsBySuffix[file.suffix] else {
+            guard let format = given ?? Self.formatsBySuffix[file.suffix] else {
                 throw LaunchError("the URL does not show the image's format; name it with --format")
             }
             kind = .url(text, checksum, formats: try Self.properties(of: format))
@@ -50,7 +51,7 @@ struct ImageChoice {
         }
         let isFile = access(text, F_OK) == 0
         if !(isFile && text.contains("/")), let known = try Self.find(text, session, orFile: isFile) {
-            guard checksum == nil, request.format == nil else {
+            guard checksum == nil, given == nil else {
                 throw LaunchError("--checksum and --format are for a file or a URL")
             }
             kind = known
@@ -61,7 +62,7 @@ struct ImageChoice {
         let file = try Self.fileName(text)
         let data = try ImageFile(text, expected: checksum, log: log)
         let fallback = ["ova", "vhd"].contains(file.suffix) ? file.suffix : "raw"
-        let format = request.format ?? data.format ?? fallback
+        let format = given ?? data.format ?? fallback
         kind = .file(data, formats: try Self.properties(of: format))
         name = file.stem
         identity = Self.digest(of: "\(data.sha512) \(format)")
@@ -69,6 +70,14 @@ struct ImageChoice {
 
     /// The id of the image, if the user has named one that exists.
     var existingID: String? { if case .existing(let image) = kind { image.id } else { nil } }
+
+    var isISO: Bool {
+        switch kind {
+        case .existing(let image): image.diskFormat == "iso"
+        case .catalog: false
+        case .file(_, let formats), .url(_, _, let formats): formats.contains(JSONMember("disk_format", "iso"))
+        }
+    }
 
     /// Returns the active image, after pulling, uploading or importing it if necessary.
     func image(_ session: CloudSession, log: ProgressLog) throws -> CloudImage {

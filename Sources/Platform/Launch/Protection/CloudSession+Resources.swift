@@ -41,6 +41,16 @@ extension CloudSession {
         try UUIDText.isOne(server) ? server.lowercased() : Self.choose(server, among: servers(named: server), "server")
     }
 
+    func volumeID(_ volume: String) throws -> String {
+        guard !UUIDText.isOne(volume) else { return volume.lowercased() }
+        return try Self.choose(volume, among: list(.volume, "/volumes", "volumes", where: ["name": volume]), "volume")
+    }
+
+    /// `nil` if the response is 404.
+    func ifFound<Value>(_ fetch: () throws -> Value) throws -> Value? {
+        do { return try fetch() } catch let refusal as Refusal where refusal.status == 404 { return nil }
+    }
+
     /// Calls `check` until it returns a value.
     func wait<Value>(_ check: () throws -> Value?) throws -> Value {
         var lastResponse = ContinuousClock.now
@@ -61,12 +71,16 @@ extension CloudSession {
 
     /// Waits for the action on a server that a response names, and throws if it fails.
     func awaitAction(on server: String, _ response: JSONValue) throws {
+        try awaitAction(on: server, id: response.decoded("request_id"))
+    }
+
+    func awaitAction(on server: String, id: String) throws {
         struct Event: Decodable { let result: String? }
         struct Action: Decodable {
             let message: String?
             let events: [Event]
         }
-        let path = "/servers/\(server)/os-instance-actions/\(try response.decoded("request_id") as String)"
+        let path = "/servers/\(server)/os-instance-actions/\(id)"
         let action = try wait { () -> Action? in
             let action: Action = try send(.compute, "GET", path).decoded("instanceAction")
             return action.events.first?.result == nil ? nil : action

@@ -10,6 +10,11 @@ package struct CommandResult {
         lines = [message]
     }
 
+    init(_ document: JSONValue, lines: [String]) {
+        self.document = document
+        self.lines = lines
+    }
+
     /// A table whose first row has the headings, and notes below it.
     init(_ document: JSONValue, table: [[String]], notes: [String]) {
         self.document = document

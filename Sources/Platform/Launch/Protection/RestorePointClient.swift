@@ -90,8 +90,9 @@ package struct RestorePointClient {
         -> CommandResult
     {
         let compute = LaunchCompute(session: session, log: log)
+        let flavors = FlavorChoice(session: session, log: log)
         var fields = [JSONMember("name", name.stored)]
-        if let flavor { fields.append(JSONMember("flavorRef", try compute.flavor(named: flavor).id.stored)) }
+        if let flavor { fields.append(JSONMember("flavorRef", try flavors.flavor(named: flavor).id.stored)) }
         if !networks.isEmpty { fields.append(JSONMember("networks", try networkRequests(networks))) }
         let created: Identified = try session.send(
             .compute, "POST", "\(path)/\(point.id)/servers", ["server": .object(fields)]

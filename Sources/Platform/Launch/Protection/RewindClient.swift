@@ -18,7 +18,7 @@ package struct RewindClient {
     }
 
     package func window(ofVolume volume: String) throws -> CommandResult {
-        try describe(session.send(.volume, "GET", "/volumes/\(volumeID(volume))/os-rewind-window"), of: volume)
+        try describe(session.send(.volume, "GET", "/volumes/\(session.volumeID(volume))/os-rewind-window"), of: volume)
     }
 
     package func rewind(server: String, to time: String, disks: [String]) throws -> CommandResult {
@@ -29,7 +29,7 @@ package struct RewindClient {
     package func rewind(volume: String, to time: String, name: String) throws -> CommandResult {
         let fields: JSONValue = ["time": Self.absolute(time).stored, "name": name.stored]
         return try session.awaitVolume(
-            session.send(.volume, "POST", "/volumes/\(volumeID(volume))/os-rewind", ["rewind": fields]))
+            session.send(.volume, "POST", "/volumes/\(session.volumeID(volume))/os-rewind", ["rewind": fields]))
     }
 
     func rollBack(_ server: String, to source: JSONMember, named name: String, disks: [String]) throws -> CommandResult
@@ -51,12 +51,6 @@ package struct RewindClient {
             return time
         }
         return Moment.text(WallClock.system.seconds - seconds)
-    }
-
-    private func volumeID(_ volume: String) throws -> String {
-        guard !UUIDText.isOne(volume) else { return volume.lowercased() }
-        return try CloudSession.choose(
-            volume, among: session.list(.volume, "/volumes", "volumes", where: ["name": volume]), "volume")
     }
 
     private func describe(_ response: JSONValue, of name: String) throws -> CommandResult {

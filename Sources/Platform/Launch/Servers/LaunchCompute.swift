@@ -1,20 +1,10 @@
 import JSON
 import PlatformKit
 
-/// The flavors, key pairs and servers of a launch.
+/// The key pairs and servers of a launch.
 struct LaunchCompute {
     let session: CloudSession
     let log: ProgressLog
-
-    struct Flavor: Decodable {
-        let id: String
-        let name: String
-        let vcpus: Int
-        /// In MiB.
-        let ram: Int
-        /// In GiB.
-        let disk: Int
-    }
 
     struct Server: Decodable {
         let id: String
@@ -35,42 +25,21 @@ struct LaunchCompute {
         }
     }
 
-    private struct KeyPair: Decodable {
+    struct KeyPair: Decodable {
         let name: String
         let publicKey: String
     }
 
-    // MARK: Flavors
-
-    func flavor(named wanted: String) throws -> Flavor {
-        let all = try flavors()
-        guard let flavor = all.first(where: { $0.id == wanted }) ?? all.first(where: { $0.name == wanted }) else {
-            throw LaunchError("there is no flavor \(wanted); there are \(all.map(\.name).joined(separator: ", "))")
-        }
-        return flavor
-    }
-
-    /// The smallest flavor that the image fits.
-    func flavor(for image: CloudImage) throws -> Flavor {
-        let size = Int(max(0, (image.virtualSize ?? 1) - 1) >> 30) + 1
-        let disk = max(image.minDisk, size)
-        let fitting = try flavors().filter { $0.ram >= image.minRam && $0.disk >= disk }
-        guard let smallest = fitting.min(by: { ($0.ram, $0.vcpus, $0.disk) < ($1.ram, $1.vcpus, $1.disk) }) else {
-            throw LaunchError(
-                "no flavor has the \(image.minRam) MiB of memory and \(disk) GiB of disk that \(image.title) needs")
-        }
-        return smallest
-    }
-
-    private func flavors() throws -> [Flavor] { try session.list(.compute, "/flavors/detail", "flavors") }
-
     // MARK: Key pairs
+
+    func keyPairs() throws -> [KeyPair] {
+        let listed: [JSONValue] = try session.list(.compute, "/os-keypairs", "keypairs")
+        return try listed.map { try $0.decoded("keypair") }
+    }
 
     /// The names of the user's key pairs that have this key.
     func keyPairs(with key: SSHKey) throws -> [String] {
-        let listed: [JSONValue] = try session.list(.compute, "/os-keypairs", "keypairs")
-        let pairs: [KeyPair] = try listed.map { try $0.decoded("keypair") }
-        return pairs.filter { SSHKey.withoutComment($0.publicKey) == key.text }.map(\.name)
+        try keyPairs().filter { SSHKey.withoutComment($0.publicKey) == key.text }.map(\.name)
     }
 
     /// The name of a key pair with this key, which is imported if there is none.

@@ -180,13 +180,29 @@ struct LaunchNetwork {
         guard let port = ports.first, let address = port.ipv4Address else {
             throw LaunchError("the server has no IPv4 address")
         }
+        return (address, try !isOpen(port))
+    }
+
+    /// The server's floating IP, or its address on an open network; `privately`, its own on any. Changes nothing.
+    func existingAddress(of server: String, privately: Bool) throws -> String {
+        let ports = try ports(of: server).filter { $0.ipv4Address != nil }
+        guard !ports.isEmpty else { throw LaunchError("the server has no IPv4 address") }
+        for port in ports where !privately {
+            if let known = try floatingIPs(where: ["port_id": port.id]).first { return known.floatingIpAddress }
+        }
+        guard let address = try ports.first(where: { try privately || isOpen($0) })?.ipv4Address else {
+            throw LaunchError("the server has no floating IP; pass --private if this machine reaches its network")
+        }
+        return address
+    }
+
+    /// Whether the port's address has a meaning outside its network.
+    private func isOpen(_ port: Port) throws -> Bool {
         let network: JSONValue = try session.send(.network, "GET", "/v2.0/networks/\(port.networkID)")
             .decoded("network")
         // Only administrators see the physical network, and they share such a network with its users.
-        let isOpen =
-            network["router:external"] == .bool(true) || network["shared"] == .bool(true)
+        return network["router:external"] == .bool(true) || network["shared"] == .bool(true)
             || network["provider:physical_network"]?.string != nil
-        return (address, !isOpen)
     }
 
     private func attachFloatingIP(from external: String, to port: String) throws -> String {

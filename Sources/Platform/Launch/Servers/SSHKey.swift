@@ -54,6 +54,14 @@ struct SSHKey {
         }
     }
 
+    /// The private key in the user's `~/.ssh` whose public half is `text`.
+    static func identityFile(of text: String, for user: InvokingUser) throws -> String? {
+        try user.acting {
+            let files = filePaths(startingWith: "\(user.home)/.ssh/").filter { $0.hasSuffix(".pub") }
+            return files.compactMap { try? read($0) }.filter { $0.text == text }.compactMap(\.identityFile).first
+        }
+    }
+
     /// Writes a new Ed25519 key without a passphrase to the user's `~/.ssh`.
     static func generate(for user: InvokingUser, log: ProgressLog) throws -> SSHKey {
         try user.acting {

@@ -1,0 +1,73 @@
+import ArgumentParser
+import Launch
+
+/// `ringfort login`
+struct LoginCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "login", abstract: "Sign in to a cloud, and remember it for the other commands.",
+        discussion: """
+            Shows the fingerprint of the cloud's certificate, and reads your password from the terminal or from \
+            standard input. An application credential and an S3 key pair are kept in ~/.config/ringfort, but never \
+            the password.
+
+            Example: ringfort login https://cloud.example:5000 --user ann
+            """)
+
+    @Argument(help: "The URL of the cloud or its dashboard. Without it, shows the saved login.") var url: String?
+    @Option(help: "Your user name. Defaults to asking for it.") var user: String?
+    @Option(help: "The name of the user's domain, if it is not the default one.") var domain: String?
+    @Option(help: "A project's name or id. Defaults to your default or only one.") var project: String?
+    @Option(
+        help: ArgumentHelp("Trust this certificate authority, such as a node's ca.pem.", valueName: "file"),
+        completion: .file())
+    var caCert: String?
+    @Option(help: ArgumentHelp("Accept only the certificate with this fingerprint.", valueName: "sha256"))
+    var fingerprint: String?
+    @Flag(help: "Print JSON.") var json = false
+
+    func validate() throws {
+        guard url != nil || [user, domain, project, caCert, fingerprint].allSatisfy({ $0 == nil }) else {
+            throw ValidationError("Give the cloud's URL.")
+        }
+    }
+
+    func run() throws {
+        print(try (url.map(logIn) ?? saved()).text(asJSON: json))
+        if let variable = CloudAccessOptions.variableBeforeLogin {
+            Terminal.say("Warning: \(variable) is set, and commands use it instead of this login.")
+        }
+    }
+
+    private func saved() throws -> CommandResult {
+        guard let login = try SavedLogin.current() else {
+            throw CommandError("you are not logged in. Run: ringfort login URL")
+        }
+        return login.summary
+    }
+
+    private func logIn(at url: String) throws -> CommandResult {
+        var login = try LogIn(url: url, log: ProgressLog())
+        login.user = user
+        login.domain = domain
+        login.project = project
+        login.authorityFile = caCert
+        login.fingerprint = fingerprint
+        return try login.run()
+    }
+}
+
+/// `ringfort logout`
+struct LogoutCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "logout", abstract: "Revoke the saved login's credentials, and forget it.",
+        discussion: """
+            Revoking takes your password, from the terminal or from standard input.
+
+            Example: ringfort logout
+            """)
+
+    @Flag(help: "Only remove the login from this machine. Its credentials stay valid.") var local = false
+    @Flag(help: "Print JSON.") var json = false
+
+    func run() throws { print(try SavedLogin.logOut(revoking: !local).text(asJSON: json)) }
+}

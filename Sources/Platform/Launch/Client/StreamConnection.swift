@@ -1,0 +1,122 @@
+import CSSL
+import Glibc
+import HTTPClient
+
+/// A blocking TCP or TLS connection, for what `HTTPClient` does not offer: a peer's certificates, and a WebSocket.
+final class StreamConnection {
+    /// What a server presents in its handshake.
+    struct Certificates {
+        /// As PEM, with the server's own first.
+        let chain: [[UInt8]]
+        /// The SHA-256 of the server's own.
+        let digest: [UInt8]
+        let isTrusted: Bool
+    }
+
+    /// For connecting, and for each read and write.
+    static let timeoutSeconds = 20
+    /// A whole TLS record, so that libssl holds nothing back that `poll` would miss.
+    private static let readBytes = 16 << 10
+
+    let descriptor: Int32
+    private let url: HTTPURL
+    private var tls: OpaquePointer?
+
+    /// Connects to a server whose certificate `caFile`, or else the system, trusts.
+    static func open(_ url: HTTPURL, caFile: String?) throws -> StreamConnection {
+        let connection = try StreamConnection(url, caFile: caFile)
+        guard !url.isTLS || connection.isTrusted else {
+            throw LaunchError("the certificate of \(url.authority) is not trusted")
+        }
+        return connection
+    }
+
+    /// Completes a handshake with an `https` server, trusted or not, and sends nothing else.
+    static func certificates(of url: HTTPURL, caFile: String?) throws -> Certificates {
+        let connection = try StreamConnection(url, caFile: caFile)
+        defer { withExtendedLifetime(connection) {} }
+        var digest = [UInt8](repeating: 0, count: 32)
+        guard let own = SSL_get0_peer_certificate(connection.tls), let stack = SSL_get_peer_cert_chain(connection.tls),
+            X509_digest(own, EVP_sha256(), &digest, nil) == 1
+        else { throw LaunchError("\(url.authority) sent no certificate") }
+        let chain = try (0..<OPENSSL_sk_num(stack)).map { try pem(OpaquePointer(OPENSSL_sk_value(stack, $0))) }
+        return Certificates(chain: chain, digest: digest, isTrusted: connection.isTrusted)
+    }
+
+    private init(_ url: HTTPURL, caFile: String?) throws {
+        // libssl writes without MSG_NOSIGNAL.
+        signal(SIGPIPE, SIG_IGN)
+        self.url = url
+        descriptor = try Self.connectedSocket(url)
+        guard url.isTLS else { return }
+        guard let context = SSL_CTX_new(TLS_client_method()) else { throw LaunchError("libssl cannot be set up") }
+        defer { SSL_CTX_free(context) }
+        guard caFile.map({ SSL_CTX_load_verify_file(context, $0) }) ?? ssl_context_trust_system(context) == 1 else {
+            throw LaunchError("cannot load the certificates of \(caFile ?? "the system")")
+        }
+        // As in libcurl, a trusted certificate need not be a root.
+        X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), UInt(X509_V_FLAG_PARTIAL_CHAIN))
+        tls = SSL_new(context)
+        guard tls != nil, ssl_expect_host(tls, url.host) == 1, SSL_set_fd(tls, descriptor) == 1, SSL_connect(tls) == 1
+        else { throw LaunchError("the TLS handshake with \(url.authority) has failed. Does it serve http instead?") }
+        // A record without data, such as a session ticket, must not make a read wait for the next one.
+        SSL_ctrl(tls, SSL_CTRL_CLEAR_MODE, Int(SSL_MODE_AUTO_RETRY), nil)
+    }
+
+    deinit {
+        SSL_free(tls)
+        close(descriptor)
+    }
+
+    private var isTrusted: Bool { SSL_get0_peer_certificate(tls) != nil && SSL_get_verify_result(tls) == X509_V_OK }
+
+    /// The next bytes, which may be none; `nil` once the connection has ended.
+    func read() -> [UInt8]? {
+        var bytes = [UInt8](repeating: 0, count: Self.readBytes)
+        guard let tls else {
+            let count = recv(descriptor, &bytes, Self.readBytes, 0)
+            return count > 0 ? Array(bytes.prefix(count)) : nil
+        }
+        ERR_clear_error()
+        let count = SSL_read(tls, &bytes, Int32(Self.readBytes))
+        guard count <= 0 else { return Array(bytes.prefix(Int(count))) }
+        return SSL_get_error(tls, count) == SSL_ERROR_WANT_READ ? [] : nil
+    }
+
+    func write(_ bytes: [UInt8]) throws {
+        let count = tls.map { Int(SSL_write($0, bytes, Int32(bytes.count))) } ?? send(descriptor, bytes, bytes.count, 0)
+        guard count == bytes.count else { throw LaunchError("the connection to \(url.authority) is lost") }
+    }
+
+    private static func connectedSocket(_ url: HTTPURL) throws -> Int32 {
+        var hints = addrinfo()
+        hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
+        var list: UnsafeMutablePointer<addrinfo>?
+        guard getaddrinfo(url.host, String(url.port), &hints, &list) == 0, let list else {
+            throw LaunchError("cannot resolve \(url.host)")
+        }
+        defer { freeaddrinfo(list) }
+        var failure = EAFNOSUPPORT
+        var timeout = timeval(tv_sec: timeoutSeconds, tv_usec: 0)
+        for address in sequence(first: list.pointee, next: { $0.ai_next?.pointee }) {
+            let descriptor = socket(address.ai_family, address.ai_socktype | Int32(SOCK_CLOEXEC.rawValue), 0)
+            guard descriptor >= 0 else { continue }
+            for option in [SO_SNDTIMEO, SO_RCVTIMEO] {
+                setsockopt(descriptor, SOL_SOCKET, option, &timeout, socklen_t(MemoryLayout<timeval>.size))
+            }
+            if connect(descriptor, address.ai_addr, address.ai_addrlen) == 0 { return descriptor }
+            failure = errno == EINPROGRESS ? ETIMEDOUT : errno
+            close(descriptor)
+        }
+        throw LaunchError("cannot connect to \(url.authority): \(String(cString: strerror(failure)))")
+    }
+
+    private static func pem(_ certificate: OpaquePointer?) throws -> [UInt8] {
+        let output = ssl_memory_bio()
+        defer { BIO_free(output) }
+        guard PEM_write_bio_X509(output, certificate) == 1 else { throw LaunchError("cannot encode a certificate") }
+        var text = [UInt8](repeating: 0, count: ssl_bio_waiting(output))
+        BIO_read(output, &text, Int32(text.count))
+        return text
+    }
+}

@@ -1,0 +1,74 @@
+import Glibc
+import HTTPClient
+import JSON
+import PlatformKit
+
+/// `ringfort login`: exchanges a password for an application credential and an S3 key pair, and saves those.
+package struct LogIn {
+    package var user: String?
+    package var domain: String?
+    package var project: String?
+    /// A PEM file with the certificate authorities to trust.
+    package var authorityFile: String?
+    /// The SHA-256 digest that the cloud's certificate must have.
+    package var fingerprint: String?
+
+    private let url: HTTPURL
+    private let log: ProgressLog
+
+    package init(url: String, log: ProgressLog) throws {
+        self.url = try IdentityEndpoint.url(from: url)
+        self.log = log
+    }
+
+    /// A failure leaves the previous login as it was.
+    package func run() throws -> CommandResult {
+        guard user != nil || Prompt.isInteractive else { throw LaunchError("without a terminal, pass --user") }
+        let previous = try? SavedLogin.current()
+        let trust = CertificateTrust(url: url, log: log)
+        let certificates = try trust.establish(
+            authorityFile: authorityFile, fingerprint: fingerprint,
+            knownFile: previous?.url == url.description ? previous?.caFile : nil)
+        let directory = try SavedLogin.makeDirectory()
+        let caFile = try certificates.map { try CertificateTrust.save($0, in: directory) }
+        defer { CertificateTrust.removeUnused([caFile, previous?.caFile]) }
+
+        let identity = try IdentityEndpoint(url: url.description, caFile: caFile)
+        let name = try user ?? Prompt.line("User: ")
+        let home: JSONValue = domain.map { ["name": $0.stored] } ?? ["id": "default"]
+        let token = try identity.scope(
+            identity.signIn(["name": name.stored, "domain": home], named: name), to: project)
+        let login = try create(identity, token, caFile: caFile)
+        if let previous {
+            let isRevoked = previous.user.id == login.user.id && (try? identity.revoke(previous, as: token)) != nil
+            if !isRevoked { log.step("The previous login is replaced. \(previous.revocationAdvice)") }
+        }
+        if login.s3 == nil { log.step("The cloud gave \(name) no S3 key pair, so the object commands need other keys") }
+        return login.summary
+    }
+
+    private func create(_ identity: IdentityEndpoint, _ token: IdentityEndpoint.Token, caFile: String?) throws
+        -> SavedLogin
+    {
+        guard let project = token.view.project else { throw LaunchError("the cloud sent no token for a project") }
+        let name = "ringfort-login-\(Self.hostName)-\(UUIDText.make().prefix(8))"
+        var login = SavedLogin(
+            url: url.description, user: token.view.user, project: project,
+            credential: try identity.createCredential(named: name, as: token), storeURL: token.view.storeURL,
+            caFile: caFile)
+        do {
+            if login.storeURL != nil { login.keyPair = try identity.createKeyPair(in: project.id, as: token) }
+            try login.save()
+        } catch {
+            if (try? identity.revoke(login, as: token)) == nil { log.step(login.revocationAdvice) }
+            throw error
+        }
+        return login
+    }
+
+    private static var hostName: String {
+        var name = [UInt8](repeating: 0, count: 256)
+        _ = gethostname(&name, name.count - 1)
+        return String(decoding: name.prefix { $0 != 0 }, as: UTF8.self)
+    }
+}

@@ -1,0 +1,69 @@
+import JSON
+import PlatformKit
+import ServiceAPI
+
+/// A volume or a CD of a server.
+struct Drive: StoredValue, CustomStringConvertible {
+    enum Kind: String, StoredValue {
+        case volume
+        /// In a CD drive, which a server only gets when it is created.
+        case cdrom
+        /// A read-only copy of an ISO image, which `attach --cd` has made.
+        case iso
+    }
+
+    /// The metadata that marks such a copy, with the id of the server that it is for.
+    static let copyKey = "ringfort_cd_of"
+
+    let kind: Kind
+    let id, name: String
+    let device, imageID: String?
+    let sizeGib: Int?
+
+    var description: String { name + (sizeGib.map { " (\($0) GiB)" } ?? "") + (device.map { " at \($0)" } ?? "") }
+
+    func isCalled(_ wanted: String) -> Bool {
+        [id, name, device, imageID].contains(wanted) || device == "/dev/\(wanted)"
+    }
+}
+
+extension VolumeView {
+    /// Whether it holds nothing but an image that was attached to this server as a CD.
+    func isCD(of server: CloudServer) -> Bool { metadata[Drive.copyKey] == server.id && isReadOnly }
+
+    var imageID: String? { volumeImageMetadata?["image_id"] }
+}
+
+extension CloudSession {
+    private struct CDROM: Decodable {
+        let id: String
+        let device, imageID: String?
+    }
+
+    /// The disks that come with the flavor are not among them.
+    func drives(of server: CloudServer) throws -> [Drive] {
+        let path = "/servers/\(server.id)"
+        // Other clouds lack this route.
+        let cdroms: [CDROM] = try ifFound { try list(.compute, path + "/cdroms", "cdroms") } ?? []
+        let attachments: [ServerVolumeView] = try list(.compute, path + "/os-volume_attachments", "volumeAttachments")
+        var drives: [Drive] = []
+        for attachment in attachments where !cdroms.contains(where: { $0.id == attachment.volumeID }) {
+            let id = attachment.volumeID
+            // A server that is being built names volumes that do not exist yet.
+            let volume: VolumeView? = try ifFound { try send(.volume, "GET", "/volumes/\(id)").decoded("volume") }
+            let isCD = volume?.isCD(of: server) == true
+            drives.append(
+                Drive(
+                    kind: isCD ? .iso : .volume, id: id, name: volume?.name.flatMap { $0.isEmpty ? nil : $0 } ?? id,
+                    device: attachment.device, imageID: isCD ? volume?.imageID : nil, sizeGib: isCD ? nil : volume?.size
+                ))
+        }
+        for cdrom in cdroms {
+            let name = try cdrom.imageID.flatMap(imageIfVisible)?.title ?? cdrom.id
+            drives.append(
+                Drive(
+                    kind: .cdrom, id: cdrom.id, name: name, device: cdrom.device, imageID: cdrom.imageID, sizeGib: nil))
+        }
+        return drives
+    }
+}

@@ -1,0 +1,88 @@
+import JSON
+import PlatformKit
+import ServiceAPI
+
+/// Starts, stops, reboots and deletes servers, all at once. One that fails does not hold back the others.
+package struct ServerActions {
+    private static let maxServers = 1000
+    private static let deletionTimeout = Duration.seconds(900)
+
+    private let session: CloudSession
+    private let log: ProgressLog
+    private let servers: [CloudServer]
+
+    /// Finds every server first, so that a wrong name changes nothing.
+    package init(on names: [String], _ session: CloudSession, log: ProgressLog) throws {
+        guard names.count <= Self.maxServers else { throw LaunchError("name at most \(Self.maxServers) servers") }
+        self.session = session
+        self.log = log
+        var seen: Set<String> = []
+        servers = try names.map(session.server).filter { seen.insert($0.id).inserted }
+    }
+
+    /// Also resumes a paused, suspended or shelved server.
+    package func start() throws -> CommandResult {
+        let resumptions: [ServerState: String] = [.paused: "unpause", .suspended: "resume", .shelved: "unshelve"]
+        return try act("Starting", unless: .active) { [resumptions[$0.state] ?? "os-start": .null] }
+    }
+
+    /// Shuts the guests down.
+    package func stop() throws -> CommandResult {
+        try act("Stopping", unless: .stopped) { _ in ["os-stop": .null] }
+    }
+
+    /// A hard reboot does not ask the guest.
+    package func reboot(hard: Bool) throws -> CommandResult {
+        try act("Rebooting", unless: nil) { _ in ["reboot": ["type": hard ? "HARD" : "SOFT"]] }
+    }
+
+    /// Says what will be lost. If `asking`, a user at a terminal has to agree.
+    package func delete(asking: Bool) throws -> CommandResult {
+        // The API would let an administrator ignore the lock.
+        if let locked = servers.first(where: \.details.locked) {
+            throw LaunchError("the server \(locked.name) is locked; nothing was deleted")
+        }
+        for server in servers {
+            let doomed = server.volumes.filter(\.deleteOnTermination).map(\.id)
+            let volumes = try session.drives(of: server).filter { doomed.contains($0.id) }
+            let losses =
+                (server.view.bootsFromVolume ? [] : ["its root disk"]) + volumes.map { "the volume \($0.name)" }
+            log.step("To be deleted: " + (["\(server.name) (\(server.id))"] + losses).joined(separator: ", "))
+        }
+        if asking, Prompt.isInteractive { try Prompt.confirm("This cannot be undone. Delete?") }
+        try forEach(servers) { server in
+            try session.send(.compute, "DELETE", "/servers/\(server.id)")
+            return {
+                try LaunchCompute(session: session, log: log).waitUntilDeleted(
+                    server.id, deadline: .now + Self.deletionTimeout)
+            }
+        }
+        let views = servers.map { server -> JSONValue in
+            ["id": server.id.stored, "name": server.name.stored, "status": "DELETED"]
+        }
+        return CommandResult(["servers": .array(views)], lines: servers.map { "\($0.name) is deleted." })
+    }
+
+    private func act(_ verb: String, unless goal: ServerState?, _ body: (CloudServer) -> JSONValue) throws
+        -> CommandResult
+    {
+        try forEach(servers.filter { $0.state != goal || $0.isBusy }) { server in
+            log.step("\(verb) \(server.name)")
+            let action = try session.begin("POST", "action", on: server, body(server))
+            return { try session.awaitAction(on: server.id, id: action) }
+        }
+        let results = try servers.map { try session.server($0.id) }
+        return CommandResult(
+            ["servers": .array(results.map(\.document))], lines: results.map { "\($0.name) is \($0.status)." })
+    }
+
+    /// - Parameter begin: starts the work on a server, and returns a function that waits for it.
+    private func forEach(_ servers: [CloudServer], begin: (CloudServer) throws -> () throws -> Void) throws {
+        let started = servers.map { server in Result { try begin(server) } }
+        var failures: [String] = []
+        for (server, wait) in zip(servers, started) {
+            do { try wait.get()() } catch { failures.append("\(server.name): \(error)") }
+        }
+        guard failures.isEmpty else { throw LaunchError(failures.joined(separator: "; ")) }
+    }
+}

@@ -1,0 +1,97 @@
+import JSON
+import PlatformKit
+import ServiceAPI
+
+/// `ringfort server attach` and `detach`.
+package struct ServerDrives {
+    private let session: CloudSession
+    private let log: ProgressLog
+    private let server: CloudServer
+
+    package init(of server: String, _ session: CloudSession, log: ProgressLog) throws {
+        self.session = session
+        self.log = log
+        self.server = try session.server(server)
+    }
+
+    /// - Parameter size: in GiB; creates the volume if the project has none of that name.
+    package func attach(volume name: String, size: Int?) throws -> CommandResult {
+        if let size {
+            guard !UUIDText.isOne(name) else {
+                throw LaunchError("--size creates a volume, so it needs a name, not an id")
+            }
+            let existing = try volumes(named: name)
+            if let other = existing.first(where: { $0.size != size }) {
+                throw LaunchError("the volume \(name) exists, with \(other.size) GiB; leave out --size")
+            }
+            if existing.isEmpty { _ = try createVolume(named: name, ["size": size.stored]) }
+        }
+        return try attach(session.volumeID(name), deletedWithServer: false)
+    }
+
+    /// Attaches a read-only copy of an ISO image as a disk, because the API adds no CD drive to an existing server.
+    ///
+    /// - Parameter source: an image's name or id, a file or a URL.
+    package func attach(cd source: String) throws -> CommandResult {
+        let choice = try ImageChoice(source, session, log: log)
+        guard choice.isISO else { throw LaunchError("\(choice.name) is not an ISO image") }
+        let image = try choice.image(session, log: log)
+        if let earlier = try volumes(named: image.title).first(where: { $0.isCD(of: server) && $0.imageID == image.id })
+        {
+            return try attach(earlier.id, deletedWithServer: true)
+        }
+        let fields: JSONValue = [
+            "size": image.neededGibibytes.stored, "imageRef": image.id.stored,
+            "metadata": [Drive.copyKey: server.id.stored],
+        ]
+        let id = try createVolume(named: image.title, fields)
+        do {
+            try session.send(.volume, "POST", "/volumes/\(id)/action", ["os-update_readonly_flag": ["readonly": true]])
+            return try attach(id, deletedWithServer: true)
+        } catch {
+            _ = try? session.send(.volume, "DELETE", "/volumes/\(id)")
+            throw error
+        }
+    }
+
+    /// A volume is kept. The copy that `attach(cd:)` has made is deleted.
+    ///
+    /// - Parameter wanted: a name, an id or a device.
+    package func detach(_ wanted: String, isCD: Bool) throws -> CommandResult {
+        let candidates = try session.drives(of: server).filter { ($0.kind != .volume) == isCD }
+        let found = candidates.filter { $0.isCalled(wanted) || isCD && wanted == $0.name + ".iso" }
+        guard let drive = found.first, found.count == 1 else {
+            let all = candidates.isEmpty ? "none" : candidates.map(\.description).joined(separator: ", ")
+            let amount = found.isEmpty ? "no" : "more than one"
+            throw LaunchError("\(server.name) has \(amount) \(isCD ? "CD" : "volume") \(wanted); it has \(all)")
+        }
+        let collection = drive.kind == .cdrom ? "cdroms" : "os-volume_attachments"
+        try session.perform("DELETE", "\(collection)/\(drive.id)", on: server)
+        if drive.kind == .iso { try session.send(.volume, "DELETE", "/volumes/\(drive.id)") }
+        return CommandResult(drive.stored, "\(drive.name) is detached from \(server.name).")
+    }
+
+    private func attach(_ id: String, deletedWithServer: Bool) throws -> CommandResult {
+        if !server.volumes.contains(where: { $0.id == id }) {
+            let fields: JSONValue = ["volumeId": id.stored, "delete_on_termination": deletedWithServer.stored]
+            try session.perform("POST", "os-volume_attachments", on: server, ["volumeAttachment": fields])
+        }
+        guard let drive = try session.drives(of: server).first(where: { $0.id == id }) else {
+            throw LaunchError("the volume \(id) was detached again")
+        }
+        return CommandResult(
+            drive.stored, "\(server.name) has \(drive)\(drive.kind == .iso ? ", as a read-only disk" : "").")
+    }
+
+    private func volumes(named name: String) throws -> [VolumeView] {
+        try session.list(.volume, "/volumes/detail", "volumes", where: ["name": name])
+            .filter { (volume: VolumeView) in volume.name == name && volume.status != .deleting }
+    }
+
+    /// Returns its id, once it is available.
+    private func createVolume(named name: String, _ fields: JSONValue) throws -> String {
+        log.step("Creating the volume \(name)")
+        let body: JSONValue = ["volume": fields.with([JSONMember("name", name.stored)])]
+        return try session.awaitVolume(session.send(.volume, "POST", "/volumes", body)).document.decoded("id")
+    }
+}

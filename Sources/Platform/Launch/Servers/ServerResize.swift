@@ -1,0 +1,70 @@
+import JSON
+import PlatformKit
+import ServiceAPI
+
+/// `ringfort server resize`. The resize is confirmed only once the server has its new size.
+package struct ServerResize {
+    private let session: CloudSession
+    private let log: ProgressLog
+    private let server: CloudServer
+    private var flavors: FlavorChoice { FlavorChoice(session: session, log: log) }
+
+    package init(of server: String, _ session: CloudSession, log: ProgressLog) throws {
+        self.session = session
+        self.log = log
+        self.server = try session.server(server)
+    }
+
+    /// Keeps the disks and extra specs. If `asking`, a user at a terminal has to agree to a larger flavor.
+    package func resize(to size: ServerSize, asking: Bool) throws -> CommandResult {
+        try requireSettled()
+        let present = server.details.hardware
+        var wanted = size.applied(to: present)
+        guard wanted != present else { return try result() }
+        // A flavor's disk means nothing to a server that boots from a volume.
+        if server.bootsFromVolume { wanted.disk = 0 }
+        let flavor = try flavors.flavor(with: wanted)
+        guard flavor.hardware != present else {
+            throw LaunchError(
+                "\(server.name) already has the nearest flavor; its disk cannot shrink to a smaller one's")
+        }
+        if flavor.hardware != wanted, asking, Prompt.isInteractive {
+            try Prompt.confirm("A disk that grows cannot shrink again. Resize to \(flavor.name)?")
+        }
+        return try resize(to: flavor)
+    }
+
+    /// Resizes to the flavor with this name or id.
+    package func resize(toFlavor name: String) throws -> CommandResult {
+        try requireSettled()
+        let flavor = try flavors.flavor(named: name)
+        let isPresent = flavor.name == server.flavor.originalName && flavor.hardware == server.details.hardware
+        return try isPresent ? result() : resize(to: flavor)
+    }
+
+    /// Confirms or reverts a resize that waits in `VERIFY_RESIZE`.
+    package func finish(keeping: Bool) throws -> CommandResult {
+        try session.perform("POST", "action", on: server, [keeping ? "confirmResize" : "revertResize": .null])
+        return try result()
+    }
+
+    private func requireSettled() throws {
+        guard server.state != .resized else {
+            throw LaunchError("an earlier resize of \(server.name) is unfinished; pass only --confirm or --revert")
+        }
+        guard [.active, .stopped].contains(server.state), !server.isBusy else {
+            throw LaunchError("\(server.name) cannot be resized while it is \(server.task?.rawValue ?? server.status)")
+        }
+    }
+
+    private func resize(to flavor: FlavorChoice.Flavor) throws -> CommandResult {
+        log.step("Resizing \(server.name) to the flavor \(flavor.name)")
+        try session.perform("POST", "action", on: server, ["resize": ["flavorRef": flavor.id.stored]])
+        return try finish(keeping: true)
+    }
+
+    private func result() throws -> CommandResult {
+        let now = try session.server(server.id)
+        return CommandResult(now.document, "\(now.name) has \(ServerSize(of: now.details.hardware)).")
+    }
+}
