@@ -55,7 +55,9 @@ package struct SerialConsole {
             var buffer = [UInt8](repeating: 0, count: WebSocketClient.maxSentBytes)
             let count = max(0, read(STDIN_FILENO, &buffer, buffer.count))
             hasInput = count > 0
-            let typed = Array(buffer.prefix(count).prefix { $0 != escape })
+            var typed = Array(buffer.prefix(count).prefix { $0 != escape })
+            // Enter is a carriage return. A getty that has seen a line feed would ignore the next user's Enter.
+            if !Prompt.isInteractive { typed.replace([10], with: [13]) }
             if !typed.isEmpty { try socket.send(.binary, typed) }
             if typed.count < count { return }
         }
