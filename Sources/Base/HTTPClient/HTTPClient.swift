@@ -54,6 +54,31 @@ package final class HTTPClient: Sendable {
         return response
     }
 
+    /// Passes the head and the body of a 2xx response to `receive`, at least once and in pieces of about 256 KiB.
+    ///
+    /// With `open`, one piece from a fast sender can have 25 MiB. Redirects are not followed. Any other response is
+    /// returned with the first 64 KiB of its body.
+    package func download(
+        _ request: HTTPClientRequest, receive: (HTTPClientResponse, [UInt8]) throws -> Void
+    ) throws -> HTTPClientResponse {
+        try withoutActuallyEscaping(receive) { sink in
+            let transfer = try Transfer(request, upload: .none, configuration: configuration)
+            transfer.sink = sink
+            defer { transfer.sink = nil }
+            let stream = try HTTPResponseStream(transfer, in: takeGroup(), of: self)
+            var response = stream.head
+            while response.body.count < Self.maxErrorBodyBytes, let chunk = try stream.next() {
+                if response.isSuccess {
+                    try sink(response, chunk)
+                } else {
+                    response.body += chunk.prefix(Self.maxErrorBodyBytes - response.body.count)
+                }
+            }
+            if response.isSuccess { try sink(response, []) }
+            return response
+        }
+    }
+
     /// Sends a request and returns when the head of the response has arrived. The caller pulls the body.
     package func open(_ request: HTTPClientRequest, body: HTTPClientBody = .none) throws -> HTTPResponseStream {
         var request = request

@@ -20,6 +20,8 @@ final class Transfer {
     let request: HTTPClientRequest
     /// Response body that has arrived and has not been taken.
     var received: [UInt8] = []
+    /// Takes `received` of a 2xx response whenever it is full.
+    var sink: ((HTTPClientResponse, [UInt8]) throws -> Void)?
     /// Set when the transfer is over.
     private(set) var result: Result<Void, any Error>?
     /// Checked for each socket. Not set when the socket goes to a proxy.
@@ -38,6 +40,8 @@ final class Transfer {
     private var isConnected = false
     private var progress = 0
     private var waited = Duration.zero
+
+    private static let sinkChunkSize = 256 << 10
 
     var head: HTTPClientResponse? { parser.head }
 
@@ -147,6 +151,12 @@ final class Transfer {
     private func receiveBody(_ bytes: UnsafeRawBufferPointer) -> Int {
         received.append(contentsOf: bytes)
         advance(bytes.count)
+        guard let sink, received.count >= Self.sinkChunkSize, let head, head.isSuccess else { return bytes.count }
+        defer { received.removeAll(keepingCapacity: true) }
+        do { try sink(head, received) } catch {
+            failure = error
+            return 0
+        }
         return bytes.count
     }
 

@@ -47,15 +47,16 @@ extension S3Client {
             request.headers =
                 isWhole
                 ? checksumMode : [HTTPField("Range", "bytes=\(offset)-\(end - 1)")] + object.condition("If-Match")
-            let stream = try open(request)
-            if isWhole {
-                let head = try ObjectHead(stream.head, of: object)
-                object = head.entry
-                try begin(head)
-            } else if stream.head.header("Content-Range") != "bytes \(offset)-\(end - 1)/\(object.size)" {
-                throw S3Failure.malformed("it has another range than the requested one")
-            }
-            while let chunk = try stream.next() {
+            var isFirst = true
+            try stream(request) { response, chunk in
+                if isFirst, isWhole {
+                    let head = try ObjectHead(response, of: object)
+                    object = head.entry
+                    try begin(head)
+                } else if isFirst, response.header("Content-Range") != "bytes \(offset)-\(end - 1)/\(object.size)" {
+                    throw S3Failure.malformed("it has another range than the requested one")
+                }
+                isFirst = false
                 guard Int64(chunk.count) <= end - offset else { throw S3Failure.malformed("its body is too long") }
                 try receive(chunk)
                 offset += Int64(chunk.count)

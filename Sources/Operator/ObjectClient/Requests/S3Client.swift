@@ -14,7 +14,6 @@ package final class S3Client: Sendable {
 
     private static let firstPause = Duration.milliseconds(200)
     private static let maxPause = Duration.seconds(10)
-    private static let maxErrorBytes = 64 << 10
 
     /// - Parameter deadline: for all requests together. With one, nothing is retried.
     package init(_ endpoint: S3Endpoint, deadline: ContinuousClock.Instant? = nil) {
@@ -48,14 +47,10 @@ package final class S3Client: Sendable {
         }
     }
 
-    /// Makes one attempt, and leaves the body of a successful response to the caller.
-    func open(_ request: S3Request) throws -> HTTPResponseStream {
-        let stream = try http.open(signed(request))
-        hasResponded.store(true, ordering: .relaxed)
-        if stream.head.isSuccess { return stream }
-        var response = stream.head
-        while response.body.count < Self.maxErrorBytes, let chunk = try stream.next() { response.body += chunk }
-        throw S3Failure(response, signedFor: endpoint.region)
+    /// Makes one attempt, and passes the head of a successful response to `receive` with each piece of its body.
+    func stream(_ request: S3Request, receive: (HTTPClientResponse, [UInt8]) throws -> Void) throws {
+        let response = try http.download(signed(request), receive: receive)
+        guard response.isSuccess else { throw S3Failure(response, signedFor: endpoint.region) }
     }
 
     /// Repeats `attempt` after temporary failures, with exponential backoff and jitter.
@@ -80,7 +75,7 @@ package final class S3Client: Sendable {
         }
     }
 
-    private func sendOnce(_ request: S3Request, body: HTTPClientBody?) throws -> HTTPClientResponse {
+    func sendOnce(_ request: S3Request, body: HTTPClientBody? = nil) throws -> HTTPClientResponse {
         let content = body ?? request.body.map(HTTPClientBody.bytes) ?? HTTPClientBody.none
         let response = try http.send(signed(request), body: content)
         hasResponded.store(true, ordering: .relaxed)

@@ -76,5 +76,5 @@ struct MultipartUpload: Sendable {
     }
 
     /// One attempt, whose failure would only hide the error that led here.
-    func abort() { _ = try? client.open(S3Request("DELETE", target, query: ["uploadId": id])) }
+    func abort() { _ = try? client.sendOnce(S3Request("DELETE", target, query: ["uploadId": id])) }
 }
