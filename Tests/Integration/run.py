@@ -43,7 +43,7 @@ OTHERS_IN_CI = (
     "test_dashboard_servers", "test_dashboard_tasks", "test_federation", "test_gone_clients", "test_iam_web_identity",
     "test_image_cache", "test_kubernetes", "test_launch", "test_ldap", "test_network_reconciler", "test_options",
     "test_outbound", "test_placement", "test_s3_commands", "test_s3_notifications", "test_settings",
-    "test_object_commands", "test_stack_servers", "test_stack_types",
+    "test_object_commands", "test_server_commands", "test_login", "test_stack_servers", "test_stack_types",
 )  # fmt: skip
 AFTER_MAKE_TEST = GUARDING_DATA + OTHERS_IN_CI
 # They keep every core busy or measure response times.
@@ -82,7 +82,7 @@ PARTS = {
         "test_alarms", "test_cloud", "test_compute", "test_control", "test_dashboard", "test_database", "test_federation",
         "test_identity", "test_image", "test_kubernetes", "test_launch", "test_messaging", "test_metering", "test_network",
         "test_placement", "test_released", "test_secrets", "test_server", "test_stack", "test_volume",
-        "test_ldap",
+        "test_ldap", "test_login",
     ),
     "s3": ("test_s3", "test_iam", "test_object_"),
     "cluster": (

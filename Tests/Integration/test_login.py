@@ -207,6 +207,11 @@ class CertificateTests(CommandTestCase):
         terminal.process.terminate()
         self.assertEqual(terminal.finish(), -signal.SIGTERM)
         self.succeed("server", "list")
+        # Each start makes a new certificate.
+        self.cloud.stop()
+        self.cloud.start()
+        self.succeed("server", "list")
+        self.succeed("ls")
 
     def issue(self, is_new_authority):
         new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc"

@@ -115,6 +115,7 @@ class Machine:
         for daemon in ("ovs-vswitchd", "ovn-controller", "ovn-northd", "libvirtd"):
             self.assertEqual(host.output(f"pgrep -cx {daemon}"), "1", daemon)
         host.run("ringfort doctor")
+        self.assertIn("first", host.output("ringfort bucket create first >/dev/null && ringfort ls"))
 
         boot_id = "cat /proc/sys/kernel/random/boot_id"
         first_boot = guest(boot_id)

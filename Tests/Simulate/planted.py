@@ -327,7 +327,7 @@ def look(number, seeds, options, first=1):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--only", help="bugs whose names have this in them")
+    parser.add_argument("--only", help="a regular expression that the names of the bugs must contain")
     parser.add_argument("--seeds", type=int, default=SEEDS, help=f"tried for each ({SEEDS})")
     parser.add_argument("--check", action="store_true", help="only see whether the places of all bugs are still there")
     options = parser.parse_args()
@@ -341,7 +341,7 @@ def main():
     missed = 0
     print("| planted | seed | |\n|---|--:|---|")
     for number, (name, *_) in enumerate(BUGS, 1):
-        if options.only and options.only not in name:
+        if options.only and not re.search(options.only, name):
             continue
         chosen = next((value for start, value in OPTIONS.items() if name.startswith(start)), ())
         found = look(number, options.seeds, chosen)

@@ -43,7 +43,10 @@ struct EndpointOptions: ParsableArguments {
         if endpoint == nil, named == nil, environment.url == nil, !environment.hasKeys, let own = try Self.ownStore() {
             return own.completed(by: environment.preferences)
         }
-        return try environment.completed(by: .profile(named))
+        let found = try environment.completed(by: .profile(named))
+        guard endpoint == nil, named == nil, found.url == nil, !found.hasKeys else { return found }
+        let service = try? EndpointSettings.node(in: DataOptions.packageDirectory)
+        return service?.completed(by: environment.preferences) ?? found
     }
 
     private static func ownStore() throws -> EndpointSettings? {

@@ -143,7 +143,9 @@ final class ClientCertificates: Sendable {
     private static func make(_ source: Source, _ basis: Basis) throws -> Shown {
         switch (source, basis) {
         case (.authority(let authority, _), .hosts(let hosts, let since)):
-            let identity = try authority.issue(for: hosts, now: since)
+            // With the authority, so that `ringfort login` goes on trusting a renewed certificate.
+            let issued = try authority.issue(for: hosts, now: since)
+            let identity = ServerIdentity(chain: try issued.chain + authority.certificate(), key: issued.key)
             return try Shown(identity, basis: basis)
         case (.files(let certificate, let key), .files(let identity)):
             do throws(CertificateError) {
