@@ -86,7 +86,7 @@ final class PostgreSQLConnection: SQLEngineConnection {
         try runScript(
             """
             SET search_path TO "\(schema)"; SET standard_conforming_strings TO on; SET lock_timeout TO '10s';
-            SET idle_in_transaction_session_timeout TO '60s'; SET tcp_keepalives_idle TO 10;
+            SET idle_in_transaction_session_timeout TO '30s'; SET tcp_keepalives_idle TO 10;
             SET tcp_keepalives_interval TO 5; SET tcp_keepalives_count TO 3; SET tcp_user_timeout TO 25000
             """)
     }
