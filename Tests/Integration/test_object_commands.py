@@ -60,7 +60,7 @@ class AnyEndpoint:
     def test_large_objects(self):
         self.write({"file": LARGE}, "in")
         self.command("sync", "in", self.url, *IN_PARTS, "--content-type", "video/mp4")
-        self.assertEqual(self.json("sync", "in", self.url, "--checksum")["unchanged"], 1)
+        self.assertEqual(self.json("sync", "in", self.url)["unchanged"], 1)
         self.command("cp", "-", f"{self.url}/piped", *IN_PARTS, stdin=LARGE[: 2 * PART])
         tags = [{"Key": "a b", "Value": "c+d"}]
         self.bucket.put_object_tagging(Key="file", Tagging={"TagSet": tags})
@@ -72,7 +72,7 @@ class AnyEndpoint:
         self.command("cp", "-r", self.url, "out", *IN_PARTS)
         expected = dict.fromkeys(["file", "copy", "whole", "boto"], LARGE) | {"piped": LARGE[: 2 * PART]}
         self.assert_same(self.files("out"), expected)
-        self.assertEqual(self.json("sync", self.url, "out", "--checksum")["copied"], [])
+        self.assertEqual(self.json("sync", self.url, "out")["copied"], [])
         self.assertTrue(self.command("cat", f"{self.url}/boto").stdout == LARGE)
 
     def test_sync_in_every_direction(self):
@@ -90,6 +90,32 @@ class AnyEndpoint:
             self.assertEqual((len(planned["copied"]), planned["removed"]), (1, [{"target": f"{step[1]}/sub/b"}]))
             self.assertEqual(self.json("sync", *step, "--delete"), planned | {"dry_run": False})
         self.assertEqual(self.files("out"), self.files("in"))
+
+    def test_sync_finds_changes_that_times_do_not_show(self):
+        self.write({"current/f": b"old", "next/f": b"new"}, "in")
+        # Longer than the margin for clocks.
+        time.sleep(4)
+        self.command("sync", "in", self.url)
+        (self.home / "in/current").rename(self.home / "previous")
+        (self.home / "in/next").rename(self.home / "in/current")
+        self.assertEqual(self.json("sync", "in", self.url, "--trust-times")["unchanged"], 1)
+        self.command("sync", "in", self.url, "--delete")
+        self.assertEqual(self.objects(), {"current/f": b"new"})
+
+    def test_sources_that_only_seem_to_be_empty_or_not(self):
+        self.refused("content but no size", "cp", "/proc/version", f"{self.url}/version")
+        self.put({"e/sub/": b""})
+        self.write({"only": b"kept"}, "out")
+        self.refused("is empty", "sync", f"{self.url}/e", "out", "--delete")
+        self.assertEqual(self.files("out"), {"only": b"kept"})
+
+    def test_a_rewind_restores_tags(self):
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        self.bucket.put_object(Key="key", Body=b"same", Tagging="a=b")
+        before = self.checkpoint()
+        self.put({"key": b"same"})
+        self.command("bucket", "rewind", self.name, "--to", before)
+        self.assertEqual(self.bucket.get_object_tagging(Key="key")["TagSet"], [{"Key": "a", "Value": "b"}])
 
     def test_unusual_names_survive_and_cannot_drive_the_terminal(self):
         names = [

@@ -13,7 +13,8 @@ struct SyncCommand: EndpointCommand {
         transform: Place.init(parsing:))
     var folders: [Place]
     @Flag(help: "After all copies have succeeded, remove what the source does not have.") var delete = false
-    @Flag(help: "Compare the content of all files of equal size, whatever their times.") var checksum = false
+    @Flag(help: "Do not read files whose size and time suggest no change. This can miss a replaced folder.")
+    var trustTimes = false
     @OptionGroup var time: TimeOption
     @OptionGroup var plan: PlanOptions
     @OptionGroup var transfer: TransferOptions
@@ -27,7 +28,7 @@ struct SyncCommand: EndpointCommand {
     func run(_ client: S3Client) throws {
         try plan.run(client, settings: transfer.settings, json: access.json) { context in
             try CopyPlanner(to: folders[1], at: time.at, context).sync(
-                folders[0], deleting: delete, trustingTimes: !checksum)
+                folders[0], deleting: delete, trustingTimes: trustTimes)
         }
     }
 }

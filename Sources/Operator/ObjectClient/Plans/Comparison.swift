@@ -1,6 +1,6 @@
 import S3Protocol
 
-/// Decides whether `sync` can leave a target alone: by size, then by time, and by content where times leave a doubt.
+/// Decides whether `sync` can leave a target alone: by size and content, and on request by time.
 struct Comparison: Sendable {
     let trustsTimes: Bool
     let context: TransferContext
@@ -39,7 +39,7 @@ struct Comparison: Sendable {
     private func isSame(_ original: ObjectEntry, _ copy: ObjectEntry) throws -> Bool {
         if original.etag != nil, original.etag == copy.etag { return true }
         if let first = try context.client.head(original).checksum, let second = try context.client.head(copy).checksum,
-            first.value.algorithm == second.value.algorithm, first.partCount == nil, second.partCount == nil
+            first.value.algorithm == second.value.algorithm, first.partCount == second.partCount
         {
             return first.value == second.value
         }

@@ -57,7 +57,7 @@ package struct CopyPlanner {
             let isMarker = row.name.isFolder && source.location == nil
             return extra[row.name] != nil && !isMarker && !Self.isAtOrBelow(skipped, row.name)
         }.map(\.item)
-        guard !rows.isEmpty || plan.removals.isEmpty else {
+        guard rows.contains(where: { !$0.name.isFolder }) || plan.removals.isEmpty else {
             throw CommandError(
                 "\(source) is empty, so --delete would remove everything in \(target). Use rm -r for that.")
         }

@@ -1,3 +1,4 @@
+import HTTPClient
 import LocalNode
 
 extension Plan {
@@ -30,6 +31,8 @@ extension Plan {
     /// Lets an interrupted rewind continue without copying everything again.
     private static func isRestored(_ past: ObjectEntry, as current: ObjectEntry, _ client: S3Client) throws -> Bool {
         guard past.etag != nil, past.etag == current.etag, past.size == current.size else { return false }
-        return try client.head(past).metadata == client.head(current).metadata
+        let (then, now) = (try client.head(past), try client.head(current))
+        return try then.metadata == now.metadata && then.storageHeaders == now.storageHeaders
+            && client.tagHeader(of: past) == client.tagHeader(of: current)
     }
 }

@@ -19,7 +19,8 @@ struct ServerCopy: Sendable {
         }
         let head = try client.head(source)
         let metadata = head.metadata.map { HTTPField($0.key, $0.value) }
-        let upload = try MultipartUpload.create(target, headers: metadata + storage + tagHeader(), client)
+        let tags = try client.tagHeader(of: source)
+        let upload = try MultipartUpload.create(target, headers: metadata + storage + tags, client)
         let partSize = context.settings.partSize(for: head.entry.size, default: Self.defaultPartSize)
         try upload.completeOrAbort {
             try context.mapParts(of: head.entry.size, partSize: partSize) { index, range in
@@ -38,15 +39,18 @@ struct ServerCopy: Sendable {
         let version = source.versionID == nil ? "" : "?" + S3Request("GET", source).encodedQuery
         return HTTPField("x-amz-copy-source", source.location.path + version)
     }
+}
 
-    private func tagHeader() throws -> [HTTPField] {
+extension S3Client {
+    /// The header that gives a new object the tags of this one, if it has any.
+    func tagHeader(of source: ObjectEntry) throws -> [HTTPField] {
         var request = S3Request("GET", source)
         request.query["tagging"] = ""
-        let document = try S3Failure.ignoring(501) { try context.client.document("Tagging", request) }
+        let document = try S3Failure.ignoring(501) { try self.document("Tagging", request) }
         let tags = (document?.child("TagSet")?.all("Tag") ?? []).map { tag in
             [tag.value(of: "Key"), tag.value(of: "Value")]
                 .map { ObjectKey(bytes: $0 ?? []).percentEncoded(keepingSlashes: false) }.joined(separator: "=")
         }
-        return tags.isEmpty ? [] : [HTTPField("x-amz-tagging", tags.joined(separator: "&"))]
+        return tags.isEmpty ? [] : [HTTPField("x-amz-tagging", tags.sorted().joined(separator: "&"))]
     }
 }

@@ -14,6 +14,9 @@ struct Upload: Sendable {
         let file = try source.open()
         let status = try file.status()
         guard status.size <= context.settings.partSize(for: status.size) else { return try sendInParts(file, status) }
+        guard status.size > 0 || (try? file.read(0..<1)) == nil else {
+            throw CommandError("the file has content but no size. Pipe it to `ringfort cp - TARGET`")
+        }
         let whole = 0..<status.size
         let payload: Payload = status.size <= OpenFile.chunkSize ? .bytes(try file.read(whole)) : .file(file, whole)
         try payload.send(put, context)
