@@ -250,7 +250,7 @@ class OutageTests(OnPostgreSQL, unittest.TestCase):
         count += f"'{sql('SELECT now()')}'"
         eventually(lambda: sql(count) == "0", "the connections of the first attempt are closed")
         sql(f"ALTER DATABASE {database} CONNECTION LIMIT -1")
-        eventually(lambda: self.health() == (200, b"OK"), "the services start")
+        eventually(lambda: "have started" in self.store.tail(100), "the services start")
 
     def test_no_password_is_told(self):
         self.store.stop()

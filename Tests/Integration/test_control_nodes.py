@@ -37,7 +37,9 @@ class ControlTests(ControlTestCase):
     def check_that_idle_hosts_read_no_table(self):
         # Only control nodes' own hosts are left to read their servers, and they too wait for a change.
         lock = "BEGIN; LOCK compute.server; SELECT pg_sleep(17); {}; COMMIT"
-        waiting = "SELECT query FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%is_unconfirmed FROM%'"
+        waiting = (
+            "SELECT query FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%is_unconfirmed FROM%'"
+        )
         time.sleep(16)
         self.assertNotIn("other_host", self.sql(lock.format(waiting)))
 
@@ -69,5 +71,7 @@ class ControlTests(ControlTestCase):
 
         self.nodes[1].stop()
         self.nodes[3].stop()
-        eventually(lambda: any(text.startswith("On five: No control node serves") for text in findings()), "it is told")
-        self.assertEqual(five.status()["cloud"]["check"], "control-unavailable")
+        # Both hypervisors have the problem, and equal messages are shown once.
+        starts = ("On three: No control node serves", "On five: No control node serves")
+        eventually(lambda: any(text.startswith(starts) for text in findings()), "it is reported")
+        eventually(lambda: five.status()["cloud"].get("check") == "control-unavailable", "the hypervisor knows")

@@ -64,9 +64,11 @@ class SharedBodyTests(unittest.TestCase):
         self.assertEqual((result["ETag"], result["ChecksumSHA256"]), (written["ETag"], written["ChecksumSHA256"]))
         self.bucket.put_object(Key="source", Body=b"replaced")
         self.bucket.copy_object(Key="second", CopySource="other/first", ChecksumAlgorithm="CRC32")
-        self.bucket.copy_object(
-            Key="second", CopySource="bucket/second", MetadataDirective="REPLACE", Metadata={"a": "b"}
-        )
+        # With compression, a copy onto itself is stored anew; test_compression checks that.
+        if "--compression" not in self.policy:
+            self.bucket.copy_object(
+                Key="second", CopySource="bucket/second", MetadataDirective="REPLACE", Metadata={"a": "b"}
+            )
         swift = self.store.client()
         self.assertEqual(swift("PUT", "/bucket/third", b"", {"X-Copy-From": "/other/first"}).status, 201)
         self.assertEqual(swift("POST", "/bucket/third", headers={"X-Delete-After": "1"}).status, 202)

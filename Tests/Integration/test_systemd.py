@@ -125,8 +125,8 @@ class Machine:
         for pid_file in ("openvswitch/ovs-vswitchd", "ovn/ovn-controller", "libvirtd"):
             hung = host.output(f"cat /run/{pid_file}.pid")
             host.run(f"kill -STOP {hung}; timeout 120 tail --pid {hung} -f /dev/null")
-            host.run("timeout 120 sh -c 'until ringfort doctor; do sleep 3; done'")
-        self.assertIn("libvirtd has hung", host.output("ringfort doctor"))
+            recovered = f"ringfort doctor >/tmp/doctor && grep {pid_file.rpartition('/')[2]}.has.hung /tmp/doctor"
+            host.run(f"timeout 120 sh -c 'until {recovered}; do sleep 3; done'")
         self.assertEqual(guest(boot_id), first_boot)
 
         # Only a clean shutdown brings this to the disk.

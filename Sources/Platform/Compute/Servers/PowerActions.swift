@@ -81,7 +81,9 @@ struct PowerActions: Sendable {
         let server = try context.server(call)
         try server.require([.active], to: "changePassword", call)
         try context.ask(server.host, AgentCommand(.setPassword, server: server.id, argument: password))
-        try context.write(locking: [.server(server.id)]) { try ServerAction.record("changePassword", of: server, call, $0) }
+        try context.write(locking: [.server(server.id)]) {
+            try ServerAction.record("changePassword", of: server, call, $0)
+        }
         return .accepted
     }
 }
