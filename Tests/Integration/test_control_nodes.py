@@ -40,8 +40,14 @@ class ControlTests(ControlTestCase):
         waiting = (
             "SELECT query FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%is_unconfirmed FROM%'"
         )
-        time.sleep(16)
-        self.assertNotIn("other_host", self.sql(lock.format(waiting)))
+
+        def is_quiet():
+            time.sleep(16)
+            return "other_host" not in self.sql(lock.format(waiting))
+
+        # Chores that run once a minute can still write, or hold up heartbeats behind this lock. Either makes the hosts
+        # read once more. Hosts that polled would show in every sample.
+        eventually(is_quiet, "no host reads its servers", 240)
 
     def check_steering(self, four):
         report = self.control(node=four)
