@@ -269,6 +269,7 @@ OPTIONS = {
     "erasure:": ("--with", "erasure"),
     "membership:": ("--membership",),
     "shards:": ("--with", "small", "short", "shards"),
+    "sharing: links are collected": ("--with", "delays", "contention", "hangs", "sharing"),
     "sharing:": ("--with", "small", "short", "sharing"),
     "growth:": ("--with", "short", "growth"),
     "hangs:": ("--with", "small", "short", "hangs"),
