@@ -270,9 +270,11 @@ class UpgradeTests(JoinTestCase):
         self.nodes.append(first)
         second = self.node("second")
         first.binary = second.binary = PREVIOUS
-        first.up().stop()
+        # A cluster whose nodes are all upgraded admits no older one.
+        second.join(first.up().token("--role", "proxy"))
+        first.stop()
         first.binary = BINARY
-        second.join(first.again("up").token("--role", "proxy"))
+        first.again("up")
         self.assertFalse(self.create("https://login.example"))
         self.assertLess(self.users_format(), 6)
         second.stop()
