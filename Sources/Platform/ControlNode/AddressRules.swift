@@ -27,7 +27,7 @@ package struct AddressRules: Sendable {
 
     private static let startTime = Duration.seconds(3)
     /// Longer than reports differ after one event.
-    private static let patience = Duration.seconds(5)
+    private static let gracePeriod = Duration.seconds(5)
 
     private var startedAt, outrankedSince, conflictSince: ContinuousClock.Instant?
     private var rival: String?
@@ -54,12 +54,12 @@ package struct AddressRules: Sendable {
         let holders = Self.holders(own, others: others)
         let first = holders.contains(id) ? holders.min().flatMap { $0 == id ? nil : $0 } : nil
         conflictSince = first == nil ? nil : conflictSince ?? now
-        if let conflictSince, now - conflictSince >= Self.patience { rival = first }
+        if let conflictSince, now - conflictSince >= Self.gracePeriod { rival = first }
         if let known = rival, hearsVRRP || !holders.contains(known) { rival = nil }
         // A node that has crashed and started again keeps the address.
         guard now - started >= Self.startTime else { return own.holders.contains(id) ? nil : .starting }
         guard hasMajority(own) else { return .noMajority }
-        if let outrankedSince, now - outrankedSince >= Self.patience { return .betterNode }
+        if let outrankedSince, now - outrankedSince >= Self.gracePeriod { return .betterNode }
         return rival == nil ? nil : .rival
     }
 
