@@ -20,6 +20,17 @@ PASSWORD = "s:e/c@r%e#t"
 ENCODED = "s%3Ae%2Fc%40r%25e%23t"
 
 
+def await_state(process, states):
+    """Waits until a process is gone, or in one of these states of /proc."""
+    deadline = time.monotonic() + START_SECONDS
+    try:
+        while pathlib.Path(f"/proc/{process}/stat").read_text().rpartition(") ")[2][0] not in states:
+            assert time.monotonic() < deadline, f"process {process} still runs"
+            time.sleep(0.01)
+    except (FileNotFoundError, ProcessLookupError):
+        pass
+
+
 class PostgreSQL:
     """Listens after `start`. Its databases belong to the user `ringfort`."""
 
@@ -81,16 +92,23 @@ class PostgreSQL:
 
     def signal(self, number):
         """To it, and to the processes that it has for its clients."""
+        if number in (signal.SIGKILL, signal.SIGSTOP):
+            # Or it could start one more child after they have been listed.
+            self.process.send_signal(signal.SIGSTOP)
+            await_state(self.process.pid, "TZX")
         children = subprocess.run(["pgrep", "-P", str(self.process.pid)], capture_output=True, text=True).stdout.split()
-        for process in [self.process.pid, *map(int, children)]:
+        for process in [*map(int, children), self.process.pid]:
             try:
                 os.kill(process, number)
             except ProcessLookupError:
                 pass
+        return children
 
     def kill(self):
         """Without a word to anybody."""
-        self.signal(signal.SIGKILL)
+        # A new server refuses to start while a child of the old one has its shared memory.
+        for child in self.signal(signal.SIGKILL):
+            await_state(child, "ZX")
         self.process.wait(10)
 
     def remove(self):
