@@ -5,7 +5,6 @@ A file's output is shown only if one of its tests fails.
 
 import argparse
 import concurrent.futures
-import math
 import os
 import pathlib
 import queue
@@ -100,13 +99,8 @@ FIRST_PORT, END_PORT = 12_000, 32_000
 MAX_FILE_SECONDS = 20 * 60
 
 
-def run(name, port_ranges, last_start, max_seconds):
-    """Runs a file or a test in a process of its own.
-
-    Returns how many tests passed, failed and were skipped, or None if it is too late to start.
-    """
-    if time.monotonic() > last_start:
-        return None
+def run(name, port_ranges, max_seconds):
+    """Runs a file or a test in a process of its own. Returns how many tests passed, failed and were skipped."""
     began, ports = time.monotonic(), port_ranges.get()
     with tempfile.NamedTemporaryFile("r") as report, tempfile.TemporaryFile("w+", errors="replace") as output:
         command = [sys.executable, "-W", "ignore", "counted.py", report.name, name, str(max_seconds)]
@@ -156,9 +150,7 @@ def main():
     parser.add_argument("--jobs", type=int, default=3 if IS_FULL else 5, help="files at a time (%(default)s)")
     parser.add_argument("--tally", type=pathlib.Path, help="append 'PASSED FAILED SKIPPED' to this file")
     parser.add_argument("--rest", action="store_true", help="the files that CI runs after `make test`")
-    parser.add_argument("--start-within", type=float, default=math.inf, metavar="SECONDS", help="start no file later")
     options = parser.parse_args()
-    last_start = time.monotonic() + options.start_within
     names = AFTER_MAKE_TEST if options.rest else long_first(options.tests or all_files())
     names = [name for name in names if options.part in (None, part_of(name))]
     alone = [name for name in names if name.startswith(ALONE)]
@@ -167,16 +159,13 @@ def main():
     for first in range(FIRST_PORT, END_PORT - size + 1, size):
         port_ranges.put(f"{first}-{first + size}")
     max_seconds = 0 if IS_FULL or options.tests else MAX_FILE_SECONDS
-    results = [run(name, port_ranges, last_start, max_seconds) for name in alone]
+    results = [run(name, port_ranges, max_seconds) for name in alone]
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
-        results += pool.map(lambda name: run(name, port_ranges, last_start, max_seconds), others)
+        results += pool.map(lambda name: run(name, port_ranges, max_seconds), others)
 
     by_name = dict(zip(alone + others, results, strict=True))
-    left_out = [name for name, counts in by_name.items() if counts is None]
-    totals = [sum(column) for column in zip((0, 0, len(left_out)), *filter(None, results), strict=True)]
-    failed = [name for name, counts in by_name.items() if counts and counts[1]]
-    if left_out:
-        print(f"NOT RUN, for lack of time: {', '.join(left_out)}")
+    totals = [sum(column) for column in zip((0, 0, 0), *results, strict=True)]
+    failed = [name for name, counts in by_name.items() if counts[1]]
     if failed:
         print(f"FAILED with RINGFORT_TEST_SEED={SEED}: {', '.join(failed)}")
     print(summary(*totals))

@@ -109,12 +109,6 @@ class SelectionTests(unittest.TestCase):
         listed = run.AFTER_MAKE_TEST + run.NOT_IN_CI
         self.assertEqual(sorted(listed), sorted(path.stem for path in run.HERE.glob("*.py") if path.stem in listed))
 
-    def test_files_that_are_too_late_are_named(self):
-        command = [sys.executable, run.HERE / "run.py", "--rest", "--start-within=-1"]
-        lines = subprocess.check_output(command, text=True).splitlines()
-        self.assertEqual(set(lines[0].removeprefix("NOT RUN, for lack of time: ").split(", ")), {*run.AFTER_MAKE_TEST})
-        self.assertEqual(lines[1:], [f"0 passed, 0 failed, {len(run.AFTER_MAKE_TEST)} skipped"])
-
     def test_a_file_that_hangs_fails_and_cleans_up(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "hanging.py").write_text(HANGING)
