@@ -58,6 +58,9 @@ final class BodySender {
         stream.open(then: ready)
     }
 
+    /// Why `prepare` has failed.
+    var failure: OperationError { .unreadable(stream) }
+
     /// Goes after the head of the answer.
     func start() {
         hasStarted = true

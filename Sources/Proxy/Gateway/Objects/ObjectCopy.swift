@@ -294,15 +294,16 @@ class ObjectCopy: ObjectRequest {
                 onChunk(chunk)
             },
             onEnd: { [self] whole in
+                let ended = stream
                 stream = nil
                 guard whole, view.size == nil || sent == Int64(range.count) else {
-                    return stop(OperationError(.conflict))
+                    return stop(.unreadable(ended))
                 }
                 then()
             })
         stream = source
         source.open { [self] isThere in
-            guard isThere else { return stop(OperationError(.conflict)) }
+            guard isThere else { return stop(.unreadable(stream)) }
             stream?.resume()
         }
     }

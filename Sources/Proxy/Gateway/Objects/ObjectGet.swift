@@ -301,7 +301,7 @@ class ObjectGet: ObjectRequest {
             // By then the client may have gone away.
             guard self.sender === sender else { return }
             guard isThere else {
-                fail(OperationError(.conflict))
+                fail(sender.failure)
                 return finish()
             }
             prepared()

@@ -74,6 +74,8 @@ package final class SegmentStream: BodyStream {
     private var onEnd: ((Bool) -> Void)?
     /// Why the bytes end early, for the log.
     package private(set) var problem: String?
+    /// Whether a segment could not be read just now, as opposed to being missing or changed.
+    fileprivate var isUnavailable = false
 
     /// - Parameters:
     ///   - range: what is wanted of the whole.
@@ -250,6 +252,7 @@ package final class SegmentStream: BodyStream {
                     piece.state = .failed
                 }
             } else {
+                if case .failure(let error) = result, error.kind == .unavailable { isUnavailable = true }
                 problem = problem ?? "\(String(decoding: object.path, as: UTF8.self)) is not there as it was"
                 piece.state = .failed
             }
@@ -305,6 +308,7 @@ package final class SegmentStream: BodyStream {
                 self.transfer = nil
                 guard isWhole else {
                     problem = problem ?? "a segment broke off"
+                    isUnavailable = true
                     return finish(false)
                 }
                 done(with: piece)
@@ -318,6 +322,13 @@ package final class SegmentStream: BodyStream {
         let onEnd = onEnd
         cancel()
         onEnd?(isWhole)
+    }
+}
+
+extension OperationError {
+    /// For a body that could not be read. Clients retry after 503, but not after 409.
+    static func unreadable(_ stream: (any BodyStream)?) -> OperationError {
+        OperationError((stream as? SegmentStream)?.isUnavailable == false ? .conflict : .unavailable)
     }
 }
 
