@@ -67,7 +67,7 @@ class DebianUpgradeTests(unittest.TestCase):
             for host in cloud.machines:
                 # The package lists and the packages are on the machine already, and nobody answers questions.
                 host.run("""echo 'APT::Get::Assume-Yes "true"; APT::Install-Recommends "false";
-                    Dpkg::Options { "--force-confold"; };' >/etc/apt/apt.conf.d/99test""")
+                    Dpkg::Options { "--force-confold"; "--force-unsafe-io"; };' >/etc/apt/apt.conf.d/99test""")
                 script = before.replace("store-1", host.name).replace("apt update", "").replace("systemctl reboot", "")
                 host.run(script, timeout=2400)
                 host.reboot()

@@ -130,6 +130,8 @@ package struct VirtualAddress: Sendable {
     private func configuration(_ address: String, own: String, peers: [String]) throws -> String {
         let run = directory.runPath
         let unicast = peers.isEmpty ? [] : ["unicast_src_ip \(own)", "unicast_peer {"] + peers + ["}"]
+        // keepalived 2.3 ignores a script whose path leads through a symbolic link, which /bin may be.
+        let shell = access("/usr/bin/sh", X_OK) == 0 ? "/usr/bin/sh" : "/bin/sh"
         return """
             global_defs {
                 vrrp_version 3
@@ -140,7 +142,7 @@ package struct VirtualAddress: Sendable {
                 vrrp_higher_prio_send_advert true
             }
             vrrp_script alive {
-                script "/bin/sh \(run)/alive.sh"
+                script "\(shell) \(run)/alive.sh"
                 interval 1
                 timeout 5
             }
