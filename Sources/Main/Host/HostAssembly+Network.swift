@@ -46,7 +46,7 @@ extension HostAssembly {
             cleanups.append(task.stop)
             health.watch([task])
             agent.serveMetadata { [self] in respond(to: $0, else: copies.guests) }
-            let hostSwitch = try HostCommand.hostSwitch(of: member.directory)
+            let hostSwitch = agent.hostSwitch
             let balancers = BalancerAgent(host: link.host.name, hostSwitch, logger: logger) { [link] in
                 try link.ask(HostCalls.balancers, $0)
             }

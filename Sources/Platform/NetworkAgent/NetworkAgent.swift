@@ -64,7 +64,7 @@ package final class NetworkAgent: HostNetworking {
 
     private let configuration: AgentConfiguration
     private let links: Links
-    private let hostSwitch: HostSwitch
+    package let hostSwitch: HostSwitch
     private let startedAt = WallClock.system.seconds
     private let metadata: MetadataProxy
     private let box = HandlerBox()
