@@ -395,38 +395,6 @@ package final class DeviceLog: Sendable {
                 reserveAccess: reserveAccess))
     }
 
-    /// Submits and waits. For cold paths and tests, never on an event loop; with the manual driver it commits.
-    package func perform(_ write: consuming Write) -> WriteOutcome {
-        let completion = BlockingCompletion()
-        submit(write, completion: completion)
-        return finish(completion)
-    }
-
-    func perform(_ operation: Operation) -> WriteOutcome {
-        perform([operation])[0]
-    }
-
-    /// Submits all of them at once, and waits for all.
-    func perform(_ operations: [Operation]) -> [WriteOutcome] {
-        let completions = operations.map { operation in
-            let completion = BlockingCompletion()
-            let isCopy = if case .relocate = operation { true } else { false }
-            let queued = QueuedOperation(operation: operation, completion: completion, size: 0, isPatient: isCopy)
-            if let error = queue.append(queued, limited: false) {
-                completion.deliver([FinishedWrite(completion: completion, outcome: .failed(error))])
-            }
-            return completion
-        }
-        return completions.map { finish($0) }
-    }
-
-    private func finish(_ completion: BlockingCompletion) -> WriteOutcome {
-        if case .manual = configuration.driver {
-            while completion.outcome == nil, commitOnce() {}
-        }
-        return completion.wait()
-    }
-
     /// The container row of the object write at this position is durable, or was not needed.
     package func confirm(_ position: LogPosition) {
         unconfirmed.confirm(position)
@@ -471,27 +439,6 @@ private func exchange<Value>(_ place: inout Value, _ new: Value) -> Value {
     let old = place
     place = new
     return old
-}
-
-/// Lets one thread wait for one write.
-private final class BlockingCompletion: WriteCompletion, CompletionSink {
-    private let signal = Signal()
-    private let result = Mutex<WriteOutcome?>(nil)
-
-    var sink: any CompletionSink { self }
-    var outcome: WriteOutcome? { result.withLock { $0 } }
-
-    func deliver(_ finished: [FinishedWrite]) {
-        result.withLock { $0 = finished.first?.outcome }
-        signal.raise()
-    }
-
-    func wait() -> WriteOutcome {
-        while true {
-            if let outcome { return outcome }
-            signal.wait()
-        }
-    }
 }
 
 extension Configuration {

@@ -22,6 +22,16 @@ struct WriteQueueTests {
         #expect(queue.count == 3)
     }
 
+    @Test func copiesArriveTogetherAndEndTheWaitForCompaction() {
+        let queue = Self.queue()
+        _ = queue.beginPacing()
+        #expect(queue.append(internal: Array(repeating: Self.copy, count: 200)))
+        queue.waitForCompaction(milliseconds: 600_000)
+        #expect(queue.count == 200)
+        queue.close()
+        #expect(!queue.append(internal: [Self.copy]))
+    }
+
     @Test func nobodyWaitsForCompanyThatIsThereOrForNothing() {
         let queue = Self.queue()
         queue.waitForCompany(milliseconds: 600_000)

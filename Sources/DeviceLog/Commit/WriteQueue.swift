@@ -91,7 +91,6 @@ final class WriteQueue: Sendable {
             }
             state.bytes += queued.size
             state.pacedBytes? += queued.size
-            if case .relocate = queued.operation { state.hasCopies = true }
             if !queued.isPatient { state.urgent += 1 }
             state.operations.append(queued)
             defer { state.isIdle = false }
@@ -99,6 +98,22 @@ final class WriteQueue: Sendable {
         }
         if wake { signal.raise() }
         return error
+    }
+
+    /// Adds operations of the log's own, which hold no bytes, in one step. Returns false if the queue is closed.
+    func append(internal operations: [QueuedOperation]) -> Bool {
+        let (isOpen, wake): (Bool, Bool) = state.withLock { state in
+            if state.isClosed { return (false, false) }
+            for queued in operations {
+                if case .relocate = queued.operation { state.hasCopies = true }
+                if !queued.isPatient { state.urgent += 1 }
+            }
+            state.operations += operations
+            defer { state.isIdle = false }
+            return (true, state.isIdle)
+        }
+        if wake { signal.raise() }
+        return isOpen
     }
 
     /// All that waits, in order; leaves the emptied `spare` array in its place.

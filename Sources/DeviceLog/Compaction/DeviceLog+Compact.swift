@@ -8,6 +8,8 @@ extension DeviceLog {
     private static let stride = 64
     private static let strideBytes = 32 << 10
     private static let urgentStrideBytes = 128 << 10
+    /// The scan brings records up to this size into the page cache, so they need no read of their own.
+    private static let prefetchedBytes: UInt32 = 16 << 10
     /// With less than one part in so many of the disk free, or less than there is garbage, space matters more than anything else.
     private static let shortShare: Int64 = 10
 
@@ -103,6 +105,7 @@ extension DeviceLog {
         while liveBytes(of: segment) > 0 {
             let event = try scanner.next()
             if case .record(let header) = event {
+                if header.length <= Self.prefetchedBytes { try scanner.prefetch(header) }
                 group.append(header)
                 bytes += Int(header.length)
             }
@@ -147,6 +150,7 @@ extension DeviceLog {
             guard let entry = try catalog.object(header.objectKey),
                 entry.record == header.location || entry.data == header.location
             else { return false }
+            if entry.body == header.location, header.length <= Self.prefetchedBytes { return true }
             // Where they are damaged the commit stream finds that out again, and says so.
             if entry.kind == .live { _ = try? reader.record(at: entry.body, mayBlock: true) }
             return true

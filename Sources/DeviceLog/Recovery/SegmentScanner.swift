@@ -72,6 +72,11 @@ final class SegmentScanner {
         return .damage(from: start, to: limit)
     }
 
+    /// Reads the rest of a record whose header is at the end of the window.
+    func prefetch(_ header: RecordHeader) throws(FileError) {
+        _ = try window.bytes(at: Int(header.offset), count: Int(header.length))
+    }
+
     /// Metadata and body of a record, when they verify; valid until the next call.
     func content(of header: RecordHeader) throws(FileError) -> UnsafeRawBufferPointer? {
         let count = Int(header.metadataLength) + Int(header.bodyLength)
