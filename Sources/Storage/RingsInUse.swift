@@ -5,19 +5,19 @@ internal import Synchronization
 package final class RingsInUse: Sendable {
     private struct Entry {
         /// Lives as long as an operation has it.
-        weak var cluster: Cluster?
+        weak var cluster: Cluster.Lifetime?
         var version: UInt64
     }
 
     private let entries: Mutex<[Entry]>
 
     package init(_ cluster: Cluster, version: UInt64) {
-        entries = Mutex([Entry(cluster: cluster, version: version)])
+        entries = Mutex([Entry(cluster: cluster.lifetime, version: version)])
     }
 
     /// Operations begin with these from now on.
     package func add(_ cluster: Cluster, version: UInt64) {
-        entries.withLock { $0.append(Entry(cluster: cluster, version: version)) }
+        entries.withLock { $0.append(Entry(cluster: cluster.lifetime, version: version)) }
     }
 
     /// The version of the oldest.

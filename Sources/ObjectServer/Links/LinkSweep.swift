@@ -18,6 +18,7 @@ final class LinkSweep: @unchecked Sendable {
     private struct Cycle {
         var next = PathHash(high: 0, low: 0)
         var passes = 0
+        var steps = 0
         var hasLinks = false
         /// Whether the current step has deleted one.
         var hasGarbage = false
@@ -86,9 +87,12 @@ final class LinkSweep: @unchecked Sendable {
                 cycle.hasGarbage = false
                 if let next {
                     cycle.next = next
+                    cycle.steps += 1
                     if !goesOn { cycle.passes += 1 }
                 } else {
-                    cycle = Cycle(rest: cycle.hasLinks ? 0 : Self.restFactor * cycle.passes, earlier: cycle.sightings)
+                    // An index that fits into one pass may still take seconds of each.
+                    let rest = max(Self.restFactor * cycle.passes, min(4 * cycle.steps, Self.restFactor))
+                    cycle = Cycle(rest: cycle.hasLinks ? 0 : rest, earlier: cycle.sightings)
                 }
                 cycles[space] = cycle
                 return goesOn ? step(space, log, ring, until: end) : eventLoop.makeSucceededVoidFuture()

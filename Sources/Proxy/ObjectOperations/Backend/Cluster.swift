@@ -3,6 +3,10 @@ package import StorageWire
 
 /// Where things are: the rings, and the nodes that have their devices. It never changes: when rings do, there is another.
 package final class Cluster: Sendable {
+    package final class Lifetime: Sendable {}
+
+    /// For weak references. One to the cluster itself would slow down every retain and release of it.
+    package let lifetime = Lifetime()
     package let hasher: PathHasher
     package let accounts: Ring
     package let containers: Ring
