@@ -105,7 +105,9 @@ package final class StorageServices: Sendable {
         let sinks = EventLoopSinks()
         let containers = ContainerServer(devices: logs, sinks: sinks, logger: logger)
         var pauses = BulkPauses.Limits()
-        if let bytes = surroundings.largeTransferBytes { (pauses.busyBytes, pauses.smallReadBytes) = (bytes, bytes) }
+        if let bytes = surroundings.largeTransferBytes {
+            (pauses.busyBytes, pauses.smallReadBytes, pauses.shortUploadBytes) = (bytes, bytes, bytes)
+        }
         let objects = ObjectServer(
             devices: logs, nodes: nodes, sinks: sinks,
             rowsBeside: RowsBeside(

@@ -55,7 +55,7 @@ package final class DiskSession {
         guard !disk.isReadOnly else { return false }
         let changes = disk.update { $0.changeCount }
         let policy = MaintenancePolicy(limits: limits, isIdle: changes == changesAtLastRound)
-        changesAtLastRound = changes
+        (changesAtLastRound, changesAtLastWindow) = (changes, changes)
         if policy.isIdle, isSettled, record.snapshots == snapshots, !disk.update({ $0.scattered.hasReads }) {
             return false
         }
@@ -170,9 +170,9 @@ package final class DiskSession {
     }
 
     private func inTurns<Window>(_ windows: [Window], _ body: (Window) throws -> Void) rethrows {
-        for (number, window) in windows.enumerated() {
+        for window in windows {
             let changes = disk.update { $0.changeCount }
-            if number > 0, changes != changesAtLastWindow { giveWay?() }
+            if changes != changesAtLastWindow { giveWay?() }
             changesAtLastWindow = changes
             try body(window)
         }

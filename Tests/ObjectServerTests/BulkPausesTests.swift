@@ -1,3 +1,4 @@
+import Daemon
 import Testing
 
 @testable import ObjectServer
@@ -70,6 +71,18 @@ import Testing
         #expect(node.run(seconds: 3, alone: .zero, beside: .zero).bulk == 1)
         node = Node(bytesPerStep: 4096)
         #expect(node.run(seconds: 3, alone: [10, 1], beside: [1, 0.1]).bulk == 1)
+    }
+
+    @Test func shortUploadsAreExemptOnlyWhileTheyAreFew() {
+        let shares = FairShares(clock: WallClock { 0 })
+        #expect(!shares.beginUpload(length: nil) && !shares.beginUpload(length: 1 << 20))
+        for _ in 0..<9 {
+            #expect(shares.exemptsShortUploads)
+            #expect(shares.beginUpload(length: 520 << 10))
+        }
+        #expect(!shares.exemptsShortUploads)
+        shares.endShortUpload()
+        #expect(shares.exemptsShortUploads)
     }
 
     @Test(arguments: [Int64(-3_600_000_000), -130_000, 3_600_000_000])

@@ -10,6 +10,8 @@ package struct BulkPauses: Sendable {
         package var busyBytes = 4 << 20
         /// A read of a large body up to this size counts as a small request.
         package var smallReadBytes = 64 << 10
+        /// Uploads up to this size do not pause while they are few. A virtual disk's flushes wait behind such uploads.
+        package var shortUploadBytes = 768 << 10
 
         package init() {}
     }

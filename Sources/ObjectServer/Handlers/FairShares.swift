@@ -6,16 +6,20 @@ import Synchronization
 package final class FairShares: Sendable {
     private let clock: WallClock
     private let smallReadBytes: Int
+    private let shortUploadBytes: Int
+    private let shortUploads = Atomic<Int>(0)
     private let reads = Atomic<Int>(0)
     private let writes = Atomic<Int>(0)
     private let pauses: Mutex<BulkPauses>
 
     /// Bytes that an upload gives to the disk at once, while small requests suffer.
     static let contendedJobBytes = 512 << 10
+    private static let fewUploads = 8
 
     package init(clock: WallClock, limits: BulkPauses.Limits = BulkPauses.Limits()) {
         self.clock = clock
         smallReadBytes = limits.smallReadBytes
+        shortUploadBytes = limits.shortUploadBytes
         pauses = Mutex(BulkPauses(limits))
     }
 
@@ -26,6 +30,17 @@ package final class FairShares: Sendable {
     func noteSmallWrite() { writes.add(1, ordering: .relaxed) }
 
     func isSmall(read length: Int) -> Bool { length <= smallReadBytes }
+
+    /// Counts an upload if it is short, and returns whether it is. Its owner then has to call `endShortUpload`.
+    func beginUpload(length: Int64?) -> Bool {
+        guard let length, length <= shortUploadBytes else { return false }
+        shortUploads.add(1, ordering: .relaxed)
+        return true
+    }
+
+    func endShortUpload() { shortUploads.subtract(1, ordering: .relaxed) }
+
+    var exemptsShortUploads: Bool { shortUploads.load(ordering: .relaxed) <= Self.fewUploads }
 
     /// The time after which to ask again, or `nil` if so many bytes of a large transfer may move now.
     func delay(bytes: Int) -> TimeAmount? {

@@ -35,6 +35,7 @@ final class Upload: @unchecked Sendable {
     private var isCommitting = false
     private var isWorking = false
     private var isSealed = false
+    private var isShort = false
     /// The bytes have become an object: their file is the log's from then on.
     private var isStored = false
     private var isAbandoned = false
@@ -53,12 +54,14 @@ final class Upload: @unchecked Sendable {
     }
 
     deinit {
+        if isShort { server.shares.endShortUpload() }
         server.uploads.subtract(1, ordering: .relaxed)
         server.earlyBytes.subtract(countedEarly, ordering: .relaxed)
     }
 
     /// Chunks may arrive before the reply to this, and are answered after it.
     func open(expectedLength: Int64?) {
+        isShort = server.shares.beginUpload(length: expectedLength)
         run({ [log, address, reserveAccess] in
             try log.stageBlob(expectedLength: expectedLength, policy: address.policy, reserveAccess: reserveAccess)
         }) { [self] staged in
@@ -156,6 +159,7 @@ final class Upload: @unchecked Sendable {
 
     /// Whether small requests have their turn. The work then goes on later.
     private func pauses(before bytes: Int) -> Bool {
+        if isShort, server.shares.exemptsShortUploads { return false }
         guard let delay = server.shares.delay(bytes: bytes) else { return false }
         isWorking = true
         call.eventLoop.assumeIsolated().scheduleTask(in: delay) { [self, call] in
