@@ -1,5 +1,7 @@
 """Servers and their ports, on libvirt's test driver."""
 
+import concurrent.futures
+
 from compute_api import DEADLINE_SECONDS
 from mode import full_only
 from test_compute import ComputeTestCase
@@ -115,6 +117,22 @@ class NetworkTests(ComputeTestCase):
         self.assertEqual(self.admin("GET", f"servers/{server}/diagnostics")["num_nics"], 1)
         self.user.remove(server)
         self.assertEqual(self.user.ports(f"id={port['id']}")[0]["device_id"], "")
+
+    def test_an_attach_that_loses_its_port_or_its_server_is_no_server_error(self):
+        network, server = self.user.network(), self.user.boot(self.image)
+        # The attach then waits for a port that never comes up.
+        self.store.sql("UPDATE compute_host SET virt_type = 'qemu'")
+        self.addCleanup(self.store.sql, "UPDATE compute_host SET virt_type = 'test'")
+        request = ("POST", f"servers/{server}/os-interface", {"interfaceAttachment": {"net_id": network}})
+        waiting = "SELECT 1 FROM workflow WHERE signal LIKE 'port %'"
+        for deleted, status in (("/networking/v2.0/ports/{id}", 404), ("servers/{device_id}", 409)):
+            with self.subTest(deleted), concurrent.futures.ThreadPoolExecutor(1) as pool:
+                attach = pool.submit(self.user.send, *request)
+                eventually(lambda: self.store.sql(waiting), "the attach waits", DEADLINE_SECONDS)
+                (port,) = self.user.ports(f"device_id={server}")
+                self.user("DELETE", deleted.format(**port))
+                self.assertEqual(attach.result().status, status, attach.result().body)
+                self.assertEqual(self.user.ports(f"device_id={server}"), [])
 
     def make_ports_time_out(self):
         """The host passes for a real one, whose ports count, and every wait for them has already lasted too long."""

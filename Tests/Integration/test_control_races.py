@@ -15,6 +15,8 @@ from mode import IS_FULL, SEED
 from test_join import eventually
 
 CLIENTS, MAX_SERVERS = 12, 8
+# Of each client, however slow the machine is.
+MIN_REQUESTS = 15
 SECONDS = 300 if IS_FULL else 30
 VOLUMES = "/volume/v3/volumes"
 
@@ -36,12 +38,12 @@ class RaceTests(ControlTestCase):
 
         def work(number):
             chance, statuses = random.Random(SEED * CLIENTS + number), collections.Counter()
-            while time.monotonic() < deadline:
+            while time.monotonic() < deadline or statuses.total() < MIN_REQUESTS:
                 own = chance.choice(apis)
                 method, path, body = self.next_request(own, chance)
-                status = own.status(method, path, body)
-                self.assertLess(status, 500, (method, path, body))
-                statuses[status < 300] += 1
+                response = own.send(method, path, body)
+                self.assertLess(response.status, 500, (method, path, body, response.body))
+                statuses[response.status < 300] += 1
                 time.sleep(chance.choice((0, 0.01, 0.3)))
             return statuses
 
@@ -106,7 +108,9 @@ class RaceTests(ControlTestCase):
         api = self.admin
         servers, volumes, ports = self.servers(api), api.volumes(), api.ports()
         problems = [
-            f"{one['id']} is {one['status']}, {one[TASK]}" for one in servers if one[TASK] or one["status"] == "ERROR"
+            f"{one['id']} is {one['status']}, {one[TASK]}: {one.get('fault')}"
+            for one in servers
+            if one[TASK] or one["status"] == "ERROR"
         ]
         for server in servers:
             if server["status"] == "VERIFY_RESIZE":

@@ -85,7 +85,12 @@ extension Volume {
         as status: VolumeAttachment.Status,
         isExport: Bool = false, managedAs managedID: String? = nil, _ change: Change
     ) throws -> VolumeAttachment {
-        try require(.available, .reserved, .attaching, .inUse, to: "attach it")
+        do {
+            try require(.available, .reserved, .attaching, .inUse, to: "attach it")
+        } catch let fault as Fault where self.status == .extending && jobID != nil {
+            // A server that is changing hosts waits for it.
+            throw fault.with(ServerFault.busy)
+        }
         _ = try existingDisk()
         let others = try attachments(in: change.rows)
         guard others.count < 2, others.allSatisfy({ instance != nil && $0.instanceID == instance }),

@@ -223,22 +223,25 @@ struct DeviceHandlers: Sendable {
             if !interface.isPreexisting { try? client.delete(PortView.self, port) }
             throw fault
         }
-        try awaitAttachment(id, behind: predecessor)
+        try awaitAttachment(id, of: port, to: known.id, behind: predecessor)
         return try showPort(port, call)
     }
 
     /// Clients expect the guest to have the port when the request returns. So an operation that takes too long is
     /// withdrawn, and undoes itself.
-    private func awaitAttachment(_ operation: String, behind predecessor: String?) throws {
+    private func awaitAttachment(_ operation: String, of port: String, to serverID: String, behind predecessor: String?)
+        throws
+    {
         func ends(_ id: String?, within seconds: Int) throws -> Bool {
             try context.world.block(on: .operation, upTo: .seconds(seconds)) {
                 try context.read { try !ServerAction.isRunning(id, in: $0) }
             }
         }
         let hasBegun = try ends(predecessor, within: Self.queueTimeout)
-        if try !hasBegun || !ends(operation, within: Self.attachTimeout) {
+        let hasEnded = try hasBegun && ends(operation, within: Self.attachTimeout)
+        if !hasEnded {
             let cause = hasBegun ? "it took too long" : "the server is busy with an earlier operation"
-            try context.write { change in
+            try context.write(locking: [.server(serverID)]) { change in
                 try change.rows.run(
                     "UPDATE server_action SET problem = ? WHERE id = ? AND finished_at IS NULL",
                     [.text("The port was not attached: \(cause)."), .text(operation)])
@@ -246,7 +249,12 @@ struct DeviceHandlers: Sendable {
             context.operations.wake(operation)
         }
         guard let problem = try context.read({ try ServerAction.find(operation, in: $0)?.problem }) else { return }
-        throw Fault(hasBegun ? 500 : 409, problem)
+        guard let server = try context.read({ try Server.find(serverID, in: $0) }), server.deletedAt == nil,
+            server.taskState != .deleting
+        else { throw Fault.conflict("The port was not attached: the server is being deleted.") }
+        // An operation keeps only the message of its fault. As in Nova, a host that fails to plug the port gives 500.
+        let refusals = [Fault.notFound("Port", port), ServerResources.inUse(port: port), Context.hostDown]
+        throw refusals.first { $0.message == problem } ?? Fault(hasEnded ? 500 : 409, problem)
     }
 
     private func detachPort(_ call: Call) throws -> Reply {

@@ -71,7 +71,11 @@ struct ServerResources: Sendable {
     func attach(_ disks: [ServerDisk], to host: String?) throws {
         for disk in disks {
             let client = try client(disk)
-            try client.ensure(NewAttachment(id: disk.attachmentID, volumeID: disk.volumeID, serverID: serverID))
+            do {
+                try client.ensure(NewAttachment(id: disk.attachmentID, volumeID: disk.volumeID, serverID: serverID))
+            } catch let fault as Fault where fault.code == ServerFault.busy {
+                throw Wait(for: "volume \(disk.volumeID)", until: Signal(.volume, disk.volumeID))
+            }
             try client.connect(attachment: disk.attachmentID, host: host, device: disk.device)
         }
     }
@@ -108,6 +112,8 @@ struct ServerResources: Sendable {
     }
 
     // MARK: Ports
+
+    static func inUse(port id: String) -> Fault { .conflict("Port \(id) is in use.") }
 
     /// The server's interfaces, each with a port that is bound to its host.
     func createPorts(of server: Server) throws -> [ServerInterface] {
@@ -149,7 +155,7 @@ struct ServerResources: Sendable {
         return try ports.compactMap { id in
             guard let port = try client.find(PortView.self, id) else { return nil }
             guard ["", serverID].contains(port.deviceID) else {
-                throw Fault.conflict("Port \(id) is in use.")
+                throw Self.inUse(port: id)
             }
             var fields = PortFields(deviceID: serverID, deviceOwner: "compute:\(zone)", host: host ?? "")
             fields.profile = PortLimits.profile(port.profile, with: limits)
