@@ -1,6 +1,7 @@
 import Membership
 import SQL
 import Access
+import ClusterMap
 import Daemon
 import Dashboard
 import Glibc
@@ -96,7 +97,8 @@ final class CloudAssembly: Sendable {
         let service = identity.service
         let turns = try Turns(named: "import")
         self.turns = turns
-        let world = World.system(clock: clock)
+        var world = World.system(clock: clock)
+        world.hasOlderNodes = { [map = member.map] in map.map?.isUpgraded != true }
         let events = try EventPost(host: places.host, world: world, logger: logger, settingsOf: proxy)
         self.events = events
         var imagesService: Service

@@ -31,7 +31,10 @@ package struct VolumeExports: Sendable {
         database = try Database(path: path, migrations: Schema.migrations, hasOneConnection: true)
         self.nodeID = nodeID
         self.hostName = hostName
-        world = .system()
+        var world = World.system()
+        // This process does not read the cluster map.
+        world.hasOlderNodes = { true }
+        self.world = world
     }
 
     fileprivate init(_ context: Context, nodeID: String, hostName: String) {

@@ -8,6 +8,8 @@ package struct World: Sendable {
     package let signals = Signals()
     /// Called around each step of an operation. A simulation throws from it.
     package var checkpoint: @Sendable (Checkpoint) throws -> Void = { _ in }
+    /// Whether a node of a release that knows fewer locks may share the database.
+    package var hasOlderNodes: @Sendable () -> Bool = { false }
     /// For measuring intervals.
     package let monotonic: MonotonicClock
     private let random: @Sendable () -> UInt64
