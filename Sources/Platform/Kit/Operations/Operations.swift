@@ -98,7 +98,7 @@ package final class Operations: Sendable {
     /// Records an operation together with what `prepare` changes, and has it run.
     ///
     /// - Parameters:
-    ///   - locks: of that transaction. Without any, it locks the whole service.
+    ///   - locks: of that transaction, taken in alphabetical order. Without any, it locks the whole service.
     ///   - prepare: returns `nil` if there is nothing more to do.
     ///   - recorded: is called between the transaction and the first step.
     package func begin(
@@ -111,19 +111,38 @@ package final class Operations: Sendable {
     package func beginAll(
         locking locks: [String] = [], _ prepare: (SQLConnection) throws -> [OperationPlan], recorded: () -> Void = {}
     ) throws {
+        try record(expecting: locks.isEmpty ? nil : locks, { rows, _ in try prepare(rows) }, recorded: recorded)
+    }
+
+    /// The same in a transaction that asks for its locks, as with `Database.write(expecting:)`.
+    package func beginAll(expecting locks: [String], _ prepare: (SQLConnection, WriteLocks) throws -> [OperationPlan])
+        throws
+    {
+        try record(expecting: locks, prepare, recorded: {})
+    }
+
+    private func record(
+        expecting locks: [String]?, _ prepare: (SQLConnection, WriteLocks) throws -> [OperationPlan],
+        recorded: () -> Void
+    ) throws {
         var plans: [OperationPlan] = []
         var held: [String: Lease] = [:]
+        func insert(_ rows: SQLConnection, _ locks: WriteLocks) throws {
+            for plan in try prepare(rows, locks) {
+                guard let first = plan.steps.first else { continue }
+                try OperationRow.insert(plan, at: first, in: rows)
+                guard claim(plan.id) else { continue }
+                plans.append(plan)
+                // Taken now, so that no other node starts it while it waits for a thread here: this one may have
+                // more than the stored input, such as the caller's token.
+                held[plan.id] = try leases.acquire(Self.leaseName(plan.id), in: rows)
+            }
+        }
         do {
-            try write(locking: locks) { rows in
-                for plan in try prepare(rows) {
-                    guard let first = plan.steps.first else { continue }
-                    try OperationRow.insert(plan, at: first, in: rows)
-                    guard claim(plan.id) else { continue }
-                    plans.append(plan)
-                    // Taken now, so that no other node starts it while it waits for a thread here: this one may have
-                    // more than the stored input, such as the caller's token.
-                    held[plan.id] = try leases.acquire(Self.leaseName(plan.id), in: rows)
-                }
+            if let locks {
+                try database.write(expecting: locks, insert)
+            } else {
+                try database.write { try insert($0, .complete) }
             }
         } catch {
             for lease in held.values { lease.release() }
