@@ -40,13 +40,16 @@ final class Context: Sendable {
         try database.lookUp { try body(transaction($0, nil)) }
     }
 
-    /// It locks the whole service, unless `body` takes its own locks.
+    /// `body` may run several times; see `WriteLocks`.
     @discardableResult
     func write<Result: Sendable>(
-        _ call: Call? = nil, takesLocks: Bool = false, _ body: (Transaction) throws -> Result
+        _ call: Call? = nil, expecting locks: [String] = [], _ body: (Transaction) throws -> Result
     ) throws -> Result {
-        func change(_ rows: SQLConnection) throws -> Result {
+        let result = try database.write(expecting: locks) { rows, locks in
+            // Their writes of ports rely on all others locking the service.
+            if world.hasOlderNodes() { try locks.requireWholeService() }
             var tx = transaction(rows, call)
+            tx.locks = locks
             tx.certificates = call?.parameters ?? [:]
             let result = try body(tx)
             try tx.changedBalancers.finish(tx.elevated)
@@ -54,7 +57,6 @@ final class Context: Sendable {
             try call?.endIfDryRun()
             return result
         }
-        let result = try takesLocks ? database.write(locking: [], change) : database.write(change)
         // A full pipe is readable too.
         _ = Glibc.write(signalWriter, "!", 1)
         return result

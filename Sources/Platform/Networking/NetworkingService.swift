@@ -175,6 +175,9 @@ package final class NetworkingService: Sendable {
                 && !leases.isTaken(Self.leaseName, in: tx.rows)
         }
         guard try context.read(nil, isUnused) else { return }
-        try context.write { if try isUnused($0) { try $0.rows.run("DELETE FROM pending") } }
+        try context.write { tx in
+            try tx.locks.requireWholeService()
+            if try isUnused(tx) { try tx.rows.run("DELETE FROM pending") }
+        }
     }
 }

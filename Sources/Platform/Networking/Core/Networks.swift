@@ -33,6 +33,8 @@ enum Networks: Resource {
 
     static func prepare(_ network: inout Entity, _ tx: Transaction) throws {
         try unpackSegments(&network)
+        try tx.locks.require(Lock.segments)
+        tx.locks.assume(Lock.network(network.id))
         try assignSegment(&network, tx)
         if network["mtu"] == .null { network["mtu"] = .integer(try NetworkMTU.supported(by: network, tx)) }
         if !network.given.contains("qos_policy_id") {
@@ -126,6 +128,7 @@ enum Networks: Resource {
                 throw Fault.invalidInput("Requested MTU is too big, maximum is \(maximum)")
             }
         }
+        if network.flag("is_default") { try tx.locks.requireWholeService() }
         let condition = "is_default = 1 AND router_external = 1 AND id <> ?"
         if network.flag("is_default"), network.flag("router:external"),
             let other = try tx.first(Self.self, condition, network.id)

@@ -51,16 +51,13 @@ enum Ports: Resource {
             Attribute("trunk_id", .id, .hidden),
         ])
     static let quota: String? = "port"
-    /// A network's lock covers its ports and addresses; a project's, its quota and its default security group. What
-    /// ports of several networks share, such as a floating IP, changes only under the counters' lock.
-    static let takesLocks = true
     static let fixedIP = ValueType.object([("subnet_id?", .id), ("ip_address?", .address)])
     /// In one list request. No index finds a substring.
     private static let maxSubstringFilters = 10
 
     static func lock(_ id: String, _ tx: Transaction) throws {
         if let network = try tx.texts("SELECT network_id FROM port WHERE id = ?", id).first {
-            try tx.rows.lock("network \(network)")
+            try tx.locks.requireFirst(Lock.network(network), in: tx.rows)
         }
     }
 
@@ -69,8 +66,6 @@ enum Ports: Resource {
         guard try tx.owns(network) || RBACPolicies.isShared(network.id, with: tx.project, tx) else {
             throw Fault.notAuthorized("create_port")
         }
-        try tx.rows.lock("network \(network.id)")
-        try tx.rows.lock("project \(port.project)")
         // The service presets the id of its own ports.
         guard !DeviceOwner.isManaged(port) || port.given.contains("id") else { throw reservedOwner(port) }
         guard port.text("device_owner") != DeviceOwner.subport else { throw reservedOwner(port) }

@@ -90,6 +90,8 @@ extension QoSRule {
 
     static func invalidate(_ rule: Entity, _ tx: Transaction) throws {
         let policy = rule.text("qos_policy_id")
+        // A new port gets the policy of its network without reading it.
+        _ = try tx.all(Networks.self, "qos_policy_id = ?", policy)
         try tx.touch(QoSPolicies.self, policy)
         try tx.markPending(
             .port,

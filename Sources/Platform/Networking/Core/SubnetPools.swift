@@ -32,6 +32,8 @@ enum SubnetPools: Resource {
 
     static func update(_ pool: inout Entity, from old: Entity, _ tx: Transaction) throws {
         try check(&pool, from: old, tx)
+        // The routers on these subnets change with the scope, so none may be added meanwhile.
+        if pool.changes("address_scope_id", from: old) { _ = try tx.all(Subnets.self, "subnetpool_id = ?", pool.id) }
         guard prefixes(of: old).allSatisfy(PrefixSet(prefixes(of: pool)).contains) else {
             throw Fault.named(
                 400, "IllegalSubnetPoolPrefixUpdate", "Existing prefixes must be a subset of the new prefixes.")
@@ -161,6 +163,7 @@ enum SubnetPools: Resource {
                 400, "IllegalSubnetPoolPrefixBounds",
                 "Prefix lengths must satisfy min_prefixlen <= default_prefixlen <= max_prefixlen <= \(lengths[3]).")
         }
+        if pool.flag("is_default") { try tx.locks.requireWholeService() }
         let otherDefault = "is_default = 1 AND ip_version = \(first.version) AND id <> ?"
         guard try !pool.flag("is_default") || tx.count("subnetpool", otherDefault, pool.id) == 0 else {
             throw Fault.invalidInput("A default subnetpool for this IP family has already been set")

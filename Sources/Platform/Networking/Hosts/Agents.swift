@@ -128,6 +128,7 @@ enum Agents: Resource {
         return try current?.plan
             ?? context.write { tx in
                 func now() throws -> OVNMembers { members(try tx.all(Self.self), tx) }
+                try tx.locks.requireWholeService()
                 try store(report, values, tx)
                 for agent in try now().retired { try tx.delete(Self.self, agent) }
                 if let agent = try now().displaced(by: report) { try tx.set(Self.self, agent, ["is_central": false]) }

@@ -108,6 +108,7 @@ enum Listeners: LoadBalancerPart {
 
     static func delete(_ listener: Entity, _ tx: Transaction) throws {
         try tx.deleteAll(L7Policies.self, "listener_id = ?", listener.id)
+        try tx.locks.require(Lock.traffic)
         try tx.rows.run("DELETE FROM listener_traffic WHERE id = ?", [.text(listener.id)])
     }
 

@@ -126,6 +126,8 @@ enum LoadBalancers: Resource {
 
     /// Marks the load balancers that a router may carry, when one of its ports changes.
     static func invalidate(near routerPort: Entity, _ tx: Transaction) throws {
+        let networks = try tx.texts("SELECT network_id FROM port WHERE device_id = ?", routerPort.text("device_id"))
+        try tx.locks.require(networks.map(Lock.network))
         let ids = try tx.texts(
             """
             SELECT id FROM loadbalancer WHERE vip_network_id = ?
@@ -137,6 +139,7 @@ enum LoadBalancers: Resource {
     /// It is `ACTIVE` again once OVN and its HAProxy processes have the change.
     static func markChanged(_ id: String, _ tx: Transaction) throws {
         guard tx.changedBalancers.insert(id) else { return }
+        try tx.lock(Self.self, id)
         try tx.markPending(.loadBalancer, [id])
         try tx.rows.run("UPDATE loadbalancer SET serial = serial + 1 WHERE id = ?", [.text(id)])
         try tx.rows.run(

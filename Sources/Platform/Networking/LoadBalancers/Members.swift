@@ -161,6 +161,6 @@ enum Members: LoadBalancerPart {
             found = try subnets(routed, [.text(DeviceOwner.interface), .text(DeviceOwner.gateway), network])
                 .filter { tx.isAdmin || $0.text("project_id") == tx.project }
         }
-        member["subnet_id"] = JSONValue(found.first?.text("id"))
+        member["subnet_id"] = JSONValue(try found.first?.text("id").flatMap { try tx.find(Subnets.self, $0)?.id })
     }
 }

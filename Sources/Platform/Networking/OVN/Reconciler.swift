@@ -25,6 +25,8 @@ final class Reconciler {
         let owner: Owner
         let sql: String
         let values: [SQLValue]
+        /// `nil`: the whole service.
+        var lock: String?
     }
 
     private let context: Context
@@ -128,9 +130,10 @@ final class Reconciler {
         return try context.database.write(locking: []) { [lease] rows in
             rows.keepRevision()
             try lease.check(in: rows)
-            try rows.lockCounters()
+            try rows.shareCounters()
             let marks = try rows.rows("SELECT owner FROM pending").compactMap { $0.text("owner") }
-            try rows.run("DELETE FROM pending")
+            // In the order of `storePending`. A write that is renewing a mark commits before the mark goes.
+            for mark in marks.sorted() { try rows.run("DELETE FROM pending WHERE owner = ?", [.text(mark)]) }
             return marks.compactMap { Owner($0) }
         }
     }
@@ -260,11 +263,8 @@ final class Reconciler {
     private func storeStatuses() throws {
         guard !statuses.isEmpty else { return }
         defer { statuses = [] }
-        // The statuses of anything but ports change rarely, and lock the service.
-        let ports = statuses.filter { $0.owner.unit == .port }.map { SQLValue.text($0.owner.id) }
-        let store = { [lease, statuses] (rows: SQLConnection) throws in
-            let networks = try rows.rows("SELECT network_id FROM port WHERE id IN", among: ports)
-            for id in Set(networks.compactMap { $0.text("network_id") }).sorted() { try rows.lock("network \(id)") }
+        try context.database.write(expecting: statuses.compactMap(\.lock)) { [lease, statuses] rows, locks in
+            if statuses.contains(where: { $0.lock == nil }) { try locks.requireWholeService() }
             try lease.check(in: rows)
             // `pending` is emptied only between turns: an owner in it has changed again, and gets its status later.
             for status in statuses
@@ -272,7 +272,6 @@ final class Reconciler {
                 try rows.run(status.sql, status.values)
             }
         }
-        try ports.count == statuses.count ? context.database.write(locking: [], store) : context.database.write(store)
         for status in statuses where status.owner.unit == .port {
             context.world.signals.raise(Signal(.port, status.owner.id))
         }
@@ -306,7 +305,7 @@ final class Reconciler {
             return [
                 Status(
                     owner: owner, sql: "UPDATE \(entity.kind.table) SET \(column) = ? WHERE id = ?",
-                    values: [.text(value), .text(entity.id)])
+                    values: [.text(value), .text(entity.id)], lock: Lock.of(entity))
             ]
         }
         if owner.unit == .loadBalancer {

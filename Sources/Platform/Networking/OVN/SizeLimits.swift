@@ -55,6 +55,7 @@ enum SizeLimits {
 
     private static func requireRoom(forRuleAddresses added: Int, in project: String, _ tx: Transaction) throws {
         guard added > 0 else { return }
+        try tx.locks.require(Lock.project(project))
         let named = """
             security_group_rule JOIN address_group ON address_group.id = remote_address_group_id
             WHERE security_group_rule.project_id = ?

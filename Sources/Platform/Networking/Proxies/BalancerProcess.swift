@@ -61,8 +61,7 @@ struct BalancerProcess: Record, Equatable {
         }
         guard hasNews || hasTraffic else { return assignments }
         // Traffic is reported all the time. It must not hold up other writes, or make idle hosts read their plans.
-        try context.write(takesLocks: !hasNews) { tx in
-            try tx.rows.lock("traffic")
+        try context.write(expecting: [Lock.traffic]) { tx in
             try store(report, tx)
             if !hasNews, tx.pending.owners.isEmpty { tx.rows.keepRevision() }
         }

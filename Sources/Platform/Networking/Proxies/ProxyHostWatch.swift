@@ -75,6 +75,7 @@ final class ProxyHostWatch: Sendable {
             return
         }
         try context.write { tx in
+            try tx.locks.requireWholeService()
             var returned: [String] = []
             for agent in try tx.all(Agents.self, watched, DeviceOwner.proxy) {
                 let new = mark(of: agent, tx)

@@ -17,7 +17,10 @@ struct ProxyPorts {
     }
 
     static func removeAll(of balancer: String, _ tx: Transaction) throws {
-        for port in try all(of: balancer, tx) { try Ports.deleteManaged(port.id, tx) }
+        let ports = try all(of: balancer, tx)
+        guard try !ports.isEmpty || !BalancerProcess.all(of: balancer, tx).isEmpty else { return }
+        try tx.locks.require(Lock.traffic)
+        for port in ports { try Ports.deleteManaged(port.id, tx) }
         try tx.rows.run("DELETE FROM balancer_process WHERE loadbalancer_id = ?", [.text(balancer)])
     }
 
@@ -62,6 +65,7 @@ struct ProxyPorts {
             }
         }
         guard hasChanged || !missing.isEmpty else { return }
+        try tx.locks.require(Lock.traffic)
         for process in try BalancerProcess.all(of: id, tx) where !hosts.contains(process.host) {
             try process.delete(in: tx.rows)
         }

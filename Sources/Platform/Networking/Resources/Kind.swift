@@ -104,10 +104,8 @@ protocol Resource: Sendable {
     static var quota: String? { get }
     /// Whether RBAC policies can share it.
     static var isShareable: Bool { get }
-    /// Whether `prepare` and `lock` take all the locks that a request for one resource needs.
-    static var takesLocks: Bool { get }
 
-    /// Runs before a stored resource is read for a change.
+    /// Runs before a stored resource is read for a change. Taking its lock here saves an attempt.
     static func lock(_ id: String, _ tx: Transaction) throws
     /// Checks and completes a new resource. What refers to it may be stored already.
     static func prepare(_ entity: inout Entity, _ tx: Transaction) throws
@@ -131,7 +129,6 @@ protocol Resource: Sendable {
 extension Resource {
     static var quota: String? { nil }
     static var isShareable: Bool { false }
-    static var takesLocks: Bool { false }
     static func lock(_ id: String, _ tx: Transaction) throws {}
     static func prepare(_ entity: inout Entity, _ tx: Transaction) throws {}
     static func created(_ entity: Entity, _ tx: Transaction) throws {}

@@ -39,7 +39,9 @@ struct NetworkQuotas: Sendable {
             Route("GET", prefix + "/{project}/details", own, details),
             Route("PUT", prefix + "/{project}", Rule("update_quota")) { Reply(updateStatus, try update($0)) },
             Route("DELETE", prefix + "/{project}", Rule("delete_quota")) { call in
-                try context.write(call) { tx in for name in defaults.keys { try reset(name, of: call["project"], tx) } }
+                try context.write(call, expecting: [Lock.project(call["project"])]) { tx in
+                    for name in defaults.keys { try reset(name, of: call["project"], tx) }
+                }
                 return updateStatus == 202 ? Reply(202) : .done
             },
         ]
@@ -83,7 +85,7 @@ struct NetworkQuotas: Sendable {
     private func update(_ call: Call) throws -> JSONValue {
         let body = try call.object("quota")
         let project = try ValueType.hostName.convert(.string(call["project"]), of: "the project").string ?? ""
-        return try context.write(call) { tx in
+        return try context.write(call, expecting: [Lock.project(call["project"])]) { tx in
             for member in body.members ?? [] where !["force", "check_limit"].contains(member.name) {
                 let name = Self.aliases[member.name] ?? member.name
                 guard defaults[name] != nil else {

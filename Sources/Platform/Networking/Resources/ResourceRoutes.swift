@@ -49,7 +49,9 @@ struct ResourceRoutes: Sendable {
             guard bulk.map({ (1...Self.maxBulkCount).contains($0.count) }) ?? true else {
                 throw Fault.invalidInput("a request creates 1 to \(Self.maxBulkCount) resources")
             }
-            return try context.write(call, takesLocks: type.takesLocks && bulk == nil) { tx in
+            let network = call.body[type.kind.member]?["network_id"]?.string.map(Lock.network)
+            let project = (call.caller?.project?.id).map(Lock.project)
+            return try context.write(call, expecting: [network, project].compactMap { $0 }) { tx in
                 var preset: [String: JSONValue] = [:]
                 if let parent {
                     let owner = try tx.owned(parent.type, call["parent"])
@@ -89,7 +91,7 @@ struct ResourceRoutes: Sendable {
         _ body: @escaping @Sendable (Entity, Call, Transaction) throws -> Reply
     ) -> Route {
         Route(method, path + "/{id}" + suffix, rule(verb)) { call in
-            try context.write(call, takesLocks: type.takesLocks) { tx in
+            try context.write(call) { tx in
                 try type.lock(call["id"], tx)
                 let entity = try find(call, tx)
                 guard try verb == "delete" ? type.mayDelete(entity, tx) : tx.owns(entity) else {

@@ -26,6 +26,7 @@ extension Transaction {
         if entity["id"] == .null { entity["id"] = .string(world.newID()) }
         (entity["created_at"], entity["updated_at"]) = (.string(Moment.text(now)), .string(Moment.text(now)))
         try type.prepare(&entity, self)
+        if !entity.project.isEmpty { try locks.require(Lock.project(entity.project)) }
         try NetworkQuotas.requireRoom(for: type, in: entity.project, self)
         try insert(type, entity)
         if type.isShareable, entity.flag("shared") { try RBACPolicies.setWildcard(.shared, true, on: entity, self) }

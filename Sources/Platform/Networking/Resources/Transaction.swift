@@ -19,6 +19,7 @@ struct Transaction {
     let publisher: String
     let world: World
     var checksQuotas = true
+    var locks = WriteLocks.complete
     let workload = Workload()
     let changedBalancers = BalancerChanges()
     let pending = Pending()
@@ -39,9 +40,11 @@ struct Transaction {
     }
 
     func all(_ type: any Resource.Type, where condition: Condition) throws -> [Entity] {
-        try select("SELECT * FROM \(type.kind.table) WHERE \(condition.sql)", condition.values).map {
+        let found = try select("SELECT * FROM \(type.kind.table) WHERE \(condition.sql)", condition.values).map {
             try decode(type, $0)
         }
+        try locks.require(found.compactMap(Lock.of))
+        return found
     }
 
     /// Runs a query and counts its work.
@@ -136,6 +139,7 @@ struct Transaction {
     // Storing, without the resource's rules.
 
     func insert(_ type: any Resource.Type, _ entity: Entity) throws {
+        try lockForChange(entity)
         let stored = type.kind.stored
         try rows.run(
             "INSERT INTO \(type.kind.table) (\(stored.map(\.column).joined(separator: ", "))) "
@@ -147,6 +151,7 @@ struct Transaction {
     /// Writes the attributes that differ from `old` and raises the revision.
     @discardableResult
     func save(_ type: any Resource.Type, _ entity: Entity, over old: Entity) throws -> Entity {
+        try lockForChange(old)
         let changed = type.kind.stored.filter { entity[$0.name] != old[$0.name] }
         try rows.run(
             "UPDATE \(type.kind.table) SET \(changed.map { "\($0.column) = ?, " }.joined())"
@@ -177,6 +182,7 @@ struct Transaction {
     }
 
     func remove(_ type: any Resource.Type, _ entity: Entity) throws {
+        try lockForChange(entity)
         try type.invalidate(entity, self)
         try rows.run("DELETE FROM \(type.kind.table) WHERE id = ?", [.text(entity.id)])
         try rows.run("DELETE FROM link WHERE source_id = ?", [.text(entity.id)])

@@ -3,7 +3,7 @@
 /// One operation costs about as much as the rows that it concerns, and quotas limit those. A bulk request or a page
 /// repeats an operation up to 1,000 times, so it checks this count after each.
 final class Workload {
-    /// About a second, during which no other request can change anything.
+    /// About a second, during which the request holds its locks.
     static let bulkLimit = 2_000_000
     /// About 50 MiB of memory.
     static let pageLimit = 500_000

@@ -19,6 +19,10 @@ enum RBACPolicies: Resource {
         ])
     static let quota: String? = "rbac_policy"
 
+    private static let types: [any Resource.Type] = [
+        Networks.self, QoSPolicies.self, SecurityGroups.self, AddressScopes.self, SubnetPools.self,
+        AddressGroups.self,
+    ]
     /// For each shareable table, the projects that use the object `?`.
     private static let objects: [String: String] = [
         "network": """
@@ -78,10 +82,6 @@ enum RBACPolicies: Resource {
     }
 
     static func prepare(_ policy: inout Entity, _ tx: Transaction) throws {
-        let types: [any Resource.Type] = [
-            Networks.self, QoSPolicies.self, SecurityGroups.self, AddressScopes.self, SubnetPools.self,
-            AddressGroups.self,
-        ]
         for type in types where type.kind.table == policy.text("object_type") {
             guard tx.owns(try tx.visible(type, policy.text("object_id"))) else {
                 throw Fault.invalidInput("only administrators can share an object of another project")
@@ -143,6 +143,9 @@ enum RBACPolicies: Resource {
     }
 
     private static func mirror(_ policy: Entity, exists: Bool, _ tx: Transaction) throws {
+        for type in types where type.kind.table == policy.text("object_type") {
+            try tx.lock(type, policy.text("object_id"))
+        }
         let targets = try others(beside: policy, tx) + (exists ? [policy.text("target_tenant")] : [])
         let isExternal = policy.text("action") == Action.external.rawValue
         let value = SQLValue(isExternal ? !targets.isEmpty : targets.contains("*"))
