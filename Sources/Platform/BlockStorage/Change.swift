@@ -5,6 +5,7 @@ import SQL
 /// One write transaction, with the time and the publisher of the events that it records.
 struct Change {
     let rows: SQLConnection
+    var locks = WriteLocks.complete
     /// Microseconds since 1970.
     let now: Int64
     private let publisher: String
@@ -40,6 +41,13 @@ struct Change {
 
     func notify(_ event: Event) throws { try Outbox.add(event, from: publisher, world, in: rows) }
 
+    /// Repairs what a wrong clock has left in the rows of any project.
+    func correctFutureDates(in table: String) throws {
+        guard try world.hasFutureDates(in: table, rows) else { return }
+        try locks.requireWholeService()
+        try world.correctFutureDates(in: table, rows)
+    }
+
     /// Has a disk or snapshot deleted in the background.
     func discard(_ disk: Disk?, isSnapshot: Bool = false) throws {
         guard let disk, try Garbage.find(disk.id, in: rows) == nil else { return }
@@ -52,6 +60,8 @@ protocol Owned: Record {
     /// What errors call it.
     static var kind: String { get }
     var projectID: String { get }
+    /// What a write holds to change it, or to rely on it.
+    var lock: String { get }
 }
 
 /// A volume, a snapshot or a backup.

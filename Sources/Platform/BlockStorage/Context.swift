@@ -34,26 +34,37 @@ final class Context: Sendable {
 
     func read<Result: Sendable>(_ body: (SQLConnection) throws -> Result) throws -> Result { try database.read(body) }
 
+    /// A write that locks the records that it finds through its `Change`. `body` may run several times; see `WriteLocks`.
     @discardableResult
-    func write<Result: Sendable>(_ body: (Change) throws -> Result) throws -> Result {
+    func write<Result: Sendable>(expecting locks: [String] = [], _ body: (Change) throws -> Result) throws -> Result {
+        try database.write(expecting: locks) { try body(change(in: $0, locks: $1)) }
+    }
+
+    /// For what all projects depend on, such as types and hosts.
+    @discardableResult
+    func writeExclusively<Result: Sendable>(_ body: (Change) throws -> Result) throws -> Result {
         try database.write { try body(change(in: $0)) }
     }
 
-    /// A write to one volume and its attachments, beside those to other volumes. It must not count against a quota.
+    /// A write to one volume and its attachments.
     @discardableResult
     func write<Result: Sendable>(volume id: String, _ body: (Change) throws -> Result) throws -> Result {
-        try database.write(locking: [Volume.lock(id)]) { try body(change(in: $0)) }
+        try write(expecting: [Volume.lock(id)], body)
     }
 
-    func change(in rows: SQLConnection) -> Change { Change(rows, host: configuration.hostName, world: world) }
+    func change(in rows: SQLConnection, locks: WriteLocks = .complete) -> Change {
+        var change = Change(rows, host: configuration.hostName, world: world)
+        change.locks = locks
+        return change
+    }
 
     /// Records an operation in the transaction that prepares it, and starts it.
     func start(_ prepare: (Change) throws -> (operation: (any VolumeOperation)?, reply: Reply)) throws -> Reply {
         var reply = Reply.accepted
-        try operations.begin { rows in
-            let prepared = try prepare(change(in: rows))
+        try operations.beginAll(expecting: []) { rows, locks in
+            let prepared = try prepare(change(in: rows, locks: locks))
             reply = prepared.reply
-            return prepared.operation?.plan(in: self)
+            return prepared.operation.map { [$0.plan(in: self)] } ?? []
         }
         return reply
     }

@@ -61,7 +61,7 @@ struct Housekeeping: Sendable {
         try retryHiddenDeletions()
         let images = ImageClient(context.configuration.images, as: .service("cinder", in: "service"), requestID: "")
         for base in try context.read({ try ImageBase.all(in: $0) }) where try images.find(base.imageID) == nil {
-            try context.write { change in
+            try context.write(expecting: [Lock.image(base.imageID)]) { change in
                 guard try !base.isUsedByServer(in: change.rows) else { return }
                 try base.delete(in: change.rows)
                 try change.discard(base.disk, isSnapshot: true)
@@ -69,7 +69,7 @@ struct Housekeeping: Sendable {
         }
         try context.write { change in
             for table in [Snapshot.table, Backup.table, RestorePoint.table] {
-                try context.world.correctFutureDates(in: table, change.rows)
+                try change.correctFutureDates(in: table)
             }
             let now = context.world.trusted
             try change.rows.run("DELETE FROM message WHERE created_at < ?", [.integer(now - Message.lifetime)])
@@ -91,9 +91,11 @@ struct Housekeeping: Sendable {
         let projects: [SQLValue] = [.text(VolumeClient.serverDiskProject), .text(DatabaseProject.prefix + "%")]
         func failed(in rows: SQLConnection) throws -> [Volume] { try Volume.all(where: condition, projects, in: rows) }
         guard try !context.read(failed).isEmpty else { return }
-        try context.operations.beginAll { rows in
+        try context.operations.beginAll(expecting: []) { rows, locks in
             let change = context.change(in: rows)
-            return try failed(in: rows).map { volume in
+            let volumes = try failed(in: rows)
+            try locks.require(volumes.map(\.lock))
+            return try volumes.map { volume in
                 var volume = volume
                 let header = OperationHeader(for: volume, nil, change)
                 volume.begin(header, as: .deleting)

@@ -51,7 +51,7 @@ struct Attaching: Sendable {
         guard request.id == nil || call.isByService else { throw Fault.chosenID }
         let connector = try Connector.read(request.connector)
         return try context.write(volume: request.volumeUUID) { change in
-            var volume = try call.find(Volume.self, request.volumeUUID, in: change.rows)
+            var volume = try call.find(Volume.self, request.volumeUUID, in: change)
             let attachment = try volume.attach(
                 instance: request.instanceUUID.nonEmpty, host: connector?.host, device: connector?.mountpoint,
                 mode: request.mode, as: connector == nil ? .reserved : .attaching,
@@ -94,11 +94,11 @@ struct Attaching: Sendable {
     ) throws -> Reply {
         let id = try context.read { try call.find(VolumeAttachment.self, in: $0).volumeID }
         return try context.write(volume: id) { change in
-            var attachment = try call.find(VolumeAttachment.self, in: change.rows)
+            var attachment = try call.find(VolumeAttachment.self, in: change)
             try requireUnmanaged([attachment], call)
             try body(&attachment, change.now)
             try attachment.update(in: change.rows)
-            var volume = try call.find(Volume.self, attachment.volumeID, in: change.rows)
+            var volume = try call.find(Volume.self, attachment.volumeID, in: change)
             try volume.attachmentsChanged(event: event, change)
             return Reply(200, ["attachment": try attachment.detail(in: change.rows)])
         }
@@ -131,7 +131,7 @@ struct Attaching: Sendable {
             }
         }
         return try context.write(volume: id ?? call["id"]) { change in
-            var volume = try call.find(Volume.self, id, in: change.rows)
+            var volume = try call.find(Volume.self, id, in: change)
             for attachment in chosen { try attachment.remove(change) }
             try volume.attachmentsChanged(event: chosen.isEmpty ? nil : "detach.end", change)
             return try volume.attachments(in: change.rows)
@@ -172,7 +172,7 @@ struct Attaching: Sendable {
         }
         let request: Request = try call.decode("os-attach")
         try context.write { change in
-            var volume = try call.find(Volume.self, in: change.rows)
+            var volume = try call.find(Volume.self, in: change)
             guard (request.instanceUUID.nonEmpty ?? request.hostName.nonEmpty) != nil else {
                 throw Fault.invalid("Invalid request to attach volume to an invalid target.")
             }
@@ -206,7 +206,7 @@ struct Attaching: Sendable {
 
     private func move(_ call: Call, from: Volume.Status, to: Volume.Status?, isRequired: Bool) throws -> Reply {
         try context.write { change in
-            var volume = try call.find(Volume.self, in: change.rows)
+            var volume = try call.find(Volume.self, in: change)
             if isRequired { try volume.require(from, to: "change its status") }
             guard volume.status == from else { return }
             try volume.settle(as: to, in: change.rows)

@@ -59,8 +59,8 @@ struct BackupHandlers: Sendable {
         let request: CreateRequest = try call.decode("backup")
         try context.requireZone(request.availabilityZone, call)
         return try context.start { change in
-            var volume = try call.find(Volume.self, request.volumeID, in: change.rows)
-            let snapshot = try request.snapshotID.nonEmpty.map { try call.find(Snapshot.self, $0, in: change.rows) }
+            var volume = try call.find(Volume.self, request.volumeID, in: change)
+            let snapshot = try request.snapshotID.nonEmpty.map { try call.find(Snapshot.self, $0, in: change) }
             var backup = try makeBackup(request, of: volume, snapshot, call, change)
             let header = OperationHeader(for: backup, call, change)
             let source: (disk: Disk?, snapshot: Disk)
@@ -94,7 +94,7 @@ struct BackupHandlers: Sendable {
         _ request: CreateRequest, of volume: Volume, _ snapshot: Snapshot?, _ call: Call, _ change: Change
     ) throws -> Backup {
         let size = snapshot?.size ?? volume.size
-        try Usage.require(["backups": 1, "backup_gigabytes": size], in: volume.projectID, change.rows)
+        try Usage.require(["backups": 1, "backup_gigabytes": size], in: volume.projectID, change)
         let container = try Validation.text(request.container, "container").nonEmpty
         let archive = try context.newArchive(at: container, of: volume.projectID, in: change.rows)
         var backup = Backup(
@@ -126,7 +126,7 @@ struct BackupHandlers: Sendable {
 
     func update(_ call: Call) throws -> Reply {
         try context.write { change in
-            var backup = try call.find(Backup.self, in: change.rows)
+            var backup = try call.find(Backup.self, in: change)
             try UpdateRequest.apply(call, to: &backup)
             try change.save(backup, event: "update.end")
             return Reply(200, ["backup": backup.summary(call)])
@@ -135,7 +135,7 @@ struct BackupHandlers: Sendable {
 
     func delete(_ call: Call, isForced: Bool) throws -> Reply {
         try context.start { change in
-            var backup = try call.find(Backup.self, in: change.rows)
+            var backup = try call.find(Backup.self, in: change)
             if !isForced { try backup.require(.available, .error, .errorDeleting, to: "delete it") }
             let header = OperationHeader(for: backup, call, change)
             backup.begin(header, as: .deleting)
@@ -148,7 +148,7 @@ struct BackupHandlers: Sendable {
         struct Request: Decodable { let volumeID, name: String? }
         let request = try call.decode("restore", as: Request?.self)
         return try context.start { change in
-            let backup = try call.find(Backup.self, in: change.rows)
+            let backup = try call.find(Backup.self, in: change)
             try backup.require(.available, to: "restore it")
             let (volume, operation) =
                 try request?.volumeID.nonEmpty.map { try overwrite($0, with: backup, call, change) }
@@ -180,7 +180,7 @@ struct BackupHandlers: Sendable {
     private func overwrite(_ id: String, with backup: Backup, _ call: Call, _ change: Change) throws -> (
         Volume, any VolumeOperation
     ) {
-        var (volume, backup) = (try call.find(Volume.self, id, in: change.rows), backup)
+        var (volume, backup) = (try call.find(Volume.self, id, in: change), backup)
         try volume.require(.available, .errorRestoring, to: "restore a backup to it")
         try volume.requireDetached(to: "restore a backup to it", in: change.rows)
         try volume.requireNoPendingCopy(to: "restore a backup to it", in: change.rows)
@@ -206,7 +206,7 @@ struct BackupHandlers: Sendable {
             throw Fault.invalid("The status must be available or error.")
         }
         try context.write { change in
-            var backup = try call.find(Backup.self, in: change.rows)
+            var backup = try call.find(Backup.self, in: change)
             backup.settle(as: request.status)
             try change.save(backup, event: "reset_status.end")
         }

@@ -40,10 +40,11 @@ struct BackupRecords: Sendable {
         let details = try BackupDetails.read(manifest.details)
         let size = try Validation.size(Int((manifest.size + 1.gibibytes - 1) >> 30))
         return try context.start { change in
-            guard try Backup.find(contents.id, in: change.rows) == nil else {
+            try change.locks.require(Backup.lock(contents.id))
+            guard try Backup.find(contents.id, in: change) == nil else {
                 throw Fault.invalid("Invalid backup: Backup already exists in database.")
             }
-            try Usage.require(["backups": 1, "backup_gigabytes": size], in: call.projectID, change.rows)
+            try Usage.require(["backups": 1, "backup_gigabytes": size], in: call.projectID, change)
             var backup = Backup(
                 id: contents.id, projectID: try call.projectID, userID: call.userID,
                 name: try Validation.text(details.name, "name"),

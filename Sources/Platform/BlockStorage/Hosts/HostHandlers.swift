@@ -63,7 +63,7 @@ struct HostHandlers: Sendable {
         }
         let request = try ValueDecoder.decode(Request.self, from: call.body, named: "body", source: .lenientRequest)
         let reason = needsReason ? try Validation.requiredText(request.disabledReason, "disabled_reason") : nil
-        let changed = try context.write { change in
+        let changed = try context.writeExclusively { change in
             try change.rows.run(
                 "UPDATE host_service SET is_disabled = ?, disabled_reason = ? WHERE host = ? AND program = ?",
                 [SQLValue(isDisabled), SQLValue(reason), .text(request.host), .text(request.binary)])
@@ -145,7 +145,7 @@ struct HostHandlers: Sendable {
         for (key, value) in call.query where key != "detail" && call.speaks(28) {
             if key == "volume_type" {
                 guard call.speaks(35) else { continue }
-                let wanted = try context.write { change in
+                let wanted = try context.writeExclusively { change in
                     let type = try VolumeType.find(value, for: call, in: change.rows)
                     return try context.backends.schedule(type, preferring: nil, in: change.rows)
                 }

@@ -57,7 +57,7 @@ struct MessageHandlers: Sendable {
                 try context.read { Reply(200, ["message": try call.find(Message.self, in: $0).view(call)]) }
             },
             Route("DELETE", "/messages/{id}", .member("message:delete"), since: version) { call in
-                try context.write { try call.find(Message.self, in: $0.rows).delete(in: $0.rows) }
+                try context.write { try call.find(Message.self, in: $0).delete(in: $0.rows) }
                 return .done
             },
         ]

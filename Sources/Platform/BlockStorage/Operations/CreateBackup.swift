@@ -15,6 +15,7 @@ struct CreateBackup: VolumeOperation {
     let snapshot: Disk
 
     var disks: [Disk] { [snapshot] }
+    var otherLocks: [String] { [Volume.lock(volumeID)] }
     var copiesData: Bool { true }
 
     func perform(_ work: DiskWork) throws -> Commit {

@@ -37,8 +37,8 @@ struct CreateVolume: VolumeOperation {
         }
     }
 
-    var touchesOneVolume: Bool {
-        if case .backup = source { false } else { true }
+    var otherLocks: [String] {
+        if case .backup(let id, _) = source { [Backup.lock(id)] } else { [] }
     }
 
     func perform(_ work: DiskWork) throws -> Commit {

@@ -9,8 +9,6 @@ struct DeleteVolume: VolumeOperation {
 
     let header: OperationHeader
 
-    var touchesOneVolume: Bool { true }
-
     func perform(_ work: DiskWork) throws -> Commit {
         let (volume, snapshots) = try work.context.read { rows in
             let volume = try header.subject(Volume.self, in: rows)

@@ -71,7 +71,7 @@ extension DiskWork {
     /// The lock is taken by project, not by target, since two targets may name the same bucket.
     @discardableResult
     func lockArchive(at location: ArchiveLocation, exclusively: Bool) throws -> BackupArchive {
-        try write { change in
+        try write(alsoLocking: [Lock.archive(location.project)]) { change in
             let others = try change.rows.rows(
                 "SELECT job_id, is_exclusive FROM archive_lock WHERE archive = ? AND job_id <> ? ORDER BY job_id",
                 [.text(location.project), .text(header.id)])

@@ -16,16 +16,20 @@ final class DiskWork {
     /// For a restore point: the part of the whole work that `progress` is called for.
     var share: ClosedRange<Double>?
     private let subject: OperationSubject
+    private let locks: [String]
     private let attempt: Attempt
     private var reportedAt: Int64?
 
     private static let reportInterval = Duration.seconds(1)
 
     /// Throws if the operation has been superseded.
-    init(_ context: Context, _ header: OperationHeader, subject: OperationSubject, _ attempt: Attempt) throws {
+    init(_ context: Context, _ header: OperationHeader, subject: OperationSubject, locks: [String], _ attempt: Attempt)
+        throws
+    {
         self.context = context
         self.header = header
         self.subject = subject
+        self.locks = locks
         self.attempt = attempt
         try progress(0)
     }
@@ -58,8 +62,8 @@ final class DiskWork {
 
     /// A write before the end of the step. It fails if another node has taken the operation over.
     @discardableResult
-    func write<Value: Sendable>(_ body: (Change) throws -> Value) throws -> Value {
-        try context.write { change in
+    func write<Value: Sendable>(alsoLocking more: [String] = [], _ body: (Change) throws -> Value) throws -> Value {
+        try context.write(expecting: locks + more) { change in
             try attempt.lease.check(in: change.rows)
             return try body(change)
         }

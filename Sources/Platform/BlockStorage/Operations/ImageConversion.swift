@@ -90,7 +90,7 @@ struct ImageConversion {
         let (disk, snapshot) = Self.disks(of: work.header, in: target.backend)
         let bytes = try convert(to: disk)
         try work.take(snapshot, of: disk)
-        return try work.write { change in
+        return try work.write(alsoLocking: [Lock.image(image.id)]) { change in
             if let known = try ImageBase.find(key, in: change.rows) { return known }
             let base = ImageBase(id: key, imageID: image.id, disk: snapshot, size: bytes)
             try base.insert(in: change.rows)

@@ -35,6 +35,7 @@ struct RestoreDisks: VolumeOperation {
     let header: OperationHeader
     let targets: [Target]
 
+    var otherLocks: [String] { targets.map { Volume.lock($0.volumeID) } }
     var copiesData: Bool { targets.contains { $0.source.snapshot?.backend != $0.disk.backend } }
 
     func perform(_ work: DiskWork) throws -> Commit {

@@ -14,6 +14,7 @@ struct RestoreVolume: VolumeOperation {
     let size: Int
 
     var disks: [Disk] { [target] }
+    var otherLocks: [String] { [Backup.lock(backupID)] }
     var copiesData: Bool { true }
 
     func perform(_ work: DiskWork) throws -> Commit {

@@ -15,6 +15,8 @@ struct RetypeVolume: VolumeOperation {
     let size: Int
 
     var disks: [Disk] { [disk, target] }
+    /// Its end moves usage between two counts of `Usage`.
+    var otherLocks: [String] { [Lock.project(header.projectID)] }
 
     func perform(_ work: DiskWork) throws -> Commit {
         try work.take(snapshot, of: disk)

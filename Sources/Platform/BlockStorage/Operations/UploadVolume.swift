@@ -18,6 +18,7 @@ struct UploadVolume: VolumeOperation {
     var sharedSize: Int64?
 
     var disks: [Disk] { [disk] }
+    var otherLocks: [String] { [Lock.image(imageID)] }
     var copiesData: Bool { sharedSize == nil }
 
     func perform(_ work: DiskWork) throws -> Commit {

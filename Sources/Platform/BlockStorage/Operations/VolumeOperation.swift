@@ -16,8 +16,8 @@ protocol VolumeOperation: Operation {
     var disks: [Disk] { get }
     /// Whether it moves data even if all its disks are in one storage policy.
     var copiesData: Bool { get }
-    /// Whether it changes no resource but its volume, so that its writes need not lock the whole service.
-    var touchesOneVolume: Bool { get }
+    /// The locks of what it changes besides its own resource.
+    var otherLocks: [String] { get }
 
     /// Does the work, and returns what records it.
     func perform(_ work: DiskWork) throws -> Commit
@@ -33,7 +33,7 @@ protocol VolumeOperation: Operation {
 extension VolumeOperation {
     var disks: [Disk] { [] }
     var copiesData: Bool { false }
-    var touchesOneVolume: Bool { false }
+    var otherLocks: [String] { [] }
     func undo(_ context: Context, problem: String?) throws {}
     func release(_ change: Change) throws {}
     func laterSteps(_ context: Context) -> [Step] { [] }
@@ -41,11 +41,12 @@ extension VolumeOperation {
     func plan(in context: Context) -> OperationPlan {
         let step = Step(Self.kind) { attempt in
             try DiskWork.translatingErrors {
-                let work = try DiskWork(context, header, subject: Self.subject, attempt)
+                let work = try DiskWork(context, header, subject: Self.subject, locks: locks, attempt)
                 // Waits for the right node before anything is done.
                 for disk in disks { _ = try work.driver(disk) }
                 let commit = try perform(work)
                 try attempt.complete { rows in
+                    try lockVolumeOfSnapshot(in: rows)
                     let change = context.change(in: rows)
                     try commit(change)
                     try release(change)
@@ -57,6 +58,7 @@ extension VolumeOperation {
         var plan = OperationPlan(id: header.id, queue: queue, input: input, steps: [step] + laterSteps(context)) {
             problem, attempt in
             try attempt.complete { rows in
+                try lockVolumeOfSnapshot(in: rows)
                 let change = context.change(in: rows)
                 try fail(problem, change)
                 try release(change)
@@ -64,9 +66,19 @@ extension VolumeOperation {
             }
         }
         plan.hasHappened = { try context.hasHappened($0) }
-        if touchesOneVolume { plan.locks = [Volume.lock(header.resourceID)] }
+        plan.locks = locks
         plan.endSignals = [Signal(.volume, header.resourceID)]
         return plan
+    }
+
+    private var locks: [String] { (["\(Self.subject.table) \(header.resourceID)"] + otherLocks).sorted() }
+
+    /// The input of a snapshot's operation does not name the volume, whose lock covers the snapshot.
+    private func lockVolumeOfSnapshot(in rows: SQLConnection) throws {
+        guard Self.subject.table == Snapshot.table, let snapshot = try Snapshot.find(header.resourceID, in: rows) else {
+            return
+        }
+        try rows.lock(snapshot.lock)
     }
 
     private var queue: String {

@@ -22,7 +22,7 @@ struct QuotaHandlers: Sendable {
                 try self.update($0, of: Validation.requiredText($0["id"], "project_id"), as: "quota_set")
             },
             Route("DELETE", "/os-quota-sets/{id}", update) { call in
-                try context.write { try Quotas.reset(call["id"], in: $0.rows) }
+                try context.write(expecting: [Lock.project(call["id"])]) { try Quotas.reset(call["id"], in: $0.rows) }
                 return Reply(200)
             },
             Route("GET", "/os-quota-class-sets/default", classes) {
@@ -60,7 +60,7 @@ struct QuotaHandlers: Sendable {
 
     private func update(_ call: Call, of project: String, as name: String) throws -> Reply {
         let members = try call.object(name).members ?? []
-        return try context.write { change in
+        return try context.write(expecting: [Lock.project(project)]) { change in
             let keys = Dictionary(try names(for: call, change.rows)) { first, _ in first }
             var limits: [String: Int] = [:]
             for member in members where !["tenant_id", "id"].contains(member.name) {

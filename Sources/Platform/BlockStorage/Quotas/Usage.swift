@@ -60,21 +60,23 @@ enum Usage {
     /// Throws 413 unless the amounts fit. With `onlyType` they move between types, and the totals stay the same.
     static func require(
         volumes: Int = 0, snapshots: Int = 0, gigabytes: Int, volumeSize: Int = 0, of type: VolumeType,
-        onlyType: Bool = false, in project: String, _ rows: SQLConnection
+        onlyType: Bool = false, in project: String, _ change: Change
     ) throws {
         var requested = ["per_volume_gigabytes": volumeSize]
         for (resource, amount) in zip(resourcesOfTypes, [volumes, snapshots, gigabytes]) {
             requested[key(resource, type.id)] = amount
             if !onlyType { requested[resource] = amount }
         }
-        try require(requested, in: project, rows) { $0.replacing(" \(type.id)", with: "_\(type.name)") }
+        try require(requested, in: project, change) { $0.replacing(" \(type.id)", with: "_\(type.name)") }
     }
 
     static func require(
-        _ requested: [String: Int], in project: String, _ rows: SQLConnection, name: (String) -> String = { $0 }
+        _ requested: [String: Int], in project: String, _ change: Change, name: (String) -> String = { $0 }
     ) throws {
         // The compute service's quotas limit the disks of servers.
         guard project != VolumeClient.serverDiskProject else { return }
+        try change.locks.require(Lock.project(project))
+        let rows = change.rows
         let (quotas, used) = (try Quotas(of: project, builtIn: builtInLimits, in: rows), try of(project, in: rows))
         do { try quotas.require(requested, used: used) } catch {
             throw Fault(

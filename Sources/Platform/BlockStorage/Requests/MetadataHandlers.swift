@@ -56,7 +56,7 @@ struct MetadataHandlers<Item: Resource>: Sendable {
 
     private func change(_ call: Call, _ body: (inout [String: String]) throws -> Void) throws -> [String: String] {
         try context.write { change in
-            var item = try call.find(Item.self, in: change.rows)
+            var item = try call.find(Item.self, in: change)
             if call.speaks(15), let expected = call.header("if-match"), expected != "*",
                 !expected.filter({ $0 != "\"" }).contains(Self.etag(item.metadata).filter { $0 != "\"" })
             {

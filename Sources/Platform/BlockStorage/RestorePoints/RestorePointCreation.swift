@@ -11,7 +11,8 @@ struct RestorePointCreation {
     let change: Change
 
     func prepare() throws -> (point: RestorePoint, operation: (any VolumeOperation)?) {
-        let backup = try request.backupID.map { try call.find(RestorePoint.self, $0, in: change.rows) }
+        try change.locks.require([Lock.project(call.projectID)] + request.disks.map { Volume.lock($0.volumeID) })
+        let backup = try request.backupID.map { try call.find(RestorePoint.self, $0, in: change) }
         let parts = try request.disks.map { try part(for: $0, from: backup) }
         var point = RestorePoint(
             id: request.id, projectID: try call.projectID, userID: call.userID,
@@ -24,14 +25,14 @@ struct RestorePointCreation {
         point.isTemporary = operation != nil
         if operation == nil { try admit(point) }
         if request.kind == .backup { point.archive = try archive(of: point.projectID) }
-        try context.world.correctFutureDates(in: RestorePoint.table, change.rows)
+        try change.correctFutureDates(in: RestorePoint.table)
         try point.insert(in: change.rows)
         try change.notify("create.start", of: point)
         return (point, operation)
     }
 
     private func part(for pair: DiskPair, from backup: RestorePoint?) throws -> RestorePoint.Part {
-        guard let volume = try Volume.find(pair.volumeID, in: change.rows) else {
+        guard let volume = try Volume.find(pair.volumeID, in: change) else {
             throw Fault.notFound(Volume.kind, pair.volumeID)
         }
         let disk = try volume.diskToCopy(in: change.rows)
@@ -71,7 +72,7 @@ struct RestorePointCreation {
         }
         let (count, size) = Usage.resources(of: point.kind)
         guard request.mayExceedQuota else {
-            return try Usage.require([count: 1, size: point.size], in: point.projectID, change.rows)
+            return try Usage.require([count: 1, size: point.size], in: point.projectID, change)
         }
         let quotas = try Quotas(of: point.projectID, builtIn: Usage.builtInLimits, in: change.rows)
         let used = try Usage.of(point.projectID, in: change.rows)

@@ -58,8 +58,9 @@ struct RestorePointHandlers: Sendable {
     /// It is no operation, because the guest is paused meanwhile. Each call starts afresh: the guest has run since an
     /// interrupted one.
     private func take(_ call: Call) throws -> Reply {
-        let parts = try context.write { change in
-            var point = try call.find(RestorePoint.self, in: change.rows)
+        let lock = RestorePoint.lock(call["id"])
+        let parts = try context.write(expecting: [lock]) { change in
+            var point = try call.find(RestorePoint.self, in: change)
             guard point.isPending else { throw Fault.conflict("The \(point.kind) has been deleted.") }
             try point.discardSnapshots(change)
             for index in point.parts.indices {
@@ -75,8 +76,9 @@ struct RestorePointHandlers: Sendable {
                 try context.backends.library(of: disk).snapshot(disk.id, as: snapshot.id)
             }
         }
-        let failure = try context.write { change -> Fault? in
-            guard var point = try RestorePoint.find(call["id"], in: change.rows), point.isPending,
+        let failure = try context.write(expecting: [lock] + parts.map { Volume.lock($0.volumeID) }) {
+            change -> Fault? in
+            guard var point = try RestorePoint.find(call["id"], in: change), point.isPending,
                 point.parts.compactMap(\.snapshot) == snapshots
             else {
                 for snapshot in snapshots { try change.discard(snapshot, isSnapshot: true) }
@@ -84,7 +86,7 @@ struct RestorePointHandlers: Sendable {
             }
             if case .failure(let error) = outcome { return DiskWork.fault(error) }
             for part in parts {
-                let volume = try Volume.find(part.volumeID, in: change.rows)
+                let volume = try Volume.find(part.volumeID, in: change)
                 guard volume?.size == part.size, volume?.reservedSize == nil else {
                     return .conflict("Volume \(part.volumeID) has been extended meanwhile. Try again.")
                 }
@@ -126,7 +128,7 @@ struct RestorePointHandlers: Sendable {
             guard point.restoreID != request.id else { return nil }
             try point.require(.available, to: "roll back")
             let targets = try request.disks.map { pair in
-                guard var volume = try Volume.find(pair.volumeID, in: change.rows) else {
+                guard var volume = try Volume.find(pair.volumeID, in: change) else {
                     throw Fault.notFound(Volume.kind, pair.volumeID)
                 }
                 try volume.require(.inUse, .errorRestoring, to: "roll it back")
@@ -185,8 +187,8 @@ struct RestorePointHandlers: Sendable {
         _ prepare: (inout RestorePoint, OperationHeader, Change) throws -> (any VolumeOperation)?
     ) throws -> Reply {
         try context.start { change in
-            if let id, try RestorePoint.find(id, in: change.rows) == nil { return (nil, .accepted) }
-            var point = try call.find(RestorePoint.self, id, in: change.rows)
+            if let id, try RestorePoint.find(id, in: change) == nil { return (nil, .accepted) }
+            var point = try call.find(RestorePoint.self, id, in: change)
             let operation = try prepare(&point, OperationHeader(for: point, call, change), change)
             try change.save(point)
             return (operation, .accepted)

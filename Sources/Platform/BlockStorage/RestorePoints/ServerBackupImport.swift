@@ -48,8 +48,8 @@ struct ServerBackupImport: Sendable {
     }
 
     private func insert(_ record: ServerBackupRecord, at archive: ArchiveLocation, _ call: Call) throws {
-        try context.write { change in
-            guard try RestorePoint.find(record.id, in: change.rows) == nil else { return }
+        try context.write(expecting: [RestorePoint.lock(record.id)]) { change in
+            guard try RestorePoint.find(record.id, in: change) == nil else { return }
             let point = RestorePoint(
                 id: record.id, projectID: try call.projectID, userID: call.userID, name: record.name ?? record.id,
                 description: record.description, kind: .backup, serverID: record.serverID,

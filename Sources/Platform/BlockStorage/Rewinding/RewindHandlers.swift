@@ -38,7 +38,7 @@ struct RewindHandlers: Sendable {
         guard seconds == 0 || RewindHistory.windows.contains(seconds) else {
             throw Fault.invalid("A rewind window is from 60 seconds to 30 days, or 0 for none.")
         }
-        try context.write { change in
+        try context.write(expecting: [Lock.server(call["id"])]) { change in
             let window = ServerWindow(
                 id: call["id"], projectID: try call.projectID, seconds: seconds, createdAt: change.now)
             try window.delete(in: change.rows)

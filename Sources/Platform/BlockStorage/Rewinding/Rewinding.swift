@@ -174,7 +174,7 @@ struct Rewinding: Sendable {
     }
 
     private func write(under lease: Lease, _ body: (Change) throws -> Void) throws {
-        try context.write { change in
+        try context.write(expecting: ["histories"]) { change in
             try lease.check(in: change.rows)
             try body(change)
         }

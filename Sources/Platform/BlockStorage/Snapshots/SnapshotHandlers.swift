@@ -51,7 +51,7 @@ struct SnapshotHandlers: Sendable {
         // Cinder allows it from 3.66. The openstack client then leaves `force` out, but its SDK still sends 3.65.
         let allowsAttached = request.force ?? call.speaks(65)
         return try context.start { change in
-            let volume = try call.find(Volume.self, request.volumeID.string ?? "None", in: change.rows)
+            let volume = try call.find(Volume.self, request.volumeID.string ?? "None", in: change)
             try volume.require(.available, allowsAttached ? .inUse : .available, to: "take a snapshot of it")
             let disk = try volume.diskToCopy(in: change.rows)
             var snapshot = Snapshot(
@@ -62,7 +62,7 @@ struct SnapshotHandlers: Sendable {
                 bootable: volume.bootable, imageMetadata: volume.imageMetadata, disk: change.newDisk(in: disk.backend),
                 createdAt: change.now)
             let type = try VolumeType.of(volume, in: change.rows)
-            try Usage.require(snapshots: 1, gigabytes: volume.size, of: type, in: volume.projectID, change.rows)
+            try Usage.require(snapshots: 1, gigabytes: volume.size, of: type, in: volume.projectID, change)
             let header = OperationHeader(for: snapshot, call, change)
             snapshot.jobID = header.id
             try snapshot.insert(in: change.rows)
@@ -74,7 +74,7 @@ struct SnapshotHandlers: Sendable {
 
     func update(_ call: Call) throws -> Reply {
         try context.write { change in
-            var snapshot = try call.find(Snapshot.self, in: change.rows)
+            var snapshot = try call.find(Snapshot.self, in: change)
             try UpdateRequest.apply(call, to: &snapshot)
             try change.save(snapshot, event: "update.end")
             return Reply(200, ["snapshot": snapshot.view(inDetail: false)])
@@ -83,7 +83,7 @@ struct SnapshotHandlers: Sendable {
 
     func delete(_ call: Call, isForced: Bool) throws -> Reply {
         try context.start { change in
-            var snapshot = try call.find(Snapshot.self, in: change.rows)
+            var snapshot = try call.find(Snapshot.self, in: change)
             if !isForced { try snapshot.requireDeletable(in: change.rows) }
             let header = OperationHeader(for: snapshot, call, change)
             snapshot.begin(header, as: .deleting)
@@ -96,7 +96,7 @@ struct SnapshotHandlers: Sendable {
         struct Request: Decodable { let status: Snapshot.Status }
         let request: Request = try call.decode("os-reset_status")
         try context.write { change in
-            var snapshot = try call.find(Snapshot.self, in: change.rows)
+            var snapshot = try call.find(Snapshot.self, in: change)
             snapshot.settle(as: request.status)
             try change.save(snapshot, event: "reset_status.end")
         }
@@ -114,7 +114,7 @@ struct SnapshotHandlers: Sendable {
             .creating: [.creating, .available, .error], .deleting: [.deleting, .errorDeleting],
         ]
         try context.write { change in
-            var snapshot = try call.find(Snapshot.self, in: change.rows)
+            var snapshot = try call.find(Snapshot.self, in: change)
             guard snapshot.jobID == nil, next[snapshot.status]?.contains(request.status) ?? false else {
                 throw Fault.invalid(
                     "The status cannot change from \(snapshot.status.rawValue) to \(request.status.rawValue).")

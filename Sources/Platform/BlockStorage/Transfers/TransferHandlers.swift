@@ -73,7 +73,7 @@ struct TransferHandlers: Sendable {
         let request: Request = try call.decode("transfer")
         let (id, key) = (context.world.newID(), String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self))
         return try context.write { change in
-            var volume = try call.find(Volume.self, request.volumeID, in: change.rows)
+            var volume = try call.find(Volume.self, request.volumeID, in: change)
             try volume.require(.available, to: "transfer it")
             try volume.requireDetached(to: "transfer it", in: change.rows)
             try volume.requireNoPendingCopy(to: "transfer it", in: change.rows)
@@ -100,8 +100,8 @@ struct TransferHandlers: Sendable {
 
     private func delete(_ call: Call) throws -> Reply {
         try context.write { change in
-            let transfer = try call.find(VolumeTransfer.self, in: change.rows)
-            var volume = try call.find(Volume.self, transfer.volumeID, in: change.rows)
+            let transfer = try call.find(VolumeTransfer.self, in: change)
+            var volume = try call.find(Volume.self, transfer.volumeID, in: change)
             try transfer.delete(in: change.rows)
             if volume.status == .awaitingTransfer { volume.status = .available }
             try change.save(volume, event: "transfer.delete.end")
@@ -113,8 +113,8 @@ struct TransferHandlers: Sendable {
         struct Request: Decodable { let authKey: String }
         let (request, project) = (try call.decode("accept", as: Request.self), try call.projectID)
         return try context.write { change in
-            guard let transfer = try VolumeTransfer.find(call["id"], in: change.rows),
-                var volume = try Volume.find(transfer.volumeID, in: change.rows)
+            guard let transfer = try VolumeTransfer.find(call["id"], in: change),
+                var volume = try Volume.find(transfer.volumeID, in: change)
             else { throw Fault.notFound(VolumeTransfer.kind, call["id"]) }
             guard VolumeTransfer.hash(request.authKey, of: transfer.id) == transfer.keyHash else {
                 throw Fault.invalid("Invalid auth key: Attempt to transfer \(transfer.id) with invalid auth key.")
@@ -124,7 +124,7 @@ struct TransferHandlers: Sendable {
             if project != volume.projectID {
                 try Usage.require(
                     volumes: 1, snapshots: snapshots.count, gigabytes: snapshots.reduce(volume.size) { $0 + $1.size },
-                    volumeSize: volume.size, of: VolumeType.of(volume, in: change.rows), in: project, change.rows)
+                    volumeSize: volume.size, of: VolumeType.of(volume, in: change.rows), in: project, change)
             }
             for var snapshot in snapshots {
                 (snapshot.projectID, snapshot.userID) = (project, call.userID)

@@ -18,7 +18,7 @@ struct DefaultTypeHandlers: Sendable {
             },
             Route("PUT", "/v3/default-types/{id}", rule, since: version, set),
             Route("DELETE", "/v3/default-types/{id}", rule, since: version) { call in
-                try context.write { change in
+                try context.write(expecting: [Lock.project(call["id"])]) { change in
                     _ = try show(call, change.rows)
                     try change.rows.run("DELETE FROM default_type WHERE project_id = ?", [.text(call["id"])])
                 }
@@ -42,7 +42,7 @@ struct DefaultTypeHandlers: Sendable {
         struct Request: Decodable { let volumeType: String }
         let request: Request = try call.decode("default_type")
         let project = SQLValue.text(try Validation.requiredText(call["id"], "project_id"))
-        return try context.write { change in
+        return try context.write(expecting: [Lock.project(call["id"])]) { change in
             let type = try VolumeType.find(request.volumeType, for: call, in: change.rows)
             try change.rows.run("DELETE FROM default_type WHERE project_id = ?", [project])
             try change.rows.run("INSERT INTO default_type VALUES (?, ?)", [project, .text(type.id)])

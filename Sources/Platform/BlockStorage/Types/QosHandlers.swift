@@ -48,7 +48,7 @@ struct QosHandlers: Sendable {
             Route("GET", "/qos-specs/{id}/associate", rule) { try associate($0, isWanted: true) },
             Route("GET", "/qos-specs/{id}/disassociate", rule) { try associate($0, isWanted: false) },
             Route("GET", "/qos-specs/{id}/disassociate_all", rule) { call in
-                try context.write { try disassociateAll(find(call, $0.rows), $0.rows) }
+                try context.writeExclusively { try disassociateAll(find(call, $0.rows), $0.rows) }
                 return .accepted
             },
         ]
@@ -71,7 +71,7 @@ struct QosHandlers: Sendable {
     private func create(_ call: Call) throws -> Reply {
         var keys: [String: String] = try call.decode("qos_specs")
         let name = try Validation.requiredText(keys.removeValue(forKey: "name"), "name")
-        return try context.write { change in
+        return try context.writeExclusively { change in
             guard try QosSpec.count(where: "name = ?", [.text(name)], in: change.rows) == 0 else {
                 throw Fault.conflict("QoS Specs \(name) already exists.")
             }
@@ -84,7 +84,7 @@ struct QosHandlers: Sendable {
 
     private func update(_ call: Call) throws -> Reply {
         let keys: [String: String] = try call.decode("qos_specs")
-        try context.write { change in
+        try context.writeExclusively { change in
             var spec = try find(call, change.rows)
             try spec.set(keys)
             try spec.update(in: change.rows)
@@ -94,7 +94,7 @@ struct QosHandlers: Sendable {
 
     private func deleteKeys(_ call: Call) throws -> Reply {
         let keys: [String] = try call.decode("keys")
-        try context.write { change in
+        try context.writeExclusively { change in
             var spec = try find(call, change.rows)
             for key in keys where spec.specs.removeValue(forKey: key) == nil {
                 throw Fault.invalid("QoS spec \(spec.id) has no spec with key \(key.prefix(255)).")
@@ -105,7 +105,7 @@ struct QosHandlers: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try context.write { change in
+        try context.writeExclusively { change in
             let spec = try find(call, change.rows)
             guard try disassociateAll(spec, change.rows) == 0 || call.flag("force") else {
                 throw Fault.invalid("Qos specs still in use.")
@@ -125,7 +125,7 @@ struct QosHandlers: Sendable {
 
     private func associate(_ call: Call, isWanted: Bool) throws -> Reply {
         guard let typeID = call.query("vol_type_id") else { throw Fault.invalid("Volume Type id must not be None.") }
-        try context.write { change in
+        try context.writeExclusively { change in
             let spec = try find(call, change.rows)
             var type = try VolumeType.find(typeID, for: call, in: change.rows)
             guard type.qosID == nil || type.qosID == spec.id else {

@@ -76,7 +76,7 @@ struct TypeHandlers: Sendable {
         let request: Request = try call.decode("volume_type", source: .lenientRequest)
         let flag = try ValueDecoder.decode(
             Bool?.self, from: call.body["volume_type"]?[Self.publicKey] ?? .null, named: Self.publicKey)
-        return try context.write { change in
+        return try context.writeExclusively { change in
             let type = VolumeType(
                 id: change.newID(), name: try Validation.requiredText(request.name, "name"),
                 description: try Validation.text(request.description, "description"),
@@ -109,7 +109,7 @@ struct TypeHandlers: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try context.write { change in
+        try context.writeExclusively { change in
             let type = try VolumeType.find(call["id"], for: call, in: change.rows)
             let id = [SQLValue.text(type.id)]
             guard type.id != VolumeType.defaultID,
@@ -126,7 +126,7 @@ struct TypeHandlers: Sendable {
 
     @discardableResult
     private func change(_ call: Call, _ body: (inout VolumeType, SQLConnection) throws -> Void) throws -> VolumeType {
-        try context.write { change in
+        try context.writeExclusively { change in
             var type = try VolumeType.find(call["id"], for: call, in: change.rows)
             try body(&type, change.rows)
             try type.update(in: change.rows)

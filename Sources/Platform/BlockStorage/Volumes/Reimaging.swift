@@ -29,7 +29,7 @@ struct Reimaging: Sendable {
             throw Fault.invalid("Image \(image.id) has no data, so it would only erase the volume.")
         }
         return try context.start { change in
-            var volume = try call.find(Volume.self, in: change.rows)
+            var volume = try call.find(Volume.self, in: change)
             try volume.require(
                 .available, .error, request.reimageReserved == true ? .reserved : .error, to: "reimage it")
             guard try !volume.attachments(in: change.rows).contains(where: { $0.isManaged || $0.status != .reserved })
@@ -59,9 +59,9 @@ struct Reimaging: Sendable {
     private func exchange(_ call: Call) throws -> Reply {
         let request: DiskExchange = try call.decode("exchange")
         try context.write { change in
-            var spare = try call.find(Volume.self, request.spareID, in: change.rows)
+            var spare = try call.find(Volume.self, request.spareID, in: change)
             guard (spare.metadata[Self.exchangedKey] != nil) != request.isExchanged else { return }
-            var volume = try call.find(Volume.self, in: change.rows)
+            var volume = try call.find(Volume.self, in: change)
             do {
                 try volume.requireNoPendingCopy(to: "rebuild its server", in: change.rows)
             } catch let fault as Fault where fault.status == 400 {

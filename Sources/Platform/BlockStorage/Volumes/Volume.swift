@@ -110,8 +110,3 @@ struct Volume: Resource {
         self.status = status ?? implied.first { attached.contains($0.0) }?.1 ?? .available
     }
 }
-
-extension Volume {
-    /// The name of the lock on a volume's row, attachments and snapshots.
-    static func lock(_ id: String) -> String { "volume \(id)" }
-}

@@ -33,7 +33,7 @@ struct VolumeActions: Sendable {
         struct Request: Decodable { let newSize: Int }
         let size = try Validation.size(call.decode("os-extend", as: Request.self).newSize)
         return try context.start { change in
-            var volume = try call.find(Volume.self, in: change.rows)
+            var volume = try call.find(Volume.self, in: change)
             try requireExtendable(volume, call, in: change.rows)
             try volume.requireNoPendingCopy(to: "extend it", in: change.rows)
             guard size > volume.size else {
@@ -44,7 +44,7 @@ struct VolumeActions: Sendable {
             let type = try VolumeType.of(volume, in: change.rows)
             try type.requireSize(size)
             try Usage.require(
-                gigabytes: size - volume.size, volumeSize: size, of: type, in: volume.projectID, change.rows)
+                gigabytes: size - volume.size, volumeSize: size, of: type, in: volume.projectID, change)
             let operation = ExtendVolume(
                 header: OperationHeader(for: volume, call, change), disk: try volume.existingDisk(), size: size)
             volume.reservedSize = size
@@ -84,7 +84,7 @@ struct VolumeActions: Sendable {
         }
         let request: Request = try call.decode("os-retype")
         return try context.start { change in
-            var volume = try call.find(Volume.self, in: change.rows)
+            var volume = try call.find(Volume.self, in: change)
             try volume.require(.available, .inUse, to: "retype it")
             let (type, disk) = (
                 try VolumeType.find(request.newType, for: call, in: change.rows), try volume.existingDisk()
@@ -96,7 +96,7 @@ struct VolumeActions: Sendable {
             let snapshots = try volume.snapshots(in: change.rows)
             try Usage.require(
                 volumes: 1, snapshots: snapshots.count, gigabytes: snapshots.map(\.size).reduce(volume.size, +),
-                of: type, onlyType: true, in: volume.projectID, change.rows)
+                of: type, onlyType: true, in: volume.projectID, change)
             let backend = try context.backends.schedule(type, preferring: disk.backend, in: change.rows).get()
             guard backend != disk.backend else {
                 for var snapshot in snapshots {
@@ -131,7 +131,7 @@ struct VolumeActions: Sendable {
         struct Request: Decodable { let snapshotID: String }
         let request: Request = try call.decode("revert")
         return try context.start { change in
-            var volume = try call.find(Volume.self, in: change.rows)
+            var volume = try call.find(Volume.self, in: change)
             guard var snapshot = try volume.snapshots(in: change.rows).first(where: { $0.id == request.snapshotID })
             else {
                 throw Fault.invalid(
@@ -267,7 +267,7 @@ struct VolumeActions: Sendable {
         }
         if request.attachStatus == .detached { try Attaching(context: context).detach(call) { _ in true } }
         try context.write { change in
-            var volume = try call.find(Volume.self, in: change.rows)
+            var volume = try call.find(Volume.self, in: change)
             guard try request.attachStatus != .attached || !volume.attachments(in: change.rows).isEmpty else {
                 throw Fault.invalid("Invalid volume: Volume \(volume.id) has no attachment. Create one to attach it.")
             }
@@ -283,7 +283,7 @@ struct VolumeActions: Sendable {
     @discardableResult
     private func update(_ call: Call, _ body: (inout Volume) throws -> Void) throws -> Volume {
         try context.write { change in
-            var volume = try call.find(Volume.self, in: change.rows)
+            var volume = try call.find(Volume.self, in: change)
             try body(&volume)
             try change.save(volume)
             return volume

@@ -63,9 +63,9 @@ struct VolumeCreation {
         let header = OperationHeader(for: volume, call, change)
         let source = try image.map { try use($0, &volume) } ?? useSource(request, &volume)
         let origin =
-            try volume.sourceVolid ?? volume.snapshotID.flatMap { try Snapshot.find($0, in: change.rows)?.volumeID }
+            try volume.sourceVolid ?? volume.snapshotID.flatMap { try Snapshot.find($0, in: change)?.volumeID }
         volume.zone =
-            try request.availabilityZone.nonEmpty ?? origin.flatMap { try Volume.find($0, in: change.rows)?.zone }
+            try request.availabilityZone.nonEmpty ?? origin.flatMap { try Volume.find($0, in: change)?.zone }
             ?? volume.zone
         guard let size = request.size ?? source.defaultSize else {
             throw Fault.invalid("Invalid input received: 'size' is a required property.")
@@ -82,7 +82,7 @@ struct VolumeCreation {
             ?? type(namedBy: image, for: volume) ?? VolumeType.default(of: volume.projectID, in: change.rows)
         volume.typeID = type.id
         try type.requireSize(size)
-        try Usage.require(volumes: 1, gigabytes: size, volumeSize: size, of: type, in: volume.projectID, change.rows)
+        try Usage.require(volumes: 1, gigabytes: size, volumeSize: size, of: type, in: volume.projectID, change)
         var operation: CreateVolume?
         switch try context.backends.schedule(type, preferring: source.backend, in: change.rows) {
         case .success(let backend):
@@ -97,7 +97,7 @@ struct VolumeCreation {
         }
         try volume.insert(in: change.rows)
         try change.notify("create.start", of: volume)
-        if case .backup(let id, _)? = operation?.source, var backup = try Backup.find(id, in: change.rows) {
+        if case .backup(let id, _)? = operation?.source, var backup = try Backup.find(id, in: change) {
             backup.begin(header, as: .restoring)
             try change.save(backup, event: "restore.start")
         }
@@ -128,10 +128,10 @@ struct VolumeCreation {
         if let id = request.image { return try useDeletedImage(id, &volume) }
         if let disk = request.restorePoint { return try use(disk, &volume) }
         if let id = request.snapshotID.nonEmpty {
-            return try use(call.find(Snapshot.self, id, in: change.rows), &volume)
+            return try use(call.find(Snapshot.self, id, in: change), &volume)
         }
         if let id = request.sourceVolid.nonEmpty {
-            let other = try call.find(Volume.self, id, in: change.rows)
+            let other = try call.find(Volume.self, id, in: change)
             try other.require(.available, .inUse, to: "clone it")
             (volume.sourceVolid, volume.bootable, volume.imageMetadata) = (id, other.bootable, other.imageMetadata)
             let disk = try other.diskToCopy(in: change.rows)
@@ -140,7 +140,7 @@ struct VolumeCreation {
                 defaultSize: other.size, typeID: other.typeID, backend: other.disk?.backend)
         }
         guard let id = request.backupID.nonEmpty else { return Source() }
-        let backup = try call.find(Backup.self, id, in: change.rows)
+        let backup = try call.find(Backup.self, id, in: change)
         try backup.require(.available, to: "restore it")
         return Source(contents: .backup(backup.id, backup.archive), minSize: backup.size, defaultSize: backup.size)
     }
@@ -156,7 +156,7 @@ struct VolumeCreation {
     }
 
     private func use(_ disk: RestorePointDisk, _ volume: inout Volume) throws -> Source {
-        let point = try call.find(RestorePoint.self, disk.pointID, in: change.rows)
+        let point = try call.find(RestorePoint.self, disk.pointID, in: change)
         try point.requireReadable()
         let part = try point.part(of: disk.volumeID)
         volume.bootable = part.bootable
@@ -171,6 +171,7 @@ struct VolumeCreation {
         guard call.isByService, volume.projectID == VolumeClient.serverDiskProject else {
             throw Fault.invalid("Invalid image identifier or unable to access requested image.")
         }
+        try change.locks.require(Lock.image(id))
         guard let base = try ImageBase.all(where: "image_id = ? ORDER BY id", [.text(id)], in: change.rows).first else {
             throw Fault.invalid("Image \(id.prefix(100)) has been deleted, and no copy is left. Name another image.")
         }
@@ -188,7 +189,7 @@ struct VolumeCreation {
             return Source(minSize: max(1, image.minDisk))
         }
         // The image's owner chose this id, so the caller's rights must not count: the caller may be an administrator.
-        guard let snapshot = try Snapshot.find(id, in: change.rows), snapshot.projectID == volume.projectID else {
+        guard let snapshot = try Snapshot.find(id, in: change), snapshot.projectID == volume.projectID else {
             throw Fault(
                 404,
                 "Image \(image.id) stands for volume snapshot \(id.prefix(100)), which has been deleted or belongs to "

@@ -77,7 +77,7 @@ struct VolumeHandlers: Sendable {
 
     func update(_ call: Call) throws -> Reply {
         try context.write { change in
-            var volume = try call.find(Volume.self, in: change.rows)
+            var volume = try call.find(Volume.self, in: change)
             try UpdateRequest.apply(call, to: &volume)
             try change.save(volume, event: "update.end")
             return Reply(200, ["volume": try views(call, change.rows).basic(volume)])
@@ -92,7 +92,7 @@ struct VolumeHandlers: Sendable {
 
     func delete(_ call: Call, isForced: Bool, cascades: Bool) throws -> Reply {
         try context.start { change in
-            var volume = try call.find(Volume.self, in: change.rows)
+            var volume = try call.find(Volume.self, in: change)
             if !isForced {
                 try volume.require(
                     .available, .error, .errorRestoring, .errorExtending, .errorDeleting, to: "delete it")
