@@ -48,7 +48,10 @@ struct EventRelay: Sendable {
                 if try waiting(for: consumer, limit: 1).isEmpty, (try? hand(notification, to: consumer)) != nil {
                     continue
                 }
-                guard try database.write({ try keep(notification, for: consumer, in: $0) }) else { return false }
+                let isKept = try database.write(locking: [consumer.rawValue]) {
+                    try keep(notification, for: consumer, in: $0)
+                }
+                guard isKept else { return false }
             }
             return true
         } catch {
@@ -73,7 +76,7 @@ struct EventRelay: Sendable {
                 }
             }
             if let last {
-                try database.write { rows in
+                try database.write(locking: [consumer.rawValue]) { rows in
                     try lease.check(in: rows)
                     try drop(through: last, of: consumer, in: rows)
                 }

@@ -49,7 +49,7 @@ struct Housekeeping: Sendable {
         guard let lease = try context.leases.acquire("sweep") else { return }
         defer { lease.release() }
         while goesOn(), try encryptPasswords() == Self.passwordBatch {}
-        try context.write { change in
+        try context.write(locking: []) { change in
             try change.rows.run("DELETE FROM console_token WHERE expires_at < ?", [.integer(change.now)])
             let expired = SQLValue.integer(context.world.trusted - Self.retention)
             try change.rows.run("DELETE FROM server WHERE deleted_at < ?", [expired])
@@ -77,7 +77,8 @@ struct Housekeeping: Sendable {
 
     /// Encrypts some of the passwords that an earlier release has stored in clear text. Returns their number.
     private func encryptPasswords() throws -> Int {
-        try context.write { change in
+        guard try context.read({ try Server.count(where: "admin_pass IS NOT NULL", [], in: $0) }) > 0 else { return 0 }
+        return try context.write { change in
             let servers = try Server.all(where: "admin_pass IS NOT NULL LIMIT \(Self.passwordBatch)", in: change.rows)
             for var server in servers {
                 try server.encryptPassword(with: change.passwords)

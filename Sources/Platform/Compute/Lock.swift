@@ -1,16 +1,18 @@
 import SQL
 
 /// What a write locks, so that on PostgreSQL it holds up only those that touch the same rows. Locks are taken in the order
-/// of these cases. Rare writes, such as those of flavors, quotas and aggregates, lock the whole service instead.
+/// of these cases. Rare writes, such as those of flavors, quota classes and aggregates, lock the whole service instead.
 enum Lock {
     /// A server with its actions, migrations and operations.
     case server(String)
-    /// What counts against a project's quota, and which of its servers has a volume or a port.
+    /// What counts against a project's quota, its schedules, and which of its servers has a volume or a port.
     case project(String)
     /// A host's heartbeat, and the votes against it.
     case host(String)
     /// The hosts of a server group's members.
     case group(String)
+    /// A user's key pairs.
+    case user(String)
 
     var name: String {
         switch self {
@@ -18,6 +20,7 @@ enum Lock {
         case .server(let id): "server \(id)"
         case .project(let id): "project \(id)"
         case .group(let id): "group \(id)"
+        case .user(let id): "user \(id)"
         }
     }
 }

@@ -27,7 +27,7 @@ struct AccessRules: Sendable {
                 Reply(200, ["access_rule": Self.view(try database.read { try Self.find(call, $0) }, call)])
             },
             Route("DELETE", "\(all)/{id}", Rule("identity:delete_access_rule", or: isOwn)) { call in
-                try database.write { rows in
+                try database.write(locking: ["user \(call["user"])"]) { rows in
                     _ = try Self.find(call, rows)
                     let isUsed = try rows.row(
                         "SELECT 1 FROM application_credential_rule WHERE rule_id = ?", [.text(call["id"])])

@@ -195,7 +195,8 @@ struct Authentication: Sendable {
             try make(
                 rows, with: try trust.map { try Trusts.use($0["id"]?.string ?? "", by: proof.user, rows, now: issued) })
         }
-        let (facts, text) = try lent?.isCounted ?? false ? database.write(makeLent) : database.read(makeLent)
+        let (facts, text) =
+            try lent?.isCounted ?? false ? database.write(locking: [], makeLent) : database.read(makeLent)
         return Reply(201, try document(facts, call), headers: [("X-Subject-Token", text)])
     }
 
@@ -454,7 +455,7 @@ struct Authentication: Sendable {
             throw Fault.forbidden("identity:revoke_token")
         }
         guard let id = facts.token.auditIDs.first else { return .done }
-        return try database.write { rows in
+        return try database.write(locking: ["revocations"]) { rows in
             try rows.run("DELETE FROM revocation WHERE expires < ?", [.integer(trustedNow() - Self.window)])
             try rows.run(
                 "INSERT OR IGNORE INTO revocation VALUES (?, ?)", [.blob(id), .integer(facts.token.expires)])

@@ -125,7 +125,7 @@ struct Passwords: Sendable {
     /// - Parameter kind: each is counted by itself. Else who knows the password could try codes for good.
     private func admit(_ user: String, _ kind: String, _ isRight: Bool, most: Int, seconds: Int) throws -> Bool {
         let (now, place): (Int64, [SQLValue]) = (now(), [.text(user), .text(kind)])
-        return try database.write { rows in
+        return try database.write(locking: ["user \(user)"]) { rows in
             let known = try rows.row("SELECT count, last FROM failure WHERE user_id = ? AND kind = ?", place)
             let isOver = known.map { now - ($0.integer("last") ?? 0) >= Int64(seconds) } ?? true
             let count = isOver ? 0 : known?.integer("count") ?? 0

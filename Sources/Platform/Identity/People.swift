@@ -144,7 +144,7 @@ struct People: Sendable {
         }
         let hash = try Self.hash(new)
         try passwords.expectNew(new.string ?? "", known)
-        return try database.write { rows in
+        return try database.write(locking: ["user \(call["id"])"]) { rows in
             // Nobody else has changed it meanwhile.
             let changed = try rows.run(
                 """

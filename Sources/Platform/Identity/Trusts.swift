@@ -195,7 +195,9 @@ struct Trusts: Sendable {
             throw Fault.invalid("id must be 32 hexadecimal digits")
         }
         let id = try chosen ?? Resources.makeID()
-        return try database.write { rows in
+        return try database.write(expecting: ["user \(caller.user.id)"]) { rows, locks in
+            // A redelegated trust depends on a chain of other users' trusts.
+            if caller.trust != nil { try locks.requireWholeService() }
             guard try rows.row("SELECT 1 FROM user WHERE id = ?", [.text(trustee)]) != nil else {
                 throw Fault.missing("user", trustee)
             }
@@ -260,7 +262,7 @@ struct Trusts: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(locking: ["trust \(call["id"])"]) { rows in
             let trust = try find(call, rows, isUsedUp: true)
             // Services give back what they no longer need, with the trust itself, and take back what they have passed on of it.
             let known = [call["id"], trust.text("redelegated_trust_id")]

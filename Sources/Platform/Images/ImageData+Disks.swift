@@ -20,7 +20,7 @@ extension ImageData {
         let upload = Upload(store: disk.policy, name: try Upload.snapshotPrefix + Upload.make(in: disk.policy).name)
         let way = Way(during: "saving", after: "active", state: .there)
         defer { uploads?.end(upload.name) }
-        try images.database.write { rows in
+        try images.database.write(locking: [Image.lock(call["id"])]) { rows in
             guard try begin(call, way, rows).disk == "qcow2" else { throw Fault.invalid("The image must be qcow2.") }
             try expect(upload, for: call["id"], rows)
         }
@@ -29,7 +29,9 @@ extension ImageData {
             try withLibrary(of: upload) { try $0.snapshot(disk.id, as: upload.name) }
             let (reader, layout) = try open(upload)
             let found = Found(size: layout.fileSize, virtualSize: reader.size)
-            try images.database.write { try finish(call["id"], upload, way, found, $0) }
+            try images.database.write(locking: [Image.lock(call["id"])]) {
+                try finish(call["id"], upload, way, found, $0)
+            }
         } catch {
             discard(upload)
             throw error

@@ -78,7 +78,7 @@ struct ImageData: Sendable {
         guard let pipe = call.pipe else { throw Fault(500, "An unexpected error happened.", detail: "no body") }
         let upload = try Upload.make(in: store)
         defer { uploads?.end(upload.name) }
-        let format = try database.write { rows in
+        let format = try database.write(locking: [Image.lock(call["id"])]) { rows in
             let format = try begin(call, way, rows)
             try expect(upload, for: call["id"], rows)
             return format
@@ -88,7 +88,7 @@ struct ImageData: Sendable {
         do {
             let found = try take(
                 pipe.next, as: upload, format, expected: call.header("x-openstack-image-size"))
-            try database.write { try finish(call["id"], upload, way, found, $0) }
+            try database.write(locking: [Image.lock(call["id"])]) { try finish(call["id"], upload, way, found, $0) }
         } catch {
             discard(upload)
             let error = error is Lease.Lost ? Self.takenOver : error
@@ -165,7 +165,7 @@ struct ImageData: Sendable {
         var number = 0
         repeat {
             if number > 0 {
-                try database.write { rows in
+                try database.write(locking: []) { rows in
                     try uploads?.check(upload.name, in: rows)
                     return try rows.run(
                         "UPDATE leftover SET objects = ? WHERE upload = ?",
@@ -383,7 +383,7 @@ struct ImageData: Sendable {
                     guard goesOn() else { return }
                     try objects.remove(Self.name(upload, number))
                 }
-                try database.write {
+                try database.write(locking: []) {
                     try $0.run("DELETE FROM leftover WHERE upload = ? AND objects = ?", [row["upload"], row["objects"]])
                 }
             } catch {

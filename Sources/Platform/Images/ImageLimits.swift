@@ -47,6 +47,7 @@ struct ImageLimits: Sendable {
 
     /// Refuses what would be too much.
     func expectRoom(for more: Int64, _ resource: Resource, of project: String?, _ rows: SQLConnection) throws {
+        if let project { try rows.lock("project \(project)") }
         guard let room = try room(resource, of: project, rows), room < more else { return }
         throw Fault(413, "The project would have more than its limit for \(resource.rawValue) allows.")
     }

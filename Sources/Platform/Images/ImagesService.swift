@@ -163,7 +163,7 @@ package struct ImagesService: Sendable {
     // MARK: Images
 
     private func create(_ call: Call) throws -> Reply {
-        let image = try database.write { try make(call, $0) }
+        let image = try database.write(locking: []) { try make(call, $0) }
         var reply = Reply(201, images.view(image, call), headers: [("Location", "\(call.base)/v2/images/\(image.id)")])
         reply.headers.append(("OpenStack-image-import-methods", imports.methods.joined(separator: ",")))
         if backends.areSeveral {
@@ -233,7 +233,7 @@ package struct ImagesService: Sendable {
         guard let steps = call.body.array, steps.count <= Self.mostSteps else {
             throw Fault.invalid("Request body must be a JSON array of operation objects, \(Self.mostSteps) at most.")
         }
-        return try database.write { rows in
+        return try database.write(locking: [Image.lock(call["id"])]) { rows in
             for step in steps {
                 // Each sees what the one before has changed.
                 let image = try images.find(call, .change, rows)
@@ -256,7 +256,7 @@ package struct ImagesService: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        let event = try database.write { rows in
+        let event = try database.write(locking: [Image.lock(call["id"])]) { rows in
             let image = try images.find(call, .change, rows)
             guard !image.row.bool("protected") else {
                 throw Fault(403, "Image \(image.id) is protected and cannot be deleted.")
@@ -274,7 +274,7 @@ package struct ImagesService: Sendable {
     }
 
     private func act(_ call: Call, from: String, to: String) throws -> Reply {
-        try database.write { rows in
+        try database.write(locking: [Image.lock(call["id"])]) { rows in
             let image = try images.find(call, .change, rows)
             guard [from, to].contains(image.status) else {
                 throw Fault(403, "Not allowed to change the status of an image from \(image.status) to \(to).")
@@ -294,7 +294,7 @@ package struct ImagesService: Sendable {
     // MARK: Tags
 
     private func addTag(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(locking: [Image.lock(call["id"])]) { rows in
             let image = try images.find(call, .change, rows)
             let tags = Set(image.tags).union([call["tag"]])
             try images.set(
@@ -304,7 +304,7 @@ package struct ImagesService: Sendable {
     }
 
     private func removeTag(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(locking: [Image.lock(call["id"])]) { rows in
             let image = try images.find(call, .change, rows)
             let removed = try rows.run(
                 "DELETE FROM tag WHERE image_id = ? AND tag = ?", [.text(image.id), .text(call["tag"])])

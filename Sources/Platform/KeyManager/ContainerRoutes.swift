@@ -77,7 +77,9 @@ struct ContainerRoutes: Sendable {
                 Reply(200, try context.read(Container.self, $0).view(for: $0))
             },
             Route("DELETE", "/containers/{id}", .member("container:delete")) { call in
-                try context.database.write { try context.owned(Container.self, call, in: $0).delete(in: $0) }
+                try context.write(Container.self, call) {
+                    try context.owned(Container.self, call, in: $0).delete(in: $0)
+                }
                 return .done
             },
             Route("POST", "/containers/{id}/secrets", .member("container_secret:post")) { call in

@@ -33,13 +33,20 @@ struct Context: Sendable {
         return item
     }
 
+    /// A write to the item in the path, under the lock of its project.
+    func write<Value: Item, Result: Sendable>(
+        _ type: Value.Type, _ call: Call, _ body: (SQLConnection) throws -> Result
+    ) throws -> Result {
+        try database.write(locking: ["project \(read(type, call).projectID)"], body)
+    }
+
     /// Changes the item in the path, and returns it.
     @discardableResult
     func change<Value: Item>(
         _ type: Value.Type, _ call: Call, isOpenToReaders: Bool = false,
         _ body: (inout Value, SQLConnection) throws -> Void
     ) throws -> Value {
-        try database.write { rows in
+        try write(type, call) { rows in
             let id = Value.id(in: call)
             var item = try isOpenToReaders ? readable(type, id, call, in: rows) : owned(type, call, in: rows)
             try body(&item, rows)
@@ -59,7 +66,7 @@ struct Context: Sendable {
 
     /// Stores a new item within its project's quota, and responds with its address.
     func create<Value: Item>(_ item: Value, _ call: Call, checking: (SQLConnection) throws -> Void) throws -> Reply {
-        try database.write { rows in
+        try database.write(locking: ["project \(item.projectID)"]) { rows in
             try checking(rows)
             let used = try Value.count(where: "project_id = ?", [.text(item.projectID)], in: rows)
             try QuotaRoutes.requireRoom(for: Value.collection, used: used, in: item.projectID, rows)

@@ -42,14 +42,14 @@ struct QuotaRoutes: Sendable {
                     throw Fault.invalid(
                         "The quotas are \(Self.defaults.keys.sorted().joined(separator: ", ")), each -1 or more.")
                 }
-                try context.database.write { rows in
+                try context.database.write(locking: ["project \(call["project"])"]) { rows in
                     try Quotas.reset(call["project"], in: rows)
                     try Quotas.set(limits, of: call["project"], in: rows)
                 }
                 return .done
             },
             Route("DELETE", path, Rule("project_quotas:delete")) { call in
-                try context.database.write { rows in
+                try context.database.write(locking: ["project \(call["project"])"]) { rows in
                     _ = try own(of: call["project"], rows)
                     try Quotas.reset(call["project"], in: rows)
                 }

@@ -34,7 +34,7 @@ struct SecretRoutes: Sendable {
             Route("GET", "/secrets/{id}/payload", .anybody("secret:decrypt"), payload),
             Route("PUT", "/secrets/{id}", .member("secret:put"), isStreaming: true, upload),
             Route("DELETE", "/secrets/{id}", .member("secret:delete")) { call in
-                try context.database.write { try context.owned(Secret.self, call, in: $0).delete(in: $0) }
+                try context.write(Secret.self, call) { try context.owned(Secret.self, call, in: $0).delete(in: $0) }
                 return .done
             },
         ]

@@ -118,7 +118,7 @@ package struct MeteringService: Sendable {
             guard try identity.readIfPresent(ProjectResponse.self, ["v3", "projects", project], world) == nil else {
                 continue
             }
-            try archive.database.write { rows in
+            try archive.database.write(locking: [Lock.project(project)]) { rows in
                 for table in [Alarm.table, AlarmChange.table, Delivery.table] {
                     try rows.run("DELETE FROM \(table) WHERE project_id = ?", [.text(project)])
                 }

@@ -33,7 +33,7 @@ struct HostControl: ControlPlane {
     }
 
     func register(_ resources: HostResources) throws {
-        var host = try context.write { change in
+        var host = try context.write(locking: [.host(name)]) { change in
             let known = try Host.find(named: name, in: change.rows)
             guard known == nil || known?.nodeID == nodeID || known?.isUp(at: change.now) == false else {
                 throw Fault.conflict("Another node is running as compute host \(name). Choose another --host-name.")

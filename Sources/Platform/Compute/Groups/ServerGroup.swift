@@ -80,7 +80,12 @@ struct GroupHandlers: Sendable {
                 }
             },
             Route("DELETE", "/os-server-groups/{id}", .writer("os-server-groups:delete")) { call in
-                try context.write { change in
+                let locks = try context.read { rows in
+                    let group = try ServerGroup.find(call["id"], for: call, in: rows)
+                    let members = try group.members(in: rows).compactMap { $0.text("id") }
+                    return members.sorted().map(Lock.server) + [.project(group.projectID)]
+                }
+                try context.write(locking: locks) { change in
                     try ServerGroup.find(call["id"], for: call, in: change.rows).delete(in: change.rows)
                     try change.rows.run("UPDATE server SET group_id = NULL WHERE group_id = ?", [.text(call["id"])])
                 }
@@ -117,7 +122,7 @@ struct GroupHandlers: Sendable {
         else { throw Fault.invalid("policy", "There must be exactly one valid policy.") }
         let most = try request.rules?.maxServerPerHost.map { try Validation.number($0, "max_server_per_host", min: 1) }
         guard most == nil || policy == .antiAffinity else { throw Fault.invalid("Only anti-affinity supports rules.") }
-        return try context.write { change in
+        return try context.write(locking: [.project(call.projectID)]) { change in
             let group = try ServerGroup(
                 id: change.newID(), projectID: call.projectID, userID: call.userID,
                 name: Validation.name(request.name), policy: policy, maxPerHost: most, createdAt: change.now)

@@ -46,7 +46,9 @@ struct KeyPairHandlers: Sendable {
                 return Reply(200, ["keypair": key.view(call) + details])
             },
             Route("DELETE", "/os-keypairs/{id}", rule) { call in
-                try context.write { try find(call, $0.rows).delete(in: $0.rows) }
+                try context.write(locking: [.user(owner(call, call.query("user_id")))]) {
+                    try find(call, $0.rows).delete(in: $0.rows)
+                }
                 return call.minor >= 2 ? .done : .accepted
             },
         ]
@@ -102,7 +104,7 @@ struct KeyPairHandlers: Sendable {
             (text, privateKey) = (generated.publicKey, generated.privateKey)
         }
         let imported = try ImportedKey(text, kind)
-        return try context.write { change in
+        return try context.write(locking: [.user(user)]) { change in
             guard try KeyPair.find(named: request.name, of: user, in: change.rows) == nil else {
                 throw Fault.conflict("Key pair '\(request.name)' already exists.")
             }

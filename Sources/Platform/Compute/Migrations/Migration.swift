@@ -92,7 +92,7 @@ struct MigrationHandlers: Sendable {
     }
 
     private func abort(_ call: Call) throws -> Reply {
-        let migration = try context.write { change in
+        let migration = try context.write(locking: [.server(call["id"])]) { change in
             var migration = try find(call, status: 400, change.rows)
             guard !migration.hasSwitched else { throw Fault.invalid("The server has already moved.") }
             migration.status = .cancelling

@@ -91,7 +91,7 @@ struct QuotaHandlers: Sendable {
         let (project, user, limits) = (call["id"], try user(call), try requested(call, isClass: false))
         let isForced = try ValueDecoder.decode(
             Bool.self, from: call.body["quota_set"]?["force"] ?? false, named: "force")
-        return try context.write { change in
+        return try context.write(locking: [.project(project)]) { change in
             let used = try Usage.of(project, user: user, in: change.rows)
             let ceilings = user == nil ? [:] : try Usage.limits(of: project, in: change.rows)
             for (name, limit) in limits where !isForced {
@@ -109,7 +109,7 @@ struct QuotaHandlers: Sendable {
 
     private func reset(_ call: Call) throws -> Reply {
         let (project, user) = (call["id"], try user(call))
-        try context.write { change in
+        try context.write(locking: [.project(project)]) { change in
             if let user { return try Quotas.reset(Usage.scope(project, user: user), in: change.rows) }
             let prefix = SQLValue.text(Usage.scope(project, user: ""))
             try change.rows.run("DELETE FROM quota WHERE replace(project_id, ?, '') <> project_id", [prefix])

@@ -31,14 +31,14 @@ struct ScheduleHandlers: Sendable {
                 try context.read { Reply(200, ["schedule": try view(find(call, in: $0), in: $0)]) }
             },
             Route("DELETE", "/os-schedules/{schedule}", .writer("os-schedules:delete")) { call in
-                try context.write { try find(call, in: $0.rows).delete(in: $0.rows) }
+                try context.write(locking: [lock(call)]) { try find(call, in: $0.rows).delete(in: $0.rows) }
                 return .done
             },
             Route("GET", "/os-schedules/{schedule}/runs", reader) { call in
                 try context.read { try runs(where: "schedule_id = ?", [find(call, in: $0).id], in: $0) }
             },
             Route("POST", "/os-schedules/{schedule}/runs", .writer("os-schedules:run")) { call in
-                try context.write { change in
+                try context.write(locking: [lock(call)]) { change in
                     var schedule = try find(call, in: change.rows)
                     schedule.nextAt = change.now
                     try schedule.update(in: change.rows)
@@ -61,6 +61,8 @@ struct ScheduleHandlers: Sendable {
         else { throw Fault.notFound("Schedule", call["schedule"]) }
         return schedule
     }
+
+    private func lock(_ call: Call) throws -> Lock { .project(try context.read { try find(call, in: $0).projectID }) }
 
     private func list(_ call: Call) throws -> Reply {
         try call.allowQuery(["project_id"])
@@ -87,7 +89,7 @@ struct ScheduleHandlers: Sendable {
         schedule.target = try target(of: schedule, call)
         let others = try context.read { try Schedule.all(where: "project_id = ?", [.text(schedule.projectID)], in: $0) }
         try ScheduleQuota(context: context).require(schedule, beside: others.filter { $0.name != schedule.name })
-        return try context.write { [schedule] change in
+        return try context.write(locking: [.project(schedule.projectID)]) { [schedule] change in
             let others = try Schedule.all(where: "project_id = ?", [.text(schedule.projectID)], in: change.rows)
             guard others.count < Self.maxPerProject else {
                 throw Fault(403, "A project has at most \(Self.maxPerProject) schedules.")

@@ -45,12 +45,14 @@ struct ScheduleRunner {
             expected.advance(past: now + World.maxLead)
             return $0.nextAt > expected.nextAt
         }
+        let limit = SQLValue.integer(now + ScheduleWork.timeout + World.maxLead)
+        let stalledRuns = try context.read { try ScheduleRun.count(where: "check_at > ?", [limit], in: $0) }
+        guard !stalled.isEmpty || stalledRuns > 0 else { return }
         try context.write { change in
             for schedule in stalled {
                 try change.rows.run(
                     "UPDATE schedule SET next_at = ? WHERE id = ?", [.integer(now), .text(schedule.id)])
             }
-            let limit = SQLValue.integer(now + ScheduleWork.timeout + World.maxLead)
             try change.rows.run("UPDATE schedule_run SET check_at = ? WHERE check_at > ?", [.integer(now), limit])
         }
     }
@@ -231,9 +233,9 @@ private struct ScheduleWork {
         try write { try run.update(in: $0.rows) }
     }
 
-    /// Does nothing if the schedule has been removed meanwhile, which locks the whole service.
+    /// Does nothing if the schedule has been removed meanwhile.
     private func write(_ body: (Change) throws -> Void) throws {
-        try context.write(locking: []) { change in
+        try context.write(locking: [.project(schedule.projectID)]) { change in
             try lease.check(in: change.rows)
             if try Schedule.find(schedule.id, in: change.rows) != nil { try body(change) }
         }

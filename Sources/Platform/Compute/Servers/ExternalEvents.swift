@@ -66,7 +66,7 @@ struct ExternalEvents: Sendable {
     /// False if the server does not have the volume, or is being deleted.
     private func beginExtending(_ volume: String, of id: String, _ call: Call) throws -> Bool {
         var hasBegun = false
-        try context.operations.begin { rows in
+        try context.operations.begin(locking: [Lock.server(id).name]) { rows in
             guard var server = try Server.find(id, in: rows), server.taskState != .deleting,
                 server.disks.contains(where: { $0.volumeID == volume && $0.isInGuest })
             else { return nil }

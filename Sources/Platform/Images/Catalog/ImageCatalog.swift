@@ -63,7 +63,7 @@ struct ImageCatalog: Sendable {
             id = pulled.image
             isUpToDate = pulled.isActive
         }
-        return try images.database.write { rows in
+        return try images.database.write(locking: [Image.importsLock]) { rows in
             try rows.run(
                 "UPDATE image SET import_error = NULL WHERE catalog_name = ? AND owner = ? AND id <> ?",
                 [.text(entry.name), SQLValue(call.caller?.project?.id), .text(id)])

@@ -100,7 +100,7 @@ struct ImageImport: Sendable {
     private func finishStaged(_ call: Call, _ targets: Targets) throws -> Reply {
         var isActive = false
         var begun: ImportPlan?
-        try workflows.begin { rows in
+        try workflows.begin(locking: [Image.importsLock, Image.lock(call["id"])]) { rows in
             let image = try data.images.find(call, .change, rows)
             guard image.status == "uploading",
                 let source = image.locations.first(where: { $0.state == .staged })?.upload
@@ -132,7 +132,7 @@ struct ImageImport: Sendable {
     /// `copy-image`: further stores get an image that can be used already.
     private func copy(_ call: Call, _ targets: Targets) throws -> Reply {
         var task: String?
-        try workflows.begin { rows in
+        try workflows.begin(locking: [Image.importsLock, Image.lock(call["id"])]) { rows in
             let image = try data.images.find(call, .change, rows)
             guard image.status == "active", let source = try backends.sorted(image.locations, preferred: nil).first
             else { throw Fault.conflict("Only images with status active can be targeted for copying") }
@@ -216,9 +216,10 @@ struct ImageImport: Sendable {
     ) throws -> String {
         let targets = targets ?? Targets(stores: [backends.usual])
         var (task, image) = ("", "")
-        try workflows.begin { rows in
+        try workflows.begin(locking: [Image.importsLock]) { rows in
             let call = try prepare(rows)
             image = call["id"]
+            try rows.lock(Image.lock(image))
             try data.begin(call, .fetching(copies: targets.stores.count, mustAllSucceed: targets.mustAllSucceed), rows)
             for store in targets.stores { try ImageLocation.expect(store, of: call["id"], rows) }
             task = try tasks.begin(type, call["id"], input, call, rows)

@@ -149,7 +149,7 @@ struct ImageTasks: Sendable {
         guard !due.isEmpty else { return [] }
         let events = due.map { self.events(["task.delete"], $0.text("id") ?? "") }
         // Of several nodes, the one that deletes a task reports it.
-        return try images.database.write { rows in
+        return try images.database.write(locking: ["expired tasks"]) { rows in
             try zip(due, events).filter { try rows.run("DELETE FROM task WHERE id = ?", [$0.0["id"]]) == 1 }
                 .flatMap { $0.1 }
         }

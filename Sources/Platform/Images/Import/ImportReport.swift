@@ -49,7 +49,7 @@ final class ImportProgress {
         bytes += Int64(count)
         if let lastStored, ContinuousClock.now - lastStored < Self.interval { return }
         // A count that cannot be stored is no reason to repeat the download.
-        _ = try? database.write { rows in
+        _ = try? database.write(locking: [Image.lock(image)]) { rows in
             try rows.run(
                 "UPDATE image SET import_bytes = ?, import_total_bytes = ? WHERE id = ?",
                 [.integer(bytes), total.map { .integer($0) } ?? .null, .text(image)])

@@ -29,7 +29,11 @@ struct ImportWorkflow: Sendable {
         var steps = first + copies + [Step("activate", act: activate)]
         // A 503 is the answer of the server that the image is fetched from, which its user should hear of.
         for index in steps.indices { steps[index].outageLimit = .zero }
-        return OperationPlan(id: plan.task, queue: plan.project, input: plan.json, steps: steps, fail: fail)
+        var workflow = OperationPlan(id: plan.task, queue: plan.project, input: plan.json, steps: steps, fail: fail)
+        workflow.locks = [Image.lock(plan.image)]
+        // A pull hides the earlier builds of its entry.
+        if case .catalog = plan.origin { workflow.locks.insert(Image.importsLock, at: 0) }
+        return workflow
     }
 
     // MARK: Forward
@@ -178,7 +182,7 @@ struct ImportWorkflow: Sendable {
         let upload = try ImageData.Upload.make(in: store)
         defer { data.uploads?.end(upload.name) }
         do {
-            try database.write { try data.expect(upload, $0) }
+            try database.write(locking: []) { try data.expect(upload, $0) }
             try body(upload)
         } catch {
             data.discard(upload)

@@ -70,7 +70,7 @@ struct Actions: Sendable {
                         "An alarm's action failed",
                         metadata: ["alarm": "\(delivery.body.field("alarm_id").plainText)", "status": "\(status)"])
                 }
-                try database.write { try isRetried ? delivery.update(in: $0) : delivery.delete(in: $0) }
+                try database.write(locking: []) { try isRetried ? delivery.update(in: $0) : delivery.delete(in: $0) }
             }
         }
     }

@@ -35,9 +35,13 @@ struct AlarmHandlers: Sendable {
         return alarm
     }
 
+    private func lock(_ call: Call) throws -> String {
+        Lock.project(try database.read { try find(call, in: $0).projectID })
+    }
+
     private func create(_ call: Call) throws -> Reply {
         let alarm = try AlarmRequest.parse(call, replacing: nil, actions: actions)
-        try database.write { rows in
+        try database.write(locking: [Lock.project(alarm.projectID)]) { rows in
             try AlarmRequest.checkReferences(alarm, now: world.time, in: rows)
             guard try Alarm.count(where: "project_id = ?", [.text(alarm.projectID)], in: rows) < Limits.alarmsPerProject
             else { throw Fault(403, "A project has at most \(Limits.alarmsPerProject) alarms") }
@@ -49,7 +53,7 @@ struct AlarmHandlers: Sendable {
 
     private func replace(_ call: Call) throws -> Reply {
         let alarm = try AlarmRequest.parse(call, replacing: database.read { try find(call, in: $0) }, actions: actions)
-        try database.write { rows in
+        try database.write(locking: [Lock.project(alarm.projectID)]) { rows in
             let old = try find(call, in: rows).document
             try AlarmRequest.checkReferences(alarm, now: world.time, in: rows)
             try alarm.update(in: rows)
@@ -62,7 +66,7 @@ struct AlarmHandlers: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(locking: [lock(call)]) { rows in
             let alarm = try find(call, in: rows)
             try alarm.delete(in: rows)
             try alarm.log("deletion", alarm.document, by: call.rights, world, in: rows)
@@ -74,7 +78,7 @@ struct AlarmHandlers: Sendable {
         guard let state = call.body.string, Alarm.states.contains(state) else {
             throw Fault.input("the state must be one of: \(Alarm.states.joined(separator: ", "))")
         }
-        try database.write { rows in
+        try database.write(locking: [lock(call)]) { rows in
             var alarm = try find(call, in: rows)
             try alarm.enter(state, reason: "Manually set via API", data: .null, by: call.rights, world, in: rows)
         }

@@ -58,7 +58,7 @@ struct Evaluator: Sendable {
             "type": "threshold", "disposition": .string(disposition), "count": .integer(count),
             "most_recent": .number(values.last ?? .nan),
         ]
-        try archive.database.write { rows in
+        try archive.database.write(locking: [Lock.project(alarm.projectID)]) { rows in
             try lease.check(in: rows)
             guard var current = try Alarm.find(alarm.id, in: rows), current.document == alarm.document else { return }
             try current.enter(state, reason: reason, data: data, archive.world, in: rows)

@@ -16,17 +16,18 @@ struct Collector: Sendable {
         if event.details == nil, try database.read({ try Alarm.listening(in: event.project, $0).isEmpty }) {
             return
         }
-        try database.write { rows in
+        let spans = UsageItem.all(in: event).map { Lock.usage(of: $0.resourceID) }
+        try database.write(expecting: [Lock.project(event.project)] + spans) { rows, locks in
             guard
                 try rows.run("INSERT OR IGNORE INTO seen_event VALUES (?, ?)", [.text(event.id), .int(world.time)]) == 1
             else { return }
             try UsageSpan.record(event, world, in: rows)
-            try describe(event, in: rows)
+            try describe(event, locks, in: rows)
             for var alarm in try Alarm.listening(in: event.project, rows) { try alarm.hear(event, world, in: rows) }
         }
     }
 
-    private func describe(_ event: Notification, in rows: SQLConnection) throws {
+    private func describe(_ event: Notification, _ locks: WriteLocks, in rows: SQLConnection) throws {
         let type: String
         let measures: [Measure]
         var attributes = event.fields
@@ -52,7 +53,7 @@ struct Collector: Sendable {
         }
         guard let id = event.resourceKey else { return }
         let names = try ResourceType.require(type, in: rows).names
-        let resource = try upsert(id, type: type, since: event.time, in: rows) { resource in
+        let resource = try upsert(id, type: type, since: event.time, locks, in: rows) { resource in
             resource.projectID = event.project
             resource.userID = event.subject.userID
             resource.attributes = .object(names.map { JSONMember($0, attributes.field($0)) })
@@ -71,15 +72,17 @@ struct Collector: Sendable {
     }
 
     private func upsert(
-        _ name: String, type: String, since time: Int, in rows: SQLConnection, _ change: (inout Resource) -> Void
+        _ name: String, type: String, since time: Int, _ locks: WriteLocks, in rows: SQLConnection,
+        _ change: (inout Resource) -> Void
     ) throws -> Resource {
         if let old = try collected(name, type: type, in: rows) {
+            try locks.require(old, in: rows)
             var resource = old
             change(&resource)
             try resource.save(replacing: old, now: world.time, in: rows)
             return resource
         }
-        let id = try Resource.newCollectedID(for: name, type: type, world, in: rows)
+        let id = try Resource.newCollectedID(for: name, type: type, world, locks, in: rows)
         var resource = Resource(
             id: id, type: type, originalID: name, creatorUser: Rights.collector.user,
             creatorProject: Rights.collector.project, startedAt: time, revisedAt: world.time)
@@ -112,11 +115,14 @@ struct Collector: Sendable {
     /// Records the counters of a guest, once a notification has said whose it is.
     func record(_ guest: GuestStatistics, of id: String, node: String) throws {
         let now = world.time
-        try database.write(locking: []) { rows in
+        guard let project = try database.read({ try collected(id, type: "instance", in: $0)?.projectID }) else {
+            return
+        }
+        try database.write(expecting: [Lock.project(project)]) { rows, locks in
             guard let server = try collected(id, type: "instance", in: rows), server.endedAt == nil else {
                 return
             }
-            try rows.lock(projects: [server.projectID ?? server.creatorProject])
+            try locks.require(server, in: rows)
             func advance(_ name: String, to reading: Int) throws -> (increase: Int, elapsed: Int?) {
                 let counter = Counter(
                     id: "\(node)/\(id)/\(name)", reading: max(0, reading),
@@ -124,7 +130,7 @@ struct Collector: Sendable {
                 return try counter.replacePrevious(in: rows)
             }
             func addDevice(_ type: String, _ name: String, _ measures: [(String, String, Int)]) throws {
-                let device = try upsert("\(id)-\(name)", type: type, since: now, in: rows) { device in
+                let device = try upsert("\(id)-\(name)", type: type, since: now, locks, in: rows) { device in
                     (device.projectID, device.userID, device.parentID) = (server.projectID, server.userID, server.id)
                     device.attributes = ["instance_id": .string(id), "name": .string(name)]
                 }
@@ -169,8 +175,10 @@ struct Collector: Sendable {
     /// Records the size of a project's account.
     func record(_ usage: StoreUsage, of project: String) throws {
         let now = world.time
-        try database.write { rows in
-            let account = try upsert(project, type: "swift_account", since: now, in: rows) { $0.projectID = project }
+        try database.write(expecting: [Lock.project(project)]) { rows, locks in
+            let account = try upsert(project, type: "swift_account", since: now, locks, in: rows) {
+                $0.projectID = project
+            }
             let measures: [Measure] = [
                 ("storage.objects.size", "B", Double(usage.bytes)),
                 ("storage.objects", "object", Double(usage.objects)),
@@ -186,7 +194,8 @@ struct Collector: Sendable {
 
     func record(_ requests: [StoreRequests]) throws {
         let now = world.time
-        try database.write { rows in
+        // No other write adds to these tallies.
+        try database.write(locking: ["store requests"]) { rows in
             for counts in requests {
                 for (amount, item, variant) in [
                     (counts.reads, "object_requests", "read"), (counts.writes, "object_requests", "write"),
@@ -209,7 +218,7 @@ struct Collector: Sendable {
         for (rows, retention) in expiries {
             let limit = [SQLValue.int(now - retention)]
             guard try database.read({ try $0.row("SELECT 1 FROM \(rows) < ? LIMIT 1", limit) }) != nil else { continue }
-            try database.write { try $0.run("DELETE FROM \(rows) < ?", limit) }
+            try database.write(locking: ["expired rows"]) { try $0.run("DELETE FROM \(rows) < ?", limit) }
         }
         let ended = try database.read {
             try Resource.all(
@@ -217,8 +226,9 @@ struct Collector: Sendable {
         }
         for resource in ended where goesOn() {
             // Meanwhile its id may have gone to another resource.
-            try database.write {
-                if try Resource.find(resource.id, in: $0) == resource { try resource.remove(now: now, in: $0) }
+            try database.write(expecting: []) { rows, locks in
+                try locks.require(resource, in: rows)
+                if try Resource.find(resource.id, in: rows) == resource { try resource.remove(now: now, in: rows) }
             }
         }
     }

@@ -74,7 +74,9 @@ struct StoreSampler: Sendable {
             let span = UsageSpan(
                 id: world.newID(), resourceID: UsageSpan.imagePrefix + id, projectID: image?.owner ?? "",
                 item: "image", variant: "", quantity: image?.storedBytes ?? 0, startedAt: world.time)
-            try database.write { try span.replaceOpen(isCounted: span.quantity > 0, in: $0) }
+            try database.write(locking: [Lock.usage(of: span.resourceID)]) {
+                try span.replaceOpen(isCounted: span.quantity > 0, in: $0)
+            }
         }
     }
 

@@ -61,11 +61,14 @@ extension Resource {
 
     /// The id for a new collected resource. An id that the cloud has issued takes precedence over one that a user has
     /// chosen, whose resource moves to a new id with its history and measures. Nothing is ever deleted to make room.
-    static func newCollectedID(for name: String, type: String, _ world: World, in rows: SQLConnection) throws -> String
-    {
+    static func newCollectedID(
+        for name: String, type: String, _ world: World, _ locks: WriteLocks, in rows: SQLConnection
+    ) throws -> String {
         let preferred = try id(for: name, .collector)
+        try locks.require(Lock.resource(preferred))
         guard let holder = try find(preferred, in: rows) else { return preferred }
         guard type != "image", !holder.isCollected || holder.type == "image" else { return world.newID() }
+        try locks.require(holder, in: rows)
         let move: [SQLValue] = [.text(world.newID()), .text(preferred)]
         try rows.run("UPDATE resource SET id = ? WHERE id = ?", move)
         try rows.run("UPDATE revision SET resource_id = ? WHERE resource_id = ?", move)

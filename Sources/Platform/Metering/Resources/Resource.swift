@@ -107,7 +107,9 @@ struct Resource: Record, Equatable {
 
     /// Adds metrics by name. Each is the id of an existing metric or the fields of a new one.
     @discardableResult
-    func attach(_ metrics: JSONValue, by rights: Rights, _ world: World, in rows: SQLConnection) throws -> [Metric] {
+    func attach(_ metrics: JSONValue, by rights: Rights, _ world: World, _ locks: WriteLocks, in rows: SQLConnection)
+        throws -> [Metric]
+    {
         guard metrics.members?.count ?? 0 <= 100 else { throw Fault.input("a request attaches at most 100 metrics") }
         let factory = MetricFactory(rights, world, in: rows)
         return try metrics.entries().map { entry in
@@ -117,6 +119,7 @@ struct Resource: Record, Equatable {
             }
             var metric = try Metric.require(metricID, rights, status: 400, in: rows)
             try metric.requireWritable(by: rights)
+            try locks.require(metric.lock)
             guard metric.resourceID == nil || metric.resourceID == id else {
                 throw Fault.invalid("Metric \(metric.id) belongs to another resource")
             }

@@ -131,10 +131,11 @@ struct ResourceHandlers: Sendable {
     }
 
     private func create(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows, locks in
             let (type, rights) = (try ResourceType.require(call["type"], in: rows), call.rights)
             try call.body.allow(["id"] + Self.changeable + type.names)
             let name = try call.body.requiredString("id")
+            try locks.require(Lock.resource(Resource.id(for: name, rights)))
             let now = world.time
             var resource = Resource(
                 id: try Resource.newID(for: name, rights, world, in: rows), type: type.id, originalID: name,
@@ -145,7 +146,9 @@ struct ResourceHandlers: Sendable {
                 throw Fault(403, "A project can create at most \(Limits.resourcesPerProject) resources")
             }
             try resource.insert(in: rows)
-            if let metrics = call.body.given("metrics") { try resource.attach(metrics, by: rights, world, in: rows) }
+            if let metrics = call.body.given("metrics") {
+                try resource.attach(metrics, by: rights, world, locks, in: rows)
+            }
             var reply = call.created(
                 try resource.viewWithMetrics(in: rows), at: "v1", "resource", type.id, resource.id)
             reply.headers.append(("ETag", tag(resource)))
@@ -155,32 +158,38 @@ struct ResourceHandlers: Sendable {
 
     /// `metrics` replaces the resource's metrics. Those that it leaves out lose their resource, not their measures.
     private func update(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows, locks in
             let old = try writable(call, in: rows)
+            try locks.require(old, in: rows)
             var (resource, type) = (old, try ResourceType.require(old.type, in: rows))
             try call.body.allow(Self.changeable + type.names)
             try apply(call, to: &resource, type, in: rows)
             try resource.save(replacing: old, now: world.time, in: rows)
             if let metrics = call.body.given("metrics") {
                 try resource.detachMetrics(in: rows)
-                try resource.attach(metrics, by: call.rights, world, in: rows)
+                try resource.attach(metrics, by: call.rights, world, locks, in: rows)
             }
             return try reply(resource, in: rows)
         }
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try database.write { try writable(call, in: $0).remove(now: world.time, in: $0) }
+        try database.write(for: call) { rows, locks in
+            let resource = try writable(call, in: rows)
+            try locks.require(resource, in: rows)
+            try resource.remove(now: world.time, in: rows)
+        }
         return .done
     }
 
     private func deleteAll(_ call: Call) throws -> Reply {
         guard call.search != .null, call.search != .object([]) else { throw Fault.input("a filter is required") }
-        return try database.write { rows in
+        return try database.write(for: call) { rows, locks in
             let type = try ResourceType.require(call["type"], in: rows)
             let found = try ResourceSearch(call.search, type: type, call.rights, now: world.time).all(
                 Budget(), in: rows)
             let own = found.filter { call.rights.writesAll || $0.creatorProject == call.rights.project }
+            for resource in own { try locks.require(resource, in: rows) }
             for resource in own { try resource.remove(now: world.time, in: rows) }
             return Reply(200, ["deleted": .integer(own.count)])
         }

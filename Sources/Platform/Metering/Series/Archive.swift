@@ -146,7 +146,7 @@ struct Archive: Sendable {
         let due = try database.read { try $0.rows("SELECT * FROM garbage WHERE due_at < ?", [.integer(world.trusted)]) }
         for row in due where goesOn() {
             try stores.objects(row.int("place")).remove(row.text("id") ?? "")
-            try database.write { try $0.run("DELETE FROM garbage WHERE id = ?", [row["id"]]) }
+            try database.write(locking: []) { try $0.run("DELETE FROM garbage WHERE id = ?", [row["id"]]) }
         }
     }
 
@@ -205,9 +205,10 @@ struct Archive: Sendable {
         let firstOpen = policy.levels.map { Time.floor(until, to: $0.seconds) }.min() ?? 0
         let rest = measures[max(0, measures.index(of: firstOpen) - 1)..<measures.times.count]
         let encoded = rest.encoded
-        try database.write(lockingMetrics: [metric.id]) { rows in
+        try database.write(expecting: [metric.lock]) { rows, locks in
             try lease.check(in: rows)
             guard var current = try Metric.find(metric.id, in: rows) else { return }
+            try locks.require(current.lock)
             for condition in obsolete { try Chunk.discard(where: condition, now: world.time, in: rows) }
             for chunk in written {
                 // Only an entry that is not due yet proves that the object is still there.

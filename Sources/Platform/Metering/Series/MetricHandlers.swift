@@ -94,11 +94,12 @@ struct MetricHandlers: Sendable {
 
     private func create(_ call: Call) throws -> Reply {
         try call.body.allow(["name", "unit", "archive_policy_name", "resource_id"])
-        let metric = try database.write { rows in
+        let metric = try database.write(for: call) { rows, locks in
             let resource = try call.body.optionalString("resource_id").map {
                 try Resource.require($0, call.rights, status: 400, in: rows)
             }
             try resource?.requireWritable(by: call.rights)
+            if let resource { try locks.require(resource, in: rows) }
             return try MetricFactory(call.rights, world, in: rows).create(
                 call.body.optionalString("name"), call.body, on: resource)
         }
@@ -107,10 +108,11 @@ struct MetricHandlers: Sendable {
 
     /// The client takes the first metric of the response for the one that it has created.
     private func attach(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows, locks in
             let resource = try Resource.require(call, in: rows)
             try resource.requireWritable(by: call.rights)
-            let added = try resource.attach(call.body, by: call.rights, world, in: rows)
+            try locks.require(resource, in: rows)
+            let added = try resource.attach(call.body, by: call.rights, world, locks, in: rows)
             let ids = Set(added.map(\.id))
             let first = try Metric.all(
                 where: "resource_id = ? ORDER BY name LIMIT \(Limits.page)", [.text(resource.id)], in: rows)
@@ -120,9 +122,10 @@ struct MetricHandlers: Sendable {
     }
 
     private func delete(_ call: Call) throws -> Reply {
-        try database.write { rows in
+        try database.write(for: call) { rows, locks in
             let metric = try find(call, in: rows)
             try metric.requireWritable(by: call.rights)
+            try locks.require(metric.lock)
             try Metric.remove(where: "id", is: metric.id, now: world.time, in: rows)
         }
         return .done
@@ -187,16 +190,18 @@ struct MetricHandlers: Sendable {
 
     private func add(_ call: Call) throws -> Reply {
         let frame = try parse(call.body)
-        try database.write(locking: []) { rows in
-            try rows.lock([find(call, in: rows)])
-            try record(frame, in: find(call, in: rows), call, rows)
+        try database.write(for: call) { rows, locks in
+            let metric = try find(call, in: rows)
+            try locks.require(metric.lock)
+            try record(frame, in: metric, call, rows)
         }
         return Reply(202)
     }
 
     private func addToMetrics(_ call: Call) throws -> Reply {
         let batches = try call.body.entries().map { ($0.name, try parse($0.value)) }
-        try database.write(lockingMetrics: batches.map(\.0)) { rows in
+        try database.write(for: call) { rows, locks in
+            try locks.require(batches.compactMap { try Metric.find($0.0.lowercased(), in: rows)?.lock })
             for (id, frame) in batches {
                 try record(frame, in: Metric.require(id, call.rights, status: 400, in: rows), call, rows)
             }
@@ -208,7 +213,7 @@ struct MetricHandlers: Sendable {
         let batches = try call.body.entries().map { resource in
             (resource.name, try resource.value.entries().map { ($0, try parse($0.value["measures"] ?? $0.value)) })
         }
-        try database.write { rows in
+        try database.write(for: call) { rows, locks in
             var unknown: [JSONValue] = []
             let factory = MetricFactory(call.rights, world, in: rows)
             for (name, metrics) in batches {
@@ -217,6 +222,7 @@ struct MetricHandlers: Sendable {
                     unknown.append(["resource_id": .string(id), "original_resource_id": .string(name)])
                     continue
                 }
+                try locks.require(resource, in: rows)
                 for (entry, frame) in metrics {
                     if entry.value.members != nil {
                         try entry.value.allow(["measures", "archive_policy_name", "unit"])

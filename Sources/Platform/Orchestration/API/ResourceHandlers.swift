@@ -57,7 +57,7 @@ struct ResourceHandlers {
         let request = try Property.normalize(
             call.body, [.boolean("mark_unhealthy").required, .string("resource_status_reason")])
         let (resource, isMarked) = (try find(call), request["mark_unhealthy"] == true)
-        try store.database.write { rows in
+        try store.write(to: resource.context.stack) { rows in
             for id in [resource.context.stack.rootID, resource.row.stackID] {
                 if let stack = try Stack.find(id, in: rows), stack.status == .inProgress {
                     throw StackChanges.busy(stack)
@@ -84,7 +84,7 @@ struct ResourceHandlers {
     func signal(_ call: Call) throws -> Reply {
         let resource = try find(call)
         guard let hook = call.body["unset_hook"]?.plainText else { return try deliver(call.body, to: resource) }
-        try store.database.write { rows in
+        try store.write(to: resource.context.stack) { rows in
             let key = [resource.row.stackID, resource.row.name, hook].map { SQLValue.text($0) }
             guard
                 try rows.run(
@@ -137,7 +137,7 @@ struct ResourceHandlers {
         }
         let secrets = resource.context.secrets
         let reason = secrets.masking(try secrets.guarding { try handle(resource, body) })
-        try store.database.write { rows in
+        try store.write(to: resource.context.stack) { rows in
             try store.pruneEvents(of: resource.row.stackID, in: rows)
             try store.add(resource.event(reason, as: .signal), in: rows)
         }

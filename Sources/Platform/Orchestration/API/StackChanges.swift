@@ -12,6 +12,7 @@ struct StackChanges {
         let request = try StackRequest(call, engine.session(for: call))
         let plan = try Validation(request.scope, looksUp: true).plan
         try change(request.stack, call) { stack, rows in
+            try rows.lock("project \(stack.projectID)")
             try Self.checkRoom(for: stack, in: rows)
             try store.begin(.create, on: &stack, with: request.scope, plan: plan, in: rows)
         }
@@ -120,7 +121,7 @@ struct StackChanges {
         let trusts = Trusts(engine: engine)
         let trust = try keepsTrust || !renewsTrust ? nil : trusts.make(for: call)
         do {
-            let replaced = try store.database.write { rows -> String? in
+            let replaced = try store.write(to: known) { rows -> String? in
                 var stack = try Stack.find(known.id, in: rows) ?? known
                 guard stack.deletedAt == nil else { throw Fault.notFound("Stack", stack.name) }
                 let old = stack.trustID

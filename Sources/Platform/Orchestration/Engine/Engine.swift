@@ -134,7 +134,9 @@ final class Engine: Sendable {
         let condition = "deleted_at < ?"
         let limit = [SQLValue.integer(store.world.trusted - Int64(Limits.retention * microsecondsPerSecond))]
         guard try store.database.read({ try Stack.count(where: condition, limit, in: $0) }) > 0 else { return }
-        try store.database.write { try $0.run("DELETE FROM stack WHERE \(condition)", limit) }
+        try store.database.write(locking: ["expired stacks"]) {
+            try $0.run("DELETE FROM stack WHERE \(condition)", limit)
+        }
     }
 
     /// Has a round run unless one is running. A timer names the round that has set it.

@@ -38,6 +38,12 @@ final class Store: Sendable {
         signer = MessageAuthenticator(key: key.derive("stack signals"))
     }
 
+    /// A write to a stack. It locks the root, because nested stacks change each other.
+    @discardableResult
+    func write<Value: Sendable>(to stack: Stack, _ body: (SQLConnection) throws -> Value) throws -> Value {
+        try database.write(locking: ["stack \(stack.rootID)"], body)
+    }
+
     func seal(_ value: JSONValue, for id: String) throws -> String {
         String(decoding: ByteText.base64(try box.seal(value.encoded, context: Array(id.utf8))), as: UTF8.self)
     }

@@ -19,7 +19,7 @@ struct Trusts {
             throw Fault.unauthorized
         }
         let id = engine.world.newID().filter { $0 != "-" }
-        try database.write { try markLoose(id, until: now + Self.grace, in: $0) }
+        try database.write(locking: ["trust \(id)"]) { try markLoose(id, until: now + Self.grace, in: $0) }
         let trust: JSONValue = [
             "id": .string(id), "trustor_user_id": .string(caller.user.id), "trustee_user_id": .string(caller.user.id),
             "project_id": .string(call["project"]), "impersonation": true,
@@ -46,7 +46,7 @@ struct Trusts {
     /// Deletes a trust that is loose or belongs to a deleted stack.
     func release(_ id: String) throws {
         try Session(engine, .caller(.service("orchestration", in: "service"))).sendUnlessGone("DELETE", .trusts, [id])
-        try database.write { rows in
+        try database.write(locking: ["trust \(id)"]) { rows in
             try rows.run("DELETE FROM loose_trust WHERE id = ?", [.text(id)])
             try rows.run("UPDATE stack SET trust_id = NULL WHERE trust_id = ? AND deleted_at IS NOT NULL", [.text(id)])
         }

@@ -71,7 +71,9 @@ enum Deployment {
             guard deployment.row.status == .inProgress else { return "Signal ignored: no action is in progress" }
             let (store, row) = (deployment.context.store, deployment.row)
             let result: JSONValue = ["generation": .integer(row.generation), "outputs": body == .null ? [:] : body]
-            try store.database.write { try store.record(signal: "result", result, for: row.id, in: $0) }
+            try store.write(to: deployment.context.stack) {
+                try store.record(signal: "result", result, for: row.id, in: $0)
+            }
             deployment.session.engine.wake(row.stackID, resource: row.name)
             return "Signal: the server has reported its result"
         }

@@ -181,7 +181,7 @@ extension ResourceType {
         guard count != size || seen.status == .failed else { return "No scaling: the group stays at \(size)" }
         let scope = try group.context.nestedScope(definition, for: Desired(group), stack: seen)
         let plan = try scope.context.secrets.guarding { try Plan(scope) }
-        let reason = try store.database.write { rows in
+        let reason = try store.write(to: seen) { rows in
             guard var child = try Stack.find(seen.id, in: rows), let root = try Stack.find(seen.rootID, in: rows),
                 child.generation == seen.generation, child.status != .inProgress, root.status != .inProgress,
                 ![.suspend, .delete].contains(root.action), child.action != .delete

@@ -32,7 +32,7 @@ extension ResourceType {
                     .string("reason").or("Signal received"), Property("data", .any), .string("id"),
                 ])
             let store = resource.context.store
-            try store.database.write { rows in
+            try store.write(to: resource.context.stack) { rows in
                 let known = try rows.rows("SELECT id FROM signal WHERE resource_id = ?", [.text(resource.row.id)])
                     .compactMap { $0.text("id") }
                 let number = ((known.count + 1)...).first { !known.contains("\($0)") } ?? 0
