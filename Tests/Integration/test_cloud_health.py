@@ -149,6 +149,20 @@ class HypervisorStartTests(HealthTestCase):
         self.recovers(cloud)
 
     @full_only
+    def test_an_export_that_hangs_is_named_and_restarted(self):
+        cloud = self.service().start()
+        api = GuestAPI(cloud, cloud.cloud_port)
+        server = api.boot(api.public_image(boot_sector("booted")))
+        (record,) = (cloud.data / "hypervisor/lib/ringfort" / server).glob("private/*.pid")
+        process = record.read_text()
+        os.kill(int(process), signal.SIGSTOP)
+        self.assertIn(server, self.appears(cloud, "export-hung"))
+        self.assertIn(server, self.appears(cloud, "daemon-restarted"))
+        self.recovers(cloud)
+        self.assertNotEqual(record.read_text(), process)
+        self.assertEqual(api.server(server)["status"], "ACTIVE")
+
+    @full_only
     def test_daemons_that_hang_and_an_export_that_cannot_start_are_named(self):
         cloud = self.service("RINGFORT_VIRT_TYPE=").start()
         has_kvm = pathlib.Path("/dev/kvm").exists() and re.search(

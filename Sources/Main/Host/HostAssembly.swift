@@ -119,7 +119,7 @@ final class HostAssembly: Sendable {
         driver.serveCommands { agent.receive(command: $0) }
         try use(agent, &cleanups)
         let chores = [
-            driver.watchdog,
+            driver.watchdog, driver.exportWatchdog,
             Chore("compute-addresses", everySeconds: 60) { [link] _ in
                 try link.ask(HostCalls.refreshAddresses, Nothing())
             },

@@ -30,7 +30,7 @@ extension LibvirtDriver {
         }
         // The agent restarts such a guest within seconds.
         let exports = HealthCheck("exports", grace: .seconds(20)) { [self] outcome in
-            outcome.findings = exportFindings()
+            outcome.findings = exportFindings() + silentExportFindings()
         }
         return [libvirt, exports, HealthCheck("flavors") { [self] in $0.findings = shareFindings() }]
     }

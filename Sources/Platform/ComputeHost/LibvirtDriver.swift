@@ -38,6 +38,9 @@ package final class LibvirtDriver: HypervisorDriver {
         /// Since when the health check has waited for libvirt.
         var askedAt: ContinuousClock.Instant?
         var hang = HangWatch()
+        /// By the process of each export.
+        var exportWatches: [Int32: HangWatch] = [:]
+        var guestsWithSilentExports: Set<String> = []
         var monitor: ServiceThread?
         var isClosed = false
     }
