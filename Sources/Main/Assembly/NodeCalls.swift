@@ -19,11 +19,15 @@ final class NodeCalls: Sendable {
     private let workers = Mutex<WorkerPool?>(nil)
     private let waiting = Atomic(0)
 
+    /// Which of some addresses the node's machine has.
+    static let ownAddresses = NodeCall<[String], [String]>("node.addresses", timeout: .milliseconds(1500))
+
     private static let (threads, maxWaiting) = (12, 1024)
 
     init(map: MapService, clusterKey: Access.ClusterKey) {
         self.map = map
         envelope = CallEnvelope(clusterKey: clusterKey)
+        own.serve(Self.ownAddresses) { $0.filter(MachineAddresses.has) }
     }
 
     /// Sets what the OpenStack services serve while they are open.

@@ -39,13 +39,29 @@ struct MapClusterView: ClusterView {
     func vacantNodes(among nodes: [String]) -> Set<String> {
         let (all, connected) = (service.map?.nodes ?? [], member.peerAddresses)
         let addresses = Dictionary(all.map { ($0.id, MachineAddresses.resolve($0.host)?.description) }) { $1 }
-        // A machine with several addresses may connect from one that the map does not name.
-        guard connected.isSubset(of: addresses.values.compactMap { $0 } + MachineAddresses.all) else { return [] }
         let vacant = all.filter { node in
             guard nodes.contains(node.id), let address = addresses[node.id] ?? nil else { return false }
             return !connected.contains(address) && PortProbe(address, port: node.storagePort, seconds: 1) == .refused
         }
-        return Set(vacant.map(\.id))
+        guard !vacant.isEmpty else { return [] }
+        // A machine may connect from an address that the map does not name. Unless a running node has that address, it
+        // could be that of an export on one of these machines.
+        let unnamed = connected.subtracting(addresses.values.compactMap { $0 } + MachineAddresses.all)
+        let isExplained = unnamed.isEmpty || unnamed.isSubset(of: claimed(among: unnamed, by: all.map(\.id)))
+        return isExplained ? Set(vacant.map(\.id)) : []
+    }
+
+    /// Those of some addresses that these nodes report as their machines'.
+    private func claimed(among addresses: Set<String>, by nodes: [String]) -> Set<String> {
+        let call = NodeCalls.ownAddresses
+        let responses = nodes.map { node in
+            let response = service.group.next().makePromise(of: CallResponse?.self)
+            member.calls.send(call.message(addresses.sorted()), to: node, timeout: call.timeout) {
+                response.succeed($0)
+            }
+            return response.futureResult
+        }
+        return Set(responses.flatMap { response in (try? response.wait().map(call.read)) ?? [] })
     }
 
     /// A frozen machine may still accept connections, so only a response or a refusal counts.
