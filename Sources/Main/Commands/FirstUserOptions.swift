@@ -24,6 +24,13 @@ struct FirstUserOptions: ParsableArguments {
             valueName: "secret"))
     var adminSecretKey: String?
 
+    @Option(
+        help: ArgumentHelp(
+            "An S3 key pair of a new store that can read and write one of admin's buckets; repeat for several.",
+            discussion: "Set RINGFORT_BUCKET_KEY or RINGFORT_BUCKET_KEY_FILE to keep it out of the process list.",
+            valueName: "bucket:key:secret"))
+    var bucketKey: [String] = []
+
     private static let name = Array("admin".utf8)
 
     func validate() throws {
@@ -44,6 +51,21 @@ struct FirstUserOptions: ParsableArguments {
         if let pair, let problem = nobody.importProblem(id: pair.id, secret: pair.secret) {
             throw ValidationError("--admin-access-key, --admin-secret-key: \(problem)")
         }
+        try checkBucketKeys(in: nobody)
+    }
+
+    private func checkBucketKeys(in empty: UserFile) throws {
+        guard bucketKey.count <= BucketKey.maxCount else {
+            throw ValidationError("--bucket-key can be given at most \(BucketKey.maxCount) times")
+        }
+        var users = empty
+        for key in try bucketKey.map(BucketKey.init) {
+            if let problem = users.importProblem(id: key.id, secret: key.secret) {
+                throw ValidationError("--bucket-key: \(problem)")
+            }
+            guard key.id != pair?.id, key.id != Self.name, (try? key.add(to: &users, account: Self.name, now: 1)) != nil
+            else { throw ValidationError("--bucket-key: an access key must be a valid user name, and not admin's") }
+        }
     }
 
     private var pair: (id: [UInt8], secret: [UInt8])? {
@@ -55,8 +77,10 @@ struct FirstUserOptions: ParsableArguments {
     func add(to store: UserStore) throws -> [UInt8] {
         let key = try adminPassword.map { Array($0.utf8) } ?? RandomBytes.makeKeyText()
         let (name, now) = (Self.name, WallClock.system.ticks)
+        let bucketKeys = try bucketKey.map(BucketKey.init)
         try store.edit { users throws(UserFile.Failure) in
             try users.add(account: name, name: name, key: key, roles: [.admin], now: now)
+            for bucketKey in bucketKeys { try bucketKey.add(to: &users, account: name, now: now) }
             guard let pair else { return }
             try users.importAccessKey(id: pair.id, secret: pair.secret, account: name, name: name, now: now)
         }
@@ -70,6 +94,9 @@ struct FirstUserOptions: ParsableArguments {
         }
         if let pair, users.signer(pair.id)?.secret != pair.secret {
             logger.warning("--admin-access-key applies only to a new store; add it with `ringfort key add`")
+        }
+        if bucketKey.compactMap({ try? BucketKey($0) }).contains(where: { users.signer($0.id)?.secret != $0.secret }) {
+            logger.warning("--bucket-key applies only to a new store; add it with `ringfort key add`")
         }
     }
 }
