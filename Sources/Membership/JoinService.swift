@@ -14,15 +14,19 @@ package final class JoinService: Sendable {
     package struct Secrets: Sendable {
         var identity: JSONValue
         var clusterKey: ClusterKey
+        /// A second key that signs tokens: that of `--peer-secret`.
+        var peerKey: ClusterKey?
         var usersFile: @Sendable () throws -> [UInt8]
         var firstKey: @Sendable () throws -> [UInt8]?
 
         package init(
-            identity: JSONValue, clusterKey: ClusterKey, usersFile: @escaping @Sendable () throws -> [UInt8],
+            identity: JSONValue, clusterKey: ClusterKey, peerKey: ClusterKey? = nil,
+            usersFile: @escaping @Sendable () throws -> [UInt8],
             firstKey: @escaping @Sendable () throws -> [UInt8]?
         ) {
             self.identity = identity
             self.clusterKey = clusterKey
+            self.peerKey = peerKey
             self.usersFile = usersFile
             self.firstKey = firstKey
         }
@@ -74,8 +78,8 @@ package final class JoinService: Sendable {
         guard let request = JoinRequest(body: body) else {
             return respond(.refused(status: 400, "this is not a join request in a supported version"))
         }
-        let token = JoinToken(request.claim, clusterKey: secrets.clusterKey)
-        guard request.isProven(by: token) else {
+        let keys = [secrets.clusterKey, secrets.peerKey].compactMap { $0 }
+        guard let token = keys.map({ JoinToken(request.claim, clusterKey: $0) }).first(where: request.isProven) else {
             failures.withLock { $0.note(address, now: map.surroundings.uptime.nanoseconds) }
             return respond(.refused(status: 403, "the token was not issued by this cluster"))
         }

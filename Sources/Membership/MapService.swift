@@ -148,7 +148,7 @@ package final class MapService: Sendable {
         state.withLock { $0.clocks[id] = Int64(standing.clock) - Int64(uptime / 10_000) }
     }
 
-    /// Called after every newer map from now on, on a thread that may block.
+    /// Called after every newer map and every `reconnect` from now on, on a thread that may block.
     package func onChange(_ listener: @escaping @Sendable () -> Void) {
         state.withLock { $0.listeners.append(listener) }
     }
@@ -410,16 +410,26 @@ package final class MapService: Sendable {
     }
 
     /// Makes new links to all other nodes: one that was called before it was up counts as away for a while.
-    func redial() {
+    func redial(only wanted: String? = nil) {
         let encryption = LinkEncryption(isOn: map?.encryptsLinks ?? false)
         let gone = state.withLock { state in
-            let gone = state.peers.values.map(\.remote)
-            for (id, peer) in state.peers {
+            let peers = state.peers.filter { wanted == nil || $0.key == wanted }
+            let gone = peers.values.map(\.remote)
+            for (id, peer) in peers {
                 state.peers[id]?.remote = remote(peer.host, peer.port, encryption)
             }
             return gone
         }
         for node in gone { _ = node.close() }
+    }
+
+    /// Replaces the link to one node, which resolves its name again, and notifies the listeners.
+    package func reconnect(to id: String) {
+        followers.submit { [self] activity in
+            guard case .active = activity else { return }
+            redial(only: id)
+            for listener in state.withLock({ $0.listeners }) { listener() }
+        }
     }
 
     /// A node that is reached there.

@@ -32,7 +32,7 @@ GUARDING_DATA = (
     "test_s3_lifecycle", "test_expiry", "test_stopped", "test_tombstones", "test_compression", "test_audit",
     "test_simulation_membership", "test_secrets", "test_image_stores", "test_cloud_postgresql", "test_cloud_locks",
     "test_cloud_cluster", "test_compute_hosts", "test_clock", "test_full_store", "test_sick_disks", "test_shards",
-    "test_device_classes", "test_shared_bodies", "test_control_nodes", "test_control_races",
+    "test_device_classes", "test_shared_bodies", "test_control_nodes", "test_control_races", "test_peers",
 )  # fmt: skip
 OTHERS_IN_CI = (
     "test_manual_cloud", "test_manual_services", "test_manual_operator", "test_package", "test_network_packets",
@@ -87,7 +87,7 @@ PARTS = {
     "cluster": (
         "test_admin", "test_audit", "test_clock", "test_cluster", "test_disks", "test_durability", "test_encryption", "test_erasure",
         "test_join", "test_manual", "test_operations", "test_policies", "test_reaper", "test_rebalance",
-        "test_replication", "test_shards", "test_sick_disks", "test_device_classes",
+        "test_replication", "test_shards", "test_sick_disks", "test_device_classes", "test_peers",
         "test_simulation", "test_stopped", "test_tombstones", "test_upgrade", "test_users",
     ),
     "store": ("test_",),

@@ -180,7 +180,9 @@ final class Member: Sendable {
                 group: process.group, workers: process.workers, buffers: process.buffers, clock: process.clock,
                 registry: process.registry,
                 tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: false, start: start),
-                joins: JoinService(secrets: directory.joinSecrets(identity), map: self.map, workers: process.workers),
+                joins: JoinService(
+                    secrets: directory.joinSecrets(identity, peerKey: places.peerKey), map: self.map,
+                    workers: process.workers),
                 storage: storage, nodesLacking: { [service = self.map] in service.nodes(lacking: $0, on: $1) },
                 logger: process.logger)
         }
@@ -206,7 +208,12 @@ final class Member: Sendable {
     /// Takes over what the newest map says, unless that has been done.
     private func follow(local: LocalNode) {
         followed.withLock { version in
-            guard let map = map.map, map.version > version, let running = running.withLock({ $0 }) else { return }
+            guard let map = map.map, let running = running.withLock({ $0 }) else { return }
+            guard map.version > version else {
+                // A link may have been replaced.
+                nodes.set(self.map.nodes(local: local))
+                return
+            }
             version = map.version
             follow(map, running, local: local)
         }

@@ -30,6 +30,7 @@ struct MemberRun {
             process.logger.warning("Ignoring an unknown environment variable", metadata: ["name": "\(name)"])
         }
         try member.serve(places, replication: replication, isFounding: isFounding, process: process)
+        let linkChecks = places.peerKey == nil ? [] : PeerLinkCheck(member: member, logger: process.logger).start()
         let health = try startHealthMonitor()
         defer { HealthFile(member.directory).remove() }
         let trim = try cloudOptions.map { _ in try IdleTrim.start() }
@@ -58,6 +59,7 @@ struct MemberRun {
         ServiceManager.notifyReady()
         try process.waitForStop { [frontend = member.frontend] in frontend.reopenAccessLog() }
         process.logger.notice("Stopping", metadata: ["waits_for_seconds": "30"])
+        for check in linkChecks { check.cancel() }
         health?.close()
         cloud?.close()
         member.close()

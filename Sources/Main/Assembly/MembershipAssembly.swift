@@ -28,9 +28,9 @@ extension ChangeChecks {
 
 extension ClusterDirectory {
     /// What this node gives to one that joins.
-    func joinSecrets(_ identity: ClusterIdentity) -> JoinService.Secrets {
+    func joinSecrets(_ identity: ClusterIdentity, peerKey: ClusterKey?) -> JoinService.Secrets {
         JoinService.Secrets(
-            identity: identity.json, clusterKey: identity.accessKey,
+            identity: identity.json, clusterKey: identity.accessKey, peerKey: peerKey,
             usersFile: { try AtomicFile.read(users(identity).path, limit: UserFile.maximumFileSize) ?? [] },
             firstKey: { try ReadyLine.firstKey(in: self) })
     }

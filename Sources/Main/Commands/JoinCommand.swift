@@ -77,7 +77,7 @@ struct JoinCommand: ServingCommand {
             let token = try parsedToken()
             // What would keep the node from serving is found out before the others count on it.
             let devices = try placement.newDevices(in: directory, usualCount: 1)
-            if token.claim.role != NodeRole.storage.tokenCode { try expectFree(places, process) }
+            if token.claim.role != NodeRole.storage.tokenCode { try Self.expectFree(places, process) }
             let answer = try askIn(token, node: file.node)
             guard let identity = ClusterIdentity(json: answer.identity) else { throw MembershipError.foreignJoinAnswer }
             member = try Member(
@@ -86,10 +86,7 @@ struct JoinCommand: ServingCommand {
             try AtomicFile.write(answer.users, to: directory.file("users.json"), mode: 0o600)
             if token.claim.role != NodeRole.storage.tokenCode {
                 // Written again with the right port when the node answers.
-                try ReadyLine(
-                    listen: places.listen, port: places.port, data: data, encryption: places.encryption,
-                    frontend: places.frontend
-                ).writeCredentials(to: directory, firstKey: answer.firstKey)
+                try ReadyLine(places, data: data).writeCredentials(to: directory, firstKey: answer.firstKey)
             }
             // Last: from here on the node starts without a token.
             try directory.write(identity)
@@ -104,7 +101,7 @@ struct JoinCommand: ServingCommand {
     }
 
     /// Throws where clients could not be listened to.
-    private func expectFree(_ places: MemberOptions.Places, _ process: ServerProcess) throws {
+    static func expectFree(_ places: MemberOptions.Places, _ process: ServerProcess) throws {
         do {
             try ServerBootstrap(group: process.group).serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
                 .bind(host: places.listen, port: places.port).flatMap { $0.close() }.wait()
@@ -143,7 +140,9 @@ struct JoinCommand: ServingCommand {
     }
 
     /// - Parameter node: the URL of any node; its path does not matter.
-    private static func post(_ join: JoinRequest, to node: String) throws -> HTTPClientResponse {
+    static func post(
+        _ join: JoinRequest, to node: String, deadline: ContinuousClock.Instant? = nil
+    ) throws -> HTTPClientResponse {
         let origin = node.split(separator: "/", omittingEmptySubsequences: false).prefix(3).joined(separator: "/")
         guard let url = HTTPURL(origin + JoinRequest.path), url.path == JoinRequest.path else {
             throw CommandError("\(node) is not a valid node URL: use http://HOST:PORT or https://HOST:PORT")
@@ -155,6 +154,7 @@ struct JoinCommand: ServingCommand {
         defer { client.close() }
         var request = HTTPClientRequest("POST", url, headers: [HTTPField("Content-Type", "application/json")])
         request.idleTimeout = .seconds(10)
+        request.deadline = deadline
         request.maxResponseBytes = JoinAnswer.maximumBody
         return try client.send(request, body: .bytes(join.body))
     }
@@ -173,10 +173,15 @@ struct JoinCommand: ServingCommand {
             region: placement.region ?? 1, zone: placement.zone ?? 0)
         let client = try NodeClient(identity: member.identity)
         defer { client.close() }
-        try member.map.join(as: node, devices: devices, token: token, answer: answer, mayRename: name == nil) {
-            request, host, port in
-            let timeout = if case .changeMap = request { NodeClient.changeTimeout } else { NodeClient.timeout }
-            return try client.ask(request, host: host, port: port, timeout: timeout)
-        }
+        try member.map.join(
+            as: node, devices: devices, token: token, answer: answer, mayRename: name == nil, ask: client.askToJoin)
+    }
+}
+
+extension NodeClient {
+    /// Sends one request of `MapService.join`.
+    func askToJoin(_ request: StorageRequest, host: String, port: Int) throws -> StorageReply {
+        let timeout = if case .changeMap = request { NodeClient.changeTimeout } else { NodeClient.timeout }
+        return try ask(request, host: host, port: port, timeout: timeout)
     }
 }

@@ -1,3 +1,4 @@
+import Access
 import ArgumentParser
 import Glibc
 
@@ -50,6 +51,8 @@ struct MemberOptions: ParsableArguments {
         var advertise: String?
         var encryption: ClientEncryption
         var frontend: FrontendSettings
+        /// Set on a node with `--peer`.
+        var peerKey: ClusterKey?
 
         var listensEverywhere: Bool { listen == "0.0.0.0" || listen == "::" }
 

@@ -23,7 +23,7 @@ struct UpCommand: ServingCommand {
             DIR/credentials.env. SIGTERM or Ctrl-C finishes running requests and exits with 0.
 
             A new store is a cluster of one node. To add nodes, listen on an address that they can reach and see \
-            `ringfort join --help`.
+            `ringfort join --help`, or start every node with --peer.
 
             \(CommandEnvironment.help)
 
@@ -62,6 +62,7 @@ struct UpCommand: ServingCommand {
             discussion: "For an existing store, use `ringfort encryption on`."))
     var encrypt = false
 
+    @OptionGroup var peers: PeerOptions
     @OptionGroup var firstUser: FirstUserOptions
     @OptionGroup var cloud: CloudOptions
 
@@ -69,6 +70,7 @@ struct UpCommand: ServingCommand {
     var name: String?
 
     func validate() throws {
+        try peers.check(places, listen: server.givenListen, hasCloud: cloud.cloudPort != nil)
         if let name, !MapNode.isName(name) {
             throw ValidationError("--name has 1 to 64 letters, digits, dots, dashes and underscores")
         }
@@ -106,11 +108,13 @@ struct UpCommand: ServingCommand {
         }
         let process = try ServerProcess(
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
+        if let key = peers.key { try findPeers(key, directory, process) }
         let identity = try directory.openOrCreate()
         var file = try MemberFile.openOrCreate(directory)
         let cloudOptions = try cloud.settle(&file)
         let host = try HostStart(cloud.host, in: directory, hasCloud: file.cloudPort != nil)
-        let places = try places.settle(&file, listen: server.givenListen)
+        var places = try places.settle(&file, listen: server.givenListen)
+        places.peerKey = peers.key
         let member = try Member(
             directory: directory, identity: identity, nodeID: file.node, places: places, process: process)
         file.storagePort = member.storagePort
@@ -118,12 +122,29 @@ struct UpCommand: ServingCommand {
         if isFounding { try found(member, places) }
         try checkShape(member, logger: process.logger)
         let firstKey = try addFirstUser(member, logger: process.logger)
+        // Waiting peers ask for the key as soon as the port is open.
+        if isFounding, peers.key != nil {
+            try ReadyLine(places, data: data).writeCredentials(to: directory, firstKey: firstKey)
+        }
         try file.write(to: directory)
         try MemberRun(
             member: member, places: places, process: process, replication: replication.times, host: host,
             cloudOptions: cloudOptions
         ).run(
             isFounding: isFounding, firstKey: firstKey, data: data, json: server.json)
+    }
+
+    /// Blocks until an empty directory has joined the peers' cluster, or may create it.
+    private func findPeers(_ key: Access.ClusterKey, _ directory: ClusterDirectory, _ process: ServerProcess) throws {
+        try PeerJoin.requireIntact(directory)
+        guard try directory.load() == nil else { return }
+        var unsaved = MemberFile(node: "")
+        let join = PeerJoin(
+            directory: directory, places: try places.settle(&unsaved, listen: server.givenListen), placement: placement,
+            name: name, devices: try placement.newDevices(in: directory, count: devices, usualCount: 4), process: process)
+        try JoinCommand.expectFree(join.places, process)
+        var discovery = try PeerDiscovery(hosts: peers.hosts, key: key, join: join)
+        try discovery.run()
     }
 
     /// Makes the map of a cluster of one from the rings, which are made first where there are none.
@@ -307,5 +328,14 @@ struct ReadyLine {
                 """)
         }
         Terminal.flush()
+    }
+}
+
+extension ReadyLine {
+    /// For a node that does not listen yet.
+    init(_ places: MemberOptions.Places, data: String) {
+        self.init(
+            listen: places.listen, port: places.port, data: data, encryption: places.encryption,
+            frontend: places.frontend)
     }
 }

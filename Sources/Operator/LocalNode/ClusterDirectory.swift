@@ -10,6 +10,13 @@ package struct ClusterIdentity: Sendable {
     package var hashPrefix: [UInt8]
     package var hashSuffix: [UInt8]
 
+    package init(clusterID: String, key: [UInt8], hashPrefix: [UInt8], hashSuffix: [UInt8]) {
+        self.clusterID = clusterID
+        self.key = key
+        self.hashPrefix = hashPrefix
+        self.hashSuffix = hashSuffix
+    }
+
     package var accessKey: ClusterKey { ClusterKey(secret: key) }
     package var hasher: PathHasher { PathHasher(prefix: hashPrefix, suffix: hashSuffix) }
 }

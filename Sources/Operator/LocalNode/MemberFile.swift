@@ -51,7 +51,7 @@ package struct MemberFile: Equatable, Sendable {
         return file
     }
 
-    private init(
+    package init(
         node: String, listen: String? = nil, advertise: String? = nil, port: Int? = nil, storagePort: Int? = nil,
         cloudPort: Int? = nil, cloudDatabase: String? = nil,
         encryption: ClientEncryption = .none
