@@ -69,10 +69,11 @@ PARTS ?=
 test-all: ## Every test in its long form; takes hours: [PARTS="cloud guests"]
 	@scripts/test-all $(PARTS)
 
-package: release ## Fully optimized Debian packages and a tarball in .build/package
+package: release ## Fully optimized Debian packages, a tarball and an image in .build/package
 	scripts/install-dependencies package
 	rm -rf .build/package
 	packaging/build "$(PROGRAM)" .build/package
+	packaging/build-image "$(PROGRAM)" .build/package
 
 install: release ## The same program, its manual and a systemd unit: [PREFIX=/usr/local]
 	packaging/install-files "$(PROGRAM)" "$(PREFIX)" "$(DESTDIR)$(PREFIX)"
