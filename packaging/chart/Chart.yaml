@@ -1,0 +1,4 @@
+apiVersion: v2
+name: ringfort
+description: A distributed object store with the S3 and Swift APIs
+version: 0.1.0
