@@ -38,7 +38,7 @@ final class ListedSegments: SegmentSource {
     }
 
     func next() -> SegmentStep {
-        if let problem { return .failed(problem) }
+        if let problem { return .failed(problem, isTemporary: true) }
         if rest.readableBytes == 0 {
             guard isFull else { return .end }
             fetch()

@@ -67,5 +67,5 @@ enum SegmentStep: Equatable {
     case end
     case wait
     /// What the segments are can't be known; the reason is for the log.
-    case failed(String)
+    case failed(String, isTemporary: Bool = false)
 }

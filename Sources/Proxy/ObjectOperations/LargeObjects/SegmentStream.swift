@@ -47,6 +47,7 @@ package final class SegmentStream: BodyStream {
         let range: Range<Int64>
         var state = State.asked
         var read: LinkedRead?
+        var isUnavailable = false
 
         init(_ range: Range<Int64>) { self.range = range }
     }
@@ -145,6 +146,7 @@ package final class SegmentStream: BodyStream {
             return
         }
         self.onReady = nil
+        isUnavailable = ahead.first?.isUnavailable == true
         if case .failed? = ahead.first?.state { onReady(false) } else { onReady(true) }
     }
 
@@ -190,7 +192,9 @@ package final class SegmentStream: BodyStream {
             switch level.source.next() {
             case .wait: return
             case .end: levels.removeLast()
-            case .failed(let reason): fail(reason)
+            case .failed(let reason, let isTemporary):
+                fail(reason)
+                ahead.last?.isUnavailable = isTemporary
             case .segment(let segment): add(segment, at: level)
             }
         }
@@ -248,11 +252,12 @@ package final class SegmentStream: BodyStream {
                         found.reply, of: found.object, with: own ? key : nil, loop.objectKeys)
                     piece.state = .stored(found)
                 } catch {
+                    piece.isUnavailable = error == .unavailable
                     problem = problem ?? "\(String(decoding: object.path, as: UTF8.self)) can't be decrypted"
                     piece.state = .failed
                 }
             } else {
-                if case .failure(let error) = result, error.kind == .unavailable { isUnavailable = true }
+                if case .failure(let error) = result { piece.isUnavailable = error.kind == .unavailable }
                 problem = problem ?? "\(String(decoding: object.path, as: UTF8.self)) is not there as it was"
                 piece.state = .failed
             }
@@ -275,7 +280,9 @@ package final class SegmentStream: BodyStream {
             }
             switch piece.state {
             case .asked: return
-            case .failed: return finish(false)
+            case .failed:
+                isUnavailable = piece.isUnavailable
+                return finish(false)
             case .bytes(let bytes): give(piece, bytes)
             case .stored(let found):
                 guard let body = found.reply.body else {
@@ -355,6 +362,7 @@ private final class NestedSegments: SegmentSource {
     private var isAsked = false
     private var segments: StaticSegments?
     private var problem: String?
+    private var isUnavailable = false
 
     init(_ loop: ProxyLoop, _ object: SegmentObject, of account: [UInt8], find: @escaping LinkedRead.Finder) {
         self.loop = loop
@@ -368,7 +376,7 @@ private final class NestedSegments: SegmentSource {
 
     func next() -> SegmentStep {
         if let segments { return segments.next() }
-        if let problem { return .failed(problem) }
+        if let problem { return .failed(problem, isTemporary: isUnavailable) }
         if !isAsked { ask() }
         return .wait
     }
@@ -377,9 +385,13 @@ private final class NestedSegments: SegmentSource {
         isAsked = true
         read.start(object.name(in: account)) { [weak self] result in
             guard let self else { return }
+            if case .failure(let error) = result { isUnavailable = error.kind == .unavailable }
             guard case .success(let found) = result, object.isMet(by: found.object) else { return answered(nil) }
             find = LinkedRead.finder(partsOf: found.object.upload, at: found.read.target, otherwise: find)
-            found.read.gather(found.reply) { [weak self] in self?.answered($0) }
+            found.read.gather(found.reply) { [weak self] manifest in
+                self?.isUnavailable = manifest == nil
+                self?.answered(manifest)
+            }
         }
     }
 
