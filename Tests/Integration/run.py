@@ -46,7 +46,10 @@ OTHERS_IN_CI = (
 )  # fmt: skip
 AFTER_MAKE_TEST = GUARDING_DATA + OTHERS_IN_CI
 # They keep every core busy or measure response times.
-ALONE = ("test_torture", "test_machine", "test_systemd_machines", *(("test_guest_databases", "test_stopped") if IS_FULL else ()))
+ALONE = (
+    "test_torture", "test_control_races", "test_machine", "test_systemd_machines",
+    *(("test_guest_databases", "test_stopped") if IS_FULL else ()),
+)  # fmt: skip
 # The long ones begin first, in this order. A name also stands for the files whose names begin with it.
 LONG = (
     "test_guest", "test_database", "test_network", "test_compute", "test_dashboard", "test_join", "test_manual",
