@@ -106,7 +106,7 @@ package final class StorageServices: Sendable {
         let containers = ContainerServer(devices: logs, sinks: sinks, logger: logger)
         var pauses = BulkPauses.Limits()
         if let bytes = surroundings.largeTransferBytes {
-            (pauses.busyBytes, pauses.smallReadBytes, pauses.shortUploadBytes) = (bytes, bytes, bytes)
+            (pauses.busyBytes, pauses.smallReadBytes, pauses.shortUploadBytes) = (bytes, bytes, 3 * bytes)
         }
         let objects = ObjectServer(
             devices: logs, nodes: nodes, sinks: sinks,

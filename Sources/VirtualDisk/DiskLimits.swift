@@ -15,7 +15,9 @@ package struct DiskLimits: Sendable {
     /// Live bytes that one round of compaction moves.
     package var compactionBytes = 64 << 20
     /// Pieces that a busy disk moves in one batch, once that is not small. The client's flushes wait behind each batch.
-    package var busyMovedPieces = 16
+    package var busyMovedPieces = 64
+    /// The most that a busy disk merges from small batches into one. The store may pause uploads above 768 KiB.
+    package var mergedBytes = 640 << 10
     /// The store sends an object up to this size whole, even for a small range.
     package var smallBatchBytes = 256 << 10
     /// Small batches that a busy disk keeps before it merges them; an idle one keeps 1/128 of it.

@@ -55,7 +55,7 @@ package final class DiskSession {
         guard !disk.isReadOnly else { return false }
         let changes = disk.update { $0.changeCount }
         let policy = MaintenancePolicy(limits: limits, isIdle: changes == changesAtLastRound)
-        (changesAtLastRound, changesAtLastWindow) = (changes, changes)
+        changesAtLastRound = changes
         if policy.isIdle, isSettled, record.snapshots == snapshots, !disk.update({ $0.scattered.hasReads }) {
             return false
         }
@@ -132,10 +132,15 @@ package final class DiskSession {
     /// - Parameter isOptional: whether to stop when the store turns out to be full.
     private func move(_ pieces: [Piece], isOptional: Bool, isIdle: Bool) throws {
         var pieces = pieces[...]
+        let batches = isIdle || pieces.isEmpty ? [] : disk.update { $0.map }.batches.all.map(\.batch)
+        let small = Set(batches.filter { $0.size <= limits.smallBatchBytes }.map(\.id))
         while let first = pieces.popFirst() {
             var group = [first]
             var bytes = first.range.count
-            while let piece = pieces.first, bytes + piece.range.count <= limits.batchBytes,
+            // Small batches come from a client that flushes often.
+            let isMerge = first.batch.map(small.contains) == true
+            let limit = isMerge ? min(limits.mergedBytes, limits.batchBytes) : limits.batchBytes
+            while let piece = pieces.first, bytes + piece.range.count <= limit,
                 isIdle || group.count < limits.busyMovedPieces || bytes < 2 * limits.smallBatchBytes
             {
                 group.append(pieces.removeFirst())
@@ -150,7 +155,10 @@ package final class DiskSession {
             disk.update { $0.relocate(moves) }
             try flush()
             // On a full store, what was moved is freed before more is written.
-            guard disk.update({ $0.reserve.isInUse }) else { continue }
+            guard disk.update({ $0.reserve.isInUse }) else {
+                if isMerge, disk.update({ $0.changeCount }) != changesAtLastWindow { giveWay?() }
+                continue
+            }
             try checkpoint()
             if isOptional { return }
         }
@@ -170,9 +178,9 @@ package final class DiskSession {
     }
 
     private func inTurns<Window>(_ windows: [Window], _ body: (Window) throws -> Void) rethrows {
-        for window in windows {
+        for (number, window) in windows.enumerated() {
             let changes = disk.update { $0.changeCount }
-            if changes != changesAtLastWindow { giveWay?() }
+            if number > 0, changes != changesAtLastWindow { giveWay?() }
             changesAtLastWindow = changes
             try body(window)
         }

@@ -129,6 +129,22 @@ import Testing
         }
     }
 
+    @Test(arguments: [4, 64, 256])
+    func aBusyDiskMergesIntoBatchesThatTheStoreDoesNotPause(kibibytes: Int) throws {
+        var limits = DiskLimits()
+        limits.smallBatches = 4
+        let library = DiskLibrary(store: MemoryDiskStore(), limits: limits)
+        try library.create("busy", size: 1 << 30)
+        let session = try library.attach("busy")
+        for number in 0..<2560 / kibibytes {
+            try session.write(.pattern(number, count: kibibytes << 10), at: number << 20)
+            try session.flush()
+        }
+        #expect(try session.maintain())
+        let sizes = session.disk.update { $0.map }.batches.all.map(\.batch.size)
+        #expect(sizes.allSatisfy { $0 > limits.smallBatchBytes && $0 < 768 << 10 }, "\(sizes)")
+    }
+
     @Test func gatheringDoesNotStoreADiskTwice() throws {
         var limits = DiskLimits()
         (limits.compactionBytes, limits.checkpointGarbage, limits.garbageAllowance) = (1 << 20, 0, 0)
