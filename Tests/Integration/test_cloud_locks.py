@@ -132,6 +132,23 @@ class LockTests(OnPostgreSQL, MeteringTestCase):
             stack.create(template({"one": resource("Heat::RandomString")}))
             stack.delete()
 
+    def test_an_upload_to_an_image_waits_for_the_volumes_lock(self):
+        volume = self.api.new_volume()
+        upload = ("POST", f"{CINDER}/volumes/{volume}/action", {"os-volume_upload_image": {"image_name": "copy"}})
+        table = self.sql("SELECT attrelid::regclass FROM pg_attribute WHERE attrelid::regclass::text LIKE '%.volume' LIMIT 1")
+        command = [self.server.programs / "psql", "-qAt", self.server.url(self.store.database)]
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            # The deletion has its lock, and cannot write its row yet.
+            with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as psql:
+                print(f"BEGIN; SELECT 1 FROM {table} WHERE id = '{volume}' FOR UPDATE;", file=psql.stdin, flush=True)
+                self.assertEqual(psql.stdout.readline(), "1\n")
+                responses = []
+                for request in (("DELETE", f"{CINDER}/volumes/{volume}"), upload):
+                    responses.append(pool.submit(self.api.status, *request))
+                    waiting = "SELECT count(*) FROM pg_locks WHERE NOT granted"
+                    eventually(lambda waiting=waiting: int(self.sql(waiting)) >= len(responses), "the request waits")
+            self.assertIn([response.result() for response in responses], ([202, 400], [202, 404]))
+
     def test_new_and_transferred_volumes_keep_to_the_quota(self):
         giver, taker = self.api.new_user(), self.api.new_user()
         self.api("PUT", f"{CINDER}/os-quota-sets/{taker.project}", {"quota_set": {"volumes": 3}})

@@ -17,11 +17,12 @@ extension LibvirtDriver {
             for record in records where record.phase == .running {
                 let files = directory(record.id)
                 for disk in record.disks where goesOn() {
-                    guard let process = files.export(disk).id else { continue }
-                    let responds = !files.isExportSilent(disk)
-                    if !responds { silent.insert(record.id) }
+                    guard let process = files.export(disk).id, files.isExportSilent(disk) else { continue }
+                    silent.insert(record.id)
+                    // The watch begins at the first miss, since the probe before it may be long ago.
                     var watch = known[process] ?? HangWatch(limit: Self.exportHangLimit)
-                    if watch.isHung(process, responds: responds) {
+                    if known[process] == nil { _ = watch.isHung(process, responds: false) }
+                    if watch.isHung(process, responds: false) {
                         DaemonRestarts.note("A disk's export of server \(record.id)", logger: logger)
                         files.export(disk).send(SIGKILL)
                     }

@@ -192,6 +192,7 @@ struct VolumeActions: Sendable {
                 properties: properties)
         do {
             return try context.start { change in
+                try change.locks.require(Volume.lock(call["id"]))
                 var (volume, disk) = try uploadable(change.rows)
                 let isShared = existing != nil && disk.backend.driver == .store && format == "qcow2"
                 let operation = UploadVolume(

@@ -85,10 +85,12 @@ struct GroupHandlers: Sendable {
                     let members = try group.members(in: rows).compactMap { $0.text("id") }
                     return members.sorted().map(Lock.server) + [.project(group.projectID)]
                 }
-                try context.write(locking: locks) { change in
+                func delete(_ change: Change) throws {
                     try ServerGroup.find(call["id"], for: call, in: change.rows).delete(in: change.rows)
                     try change.rows.run("UPDATE server SET group_id = NULL WHERE group_id = ?", [.text(call["id"])])
                 }
+                // PostgreSQL's table of locks is small.
+                try locks.count > 64 ? context.write(delete) : context.write(locking: locks, delete)
                 return .done
             },
         ]

@@ -53,7 +53,7 @@ struct AlarmHandlers: Sendable {
 
     private func replace(_ call: Call) throws -> Reply {
         let alarm = try AlarmRequest.parse(call, replacing: database.read { try find(call, in: $0) }, actions: actions)
-        try database.write(locking: [Lock.project(alarm.projectID)]) { rows in
+        try database.write(locking: Set([lock(call), Lock.project(alarm.projectID)]).sorted()) { rows in
             let old = try find(call, in: rows).document
             try AlarmRequest.checkReferences(alarm, now: world.time, in: rows)
             try alarm.update(in: rows)
