@@ -138,12 +138,12 @@ package struct MapChanger {
         for _ in peers {
             guard answering.count < enough, let (id, reply) = try replies.next() else { break }
             if let standing = reply.mapStanding { service.sampleClock(standing, of: id, askedAt: askedAt) }
-            switch reply {
-            case .mapStanding: answering.insert(id)
-            case .map(let standing, let value):
-                answering.insert(id)
+            // A stale name or address may lead to another node.
+            if let node = reply.mapStanding.map({ String(decoding: $0.node, as: UTF8.self) }), peers[node] != nil {
+                answering.insert(node)
+            }
+            if case .map(let standing, let value) = reply {
                 _ = try service.learn(standing.version, Array(value.readableBytesView))
-            default: break
             }
         }
         return answering

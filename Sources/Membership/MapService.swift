@@ -300,7 +300,17 @@ package final class MapService: Sendable {
 
     /// Blocks.
     private func reply(_ body: (inout MapAcceptor) -> MapAcceptor.Answer) throws -> StorageReply {
-        switch try decide(body) {
+        // A stale name or address leads requests for other members here. A second vote would count as theirs.
+        let known = map
+        let (answer, counts) = try decide { acceptor in
+            let before = acceptor
+            let answer = body(&acceptor)
+            let isStranger = known?.version == acceptor.version && known?.node(nodeID) == nil
+            return (answer, acceptor != before && !isStranger)
+        }
+        return switch answer {
+        case .promised where !counts, .accepted where !counts:
+            .failed(StorageFailure(.busy, "this node has voted already, or is not a member"))
         case .promised(let accepted):
             .mapPromised(
                 MapPromise(accepted: accepted.map { AcceptedMap(ballot: $0.ballot, value: ByteBuffer(bytes: $0.value)) }))

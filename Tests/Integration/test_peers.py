@@ -117,8 +117,19 @@ class PeerTests(unittest.TestCase):
 
     def test_a_cluster_survives_new_addresses_and_a_lost_volume(self) -> None:
         nodes = self.form()
+        self.lead_all_names_to_one_node(nodes)
         self.swap_all_addresses_while_the_names_are_stale(nodes)
         self.lose_the_first_volume_while_the_others_are_silent(nodes)
+
+    def lead_all_names_to_one_node(self, nodes: list[Peer]) -> None:
+        a, b, c = nodes
+        b.kill()
+        c.kill()
+        resolve(a=a.address, b=a.address, c=a.address)
+        a.says("leads to another node")
+        done = ringfort("policy", "add", "other", "--data", a.data, check=False)
+        self.assertIn("majority", done.stderr)
+        resolve(**{node.name: node.address for node in nodes})
 
     def swap_all_addresses_while_the_names_are_stale(self, nodes: list[Peer]) -> None:
         a, b, c = nodes
@@ -163,6 +174,15 @@ class PeerTests(unittest.TestCase):
         self.assert_one_cluster(a, b, c)
         c.kill()
         eventually(lambda: has_objects(connect(a.address)))
+
+    @full_only
+    def test_a_missing_volume_does_not_hide_the_only_replica(self) -> None:
+        a, b, _ = self.form()
+        ringfort("policy", "add", "single", "--replicas", 1, "--data", b.data)
+        a.wipe()
+        a.begin()
+        a.says("the only replica")
+        self.assertIsNone(a.cluster())
 
     @full_only
     def test_an_empty_majority_waits_for_the_operator(self) -> None:

@@ -29,7 +29,12 @@ struct PeerJoin {
     /// Refuses a directory that has served before but has lost the record of its cluster.
     static func requireIntact(_ directory: ClusterDirectory) throws {
         func has(_ name: String) -> Bool { access(directory.file(name), F_OK) == 0 }
-        let hasServed = has("disks.json") || directory.deviceFolders.contains { has("devices/\($0)/device.json") }
+        // `replace` moves a mounted disk's data one folder down.
+        func hasData(_ name: String) -> Bool {
+            let folders = ["."] + ClusterDirectory.entries(of: directory.file("devices/\(name)"))
+            return folders.contains { has("devices/\(name)/\($0)/device.json") }
+        }
+        let hasServed = has("disks.json") || directory.deviceFolders.contains(where: hasData)
         guard hasServed, let missing = ["cluster.json", "cluster.map", "member.json"].first(where: { !has($0) }) else {
             return
         }
@@ -86,6 +91,10 @@ struct PeerJoin {
 
     /// Takes over a member's id and partitions, so that only this node's data has to be copied.
     private func replace(_ former: MapNode, devices: [MapDevice], _ cluster: ClusterClient) throws {
+        guard try cluster.map().builders.all.allSatisfy({ $0.replicas >= 2 }) else {
+            throw CommandError(
+                "this node may have held the only replica: restore its volume, or run `ringfort node remove --force`")
+        }
         // The member has forgotten its votes. They no longer matter once a majority has decided a version without it.
         _ = try cluster.change(
             .moveNode(id: former.id, host: places.host, storagePort: places.storagePort, apiPort: places.port))
