@@ -259,6 +259,8 @@ paths:
   "/v2.1/ringfort/nodes/{node}/maintenance":
     parameters: [{$ref: "#/components/parameters/node"}]
     get: {x-rule: "os_compute_api:os-services", x-roles: [admin]}
+  "/v2.1/ringfort/tasks":
+    get: {x-rule: "os_compute_api:os-instance-actions:list", x-roles: [reader]}
   "/v2.1/servers":
     get: {x-rule: "os_compute_api:servers:index", x-roles: [reader]}
     post: {x-rule: "os_compute_api:servers:create", x-roles: [member]}
@@ -702,6 +704,9 @@ paths:
   "/v2.1/{project}/ringfort/nodes/{node}/maintenance":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/node"}]
     get: {x-rule: "os_compute_api:os-services", x-roles: [admin]}
+  "/v2.1/{project}/ringfort/tasks":
+    parameters: [{$ref: "#/components/parameters/project"}]
+    get: {x-rule: "os_compute_api:os-instance-actions:list", x-roles: [reader]}
   "/v2.1/{project}/servers":
     parameters: [{$ref: "#/components/parameters/project"}]
     get: {x-rule: "os_compute_api:servers:index", x-roles: [reader]}

@@ -22,7 +22,7 @@ struct Routes {
             CDROMHandlers(context: context).routes, NodeHandlers(context: context).routes,
             RestorePointKind.allCases.flatMap { RestorePointHandlers(context: context, kind: $0).routes },
             RollbackHandlers(context: context).routes, RootDiskHandlers(context: context).routes,
-            ScheduleHandlers(context: context).routes,
+            ScheduleHandlers(context: context).routes, TaskHandlers(context: context).routes,
             [Route("POST", "/servers/{id}/action", .reader("servers:show"), actions: serverActions)],
         ]
         let below = groups.flatMap { $0 }.map { route in

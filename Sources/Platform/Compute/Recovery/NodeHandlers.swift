@@ -21,20 +21,23 @@ struct NodeHandlers: Sendable {
         let (hosts, counts) = try context.read { rows in
             (
                 try Host.all(where: "1 = 1 ORDER BY name", in: rows),
-                try rows.rows("SELECT host, count(*) AS n FROM server WHERE deleted_at IS NULL GROUP BY host")
+                try rows.rows(
+                    "SELECT host, count(*) AS n, sum(ram) AS ram FROM server WHERE deleted_at IS NULL GROUP BY host")
             )
         }
-        let servers = Dictionary(counts.map { ($0.text("host") ?? "", Int($0.integer("n") ?? 0)) }) { first, _ in first
-        }
+        let servers = Dictionary(counts.map { ($0.text("host") ?? "", $0) }) { first, _ in first }
         let views = hosts.map { host -> JSONValue in
             let isUp = host.isUp(at: context.world.now)
             let state =
                 host.disabledReason == Maintenance.reason
                 ? "maintenance" : host.lostAt != nil ? "lost" : !isUp ? "down" : host.isDisabled ? "disabled" : "up"
+            let allocated = (servers[host.name]?.number("ram") ?? 0) + Host.reservedMemory(of: host.ram)
             return [
                 "id": host.nodeID.stored, "host": host.name.stored, "state": state.stored,
-                "servers": (servers[host.name] ?? 0).stored, "cpu_percent": (isUp ? host.cpuPercent : nil).stored,
+                "servers": (servers[host.name]?.number("n") ?? 0).stored,
+                "cpus": host.vcpus.stored, "cpu_percent": (isUp ? host.cpuPercent : nil).stored,
                 "used_memory_mb": (isUp ? host.usedRam : nil).stored, "memory_mb": host.ram.stored,
+                "allocated_memory_mb": allocated.stored,
             ]
         }
         return Reply(200, ["nodes": .array(views)])
