@@ -37,7 +37,9 @@ class ServerTests(MemberTestCase):
         user, networks = self.user, [{"uuid": self.member.network()}]
         server = self.member.boot(self.image, networks=networks)
         page = user.get("servers", id=server)
-        self.assertRegex(page.with_class("command")[0].text, r"^ssh debian@10\.1\.0\.\d+ Copy$")
+        self.assertRegex(
+            page.with_class("command")[0].text, rf"^ssh -o HostKeyAlias={server} debian@10\.1\.0\.\d+ Copy$"
+        )
         heading = page.with_class("heading")[0]
         buttons = [button.text for button in heading.with_class("button")]
         self.assertEqual(buttons, ["Console", "Shut off", "Reboot", "Power"])
@@ -51,7 +53,7 @@ class ServerTests(MemberTestCase):
         self.assertTrue(user.get("servers", id=server, range=86400).with_class("plot"))
         self.assertIsNotNone(user.get("console", id=server, serial=1).control("Paste"))
         self.assertEqual(user.get("servers", id=server, tab="other").status, 404)
-        for login, command in (("deploy", "ssh deploy@"), ("x; reboot #", "ssh root@"), ("-oProxyJump", "ssh root@")):
+        for login, command in (("deploy", " deploy@"), ("x; reboot #", " root@"), ("-oProxyJump", " root@")):
             self.member("POST", f"servers/{server}/metadata", {"metadata": {"ringfort_login": login}})
             self.assertIn(command, user.get(page.url).with_class("command")[0].text)
 
