@@ -3,7 +3,7 @@ import JSON
 import PlatformKit
 import Synchronization
 
-/// The last hour of this node's object traffic, from the differences between readings of its metrics.
+/// The last hour of this node's object traffic and disk space, from readings of its metrics.
 final class TrafficHistory: Sendable {
     /// Seconds between two readings.
     static let interval: UInt64 = 10
@@ -23,15 +23,18 @@ final class TrafficHistory: Sendable {
     /// `metrics` is in Prometheus' text format.
     func add(metrics: [UInt8]) {
         var reading = Reading()
-        let prefix = Array("ringfort_http_".utf8)
-        for bytes in metrics.split(separator: UInt8(ascii: "\n")) where bytes.starts(with: prefix) {
-            let line = String(decoding: bytes.dropFirst(prefix.count), as: UTF8.self)
+        let prefixLength = "ringfort_".utf8.count
+        let wanted = ["http_", "device_total_bytes", "device_free_bytes"].map { Array($0.utf8) }
+        for bytes in metrics.split(separator: UInt8(ascii: "\n")) {
+            let rest = bytes.dropFirst(prefixLength)
+            guard bytes.first != UInt8(ascii: "#"), wanted.contains(where: { rest.starts(with: $0) }) else { continue }
+            let line = String(decoding: rest, as: UTF8.self)
             let name = String(line.prefix { $0 != "{" && $0 != " " })
             guard !name.hasSuffix("bucket"), let value = line.split(separator: " ").last.flatMap({ Double($0) }) else {
                 continue
             }
             reading.totals[name, default: 0] += value
-            if line.contains("\"5xx\"") { reading.totals["errors", default: 0] += value }
+            if line.contains("\"5xx\"") { reading.totals["http_errors", default: 0] += value }
         }
         state.withLock { state in
             if let last = state.last {
@@ -43,13 +46,19 @@ final class TrafficHistory: Sendable {
 
     private static func sample(from old: Reading, to new: Reading) -> JSONValue {
         let seconds = max(Double(new.nanoseconds - old.nanoseconds) / 1e9, 0.001)
-        func change(_ name: String) -> Double { new.totals[name, default: 0] - old.totals[name, default: 0] }
+        func change(_ name: String) -> Double {
+            new.totals["http_" + name, default: 0] - old.totals["http_" + name, default: 0]
+        }
         func rate(_ name: String) -> JSONValue { .number(change(name) / seconds) }
         let latency = change("request_seconds_sum") / max(change("request_seconds_count"), 1)
+        // A share, because devices on one file system each report all of it.
+        let size = new.totals["device_total_bytes", default: 0]
+        let used = size - new.totals["device_free_bytes", default: 0]
         return [
             "requests": rate("requests_total"), "errors": rate("errors"),
             "received_bytes": rate("received_bytes_total"),
             "sent_bytes": rate("sent_bytes_total"), "mean_milliseconds": .number(latency * 1000),
+            "disk_percent": size > 0 ? .number(100 * used / size) : .null,
         ]
     }
 }
