@@ -34,6 +34,7 @@ final class CloudAssembly: Sendable {
     /// What the catalog and the clients' files were last written with.
     private let published = Mutex<(password: String, virtualIP: String?)?>(nil)
     private let dashboard: Dashboard
+    private let grants = AccountGrants()
     private let workers: WorkerPool
     private let movers: WorkerPool
     private let places: MemberOptions.Places
@@ -163,7 +164,9 @@ final class CloudAssembly: Sendable {
                 to: HealthEndpoint(before: application, monitor: health), among: started, directory: directory,
                 workers: workers, logger: logger)
             let dashboard = try Dashboard.open(
-                before: application, beside: proxy, identity: identity, directory: directory, http: configuration,
+                before: application, beside: proxy, identity: identity,
+                store: StoreAccess(proxy: proxy, grants: grants, caller: service.caller),
+                directory: directory, hasOwnAuthority: places.encryption == .own, http: configuration,
                 group: group, logger: logger)
             (self.dashboard, opened) = (dashboard, dashboard)
             let directorySync = try identity.startDirectorySync(logger: logger)
@@ -265,7 +268,7 @@ final class CloudAssembly: Sendable {
         let (password, virtualIP) = (String(decoding: password, as: UTF8.self), proxy.cloudVirtualIP)
         try publish(password)
         published.withLock { $0 = (password, virtualIP) }
-        proxy.users.trust(tokens)
+        proxy.users.trust(grants.added(to: tokens))
         member.calls.use(services: calls)
         sweep(wasWell: true)
     }

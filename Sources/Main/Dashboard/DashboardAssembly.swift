@@ -1,4 +1,5 @@
 import Access
+import Daemon
 import Dashboard
 import Glibc
 import HTTPServer
@@ -9,15 +10,19 @@ import NIOCore
 extension Dashboard {
     /// The dashboard in front of the cloud's APIs. `http` is the configuration of the cloud port.
     static func open(
-        before cloud: any HTTPApplication, beside proxy: ProxyAssembly, identity: IdentityService,
-        directory: ClusterDirectory, http: HTTPConfiguration, group: any EventLoopGroup, logger: Logger
+        before cloud: any HTTPApplication, beside proxy: ProxyAssembly, identity: IdentityService, store: StoreAccess,
+        directory: ClusterDirectory, hasOwnAuthority: Bool, http: HTTPConfiguration, group: any EventLoopGroup,
+        logger: Logger
     ) throws -> Dashboard {
         let access = IdentityAccess(
             renew: { try identity.renew($0, since: $1) }, memberName: { try identity.name(ofUser: $0, in: $1) },
             providers: { try identity.browserProviders() })
         var configuration = DashboardConfiguration(
             key: try directory.open().accessKey.derive("dashboard"), http: http, recorder: proxy.frontend.recorder,
-            identity: access)
+            identity: access, store: store)
+        if hasOwnAuthority {
+            configuration.authority = try AtomicFile.read(ClientCertificates.authorityFile(directory), limit: 1 << 20)
+        }
         configuration.publicOrigin = proxy.frontend.settings.cloudPublicURL
         configuration.storeOrigin = proxy.frontend.settings.publicURL
         #if DEBUG

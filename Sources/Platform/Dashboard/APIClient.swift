@@ -15,6 +15,8 @@ final class APIClient {
 
     var session: Session?
     var token: String?
+    /// Used for the store in place of the token and the user's access key.
+    var accountKeys: AccountKeys?
     /// Whether this request had to create an access key for the user.
     private(set) var hasCreatedKey = false
     /// The last response that was not a success.
@@ -142,10 +144,11 @@ final class APIClient {
 
     private func prepare(_ method: String, _ path: String, _ headers: Headers) throws -> HTTPClientRequest {
         let isS3 = path.hasPrefix("s3:")
-        let isForStore = isS3 || path.hasPrefix("/v1/") || path == "/info"
+        let isForStore = isS3 || path.hasPrefix("/v1/") || path == "/info" || path == "/auth/v1.0"
         var headers = headers + site.loopback.headers(for: request, toStore: isForStore)
         if !isS3 {
             headers.append(("Accept", "application/json"))
+            let token = isForStore ? accountKeys?.token ?? token : token
             if let token { headers.append(("X-Auth-Token", token)) }
             let service = String(path.dropFirst().prefix { $0 != "/" })
             if let version = site.panels.versions[service] { headers.append(("OpenStack-API-Version", version)) }
@@ -163,6 +166,9 @@ final class APIClient {
 
     /// The S3 API takes no tokens, so its calls are signed with the user's access key for the project.
     private func accessKey(createsIfMissing: Bool) throws -> HTTPClientRequest.AWSSigning {
+        if let keys = accountKeys {
+            return HTTPClientRequest.AWSSigning(accessKey: keys.accessKey, secretKey: keys.secret, region: "us-east-1")
+        }
         guard let session, let project = session.project else { throw Fault(403, "Choose a project first.") }
         let path = "/identity/v3/users/\(RequestTarget.encoded(session.userID))/credentials/OS-EC2"
         var key = try json("GET", path)["credentials"]?.elements.first {

@@ -8,6 +8,9 @@ package struct DashboardConfiguration: Sendable {
     let http: HTTPConfiguration
     let recorder: RequestRecorder
     let identity: IdentityAccess
+    let store: StoreAccess
+    /// The certificate of the cluster's authority as PEM, if that has issued this node's.
+    package var authority: [UInt8]?
     /// The origin at which browsers reach the cloud port, if it was configured.
     package var publicOrigin: String?
     /// The same for the object store, whose uploaded pages must not share the dashboard's origin.
@@ -16,11 +19,14 @@ package struct DashboardConfiguration: Sendable {
     package var assetDirectory: String?
 
     /// `http` is the configuration of the cloud port.
-    package init(key: [UInt8], http: HTTPConfiguration, recorder: RequestRecorder, identity: IdentityAccess) {
+    package init(
+        key: [UInt8], http: HTTPConfiguration, recorder: RequestRecorder, identity: IdentityAccess, store: StoreAccess
+    ) {
         self.key = key
         self.http = http
         self.recorder = recorder
         self.identity = identity
+        self.store = store
     }
 }
 

@@ -3,9 +3,23 @@ import PlatformKit
 
 /// A signed-in user, as the identity service describes their token now.
 struct Session {
+    /// An account of the store.
+    struct Account {
+        /// Without `AUTH_`.
+        let id: String
+        let name: String
+        /// Where clients reach the store.
+        let origin: String
+        /// Whether the user is one of its own, whom the identity service does not know.
+        let isOwn: Bool
+    }
+
     let token: String
     let details: JSONValue
+    /// With it, the session has only this account's buckets, and `details` has no project, roles or catalog.
+    var account: Account?
 
+    var isOfStoreUser: Bool { account?.isOwn ?? false }
     var userID: String { text("user", "id") }
     var userName: String { text("user", "name") }
     var project: String? { details["project"]?["id"]?.string }
@@ -39,6 +53,15 @@ struct Session {
         scope["$identity"] = JSONValue(url(of: "identity"))
         scope["$account"] = JSONValue(url(of: "object-store")?.split(separator: "/").last.map(String.init))
         scope["$random"] = .string(String(UUIDText.make().prefix(4)))
+        if project == nil { scope["$account"] = .null }
+        if let account {
+            scope["$member"] = true
+            scope["$has"] = ["object-store": true]
+            scope["$account"] = .string("AUTH_" + account.id)
+            scope["$s3"] = .string(account.origin)
+            scope["$store"] = .string("\(account.origin)/v1/AUTH_\(RequestTarget.encoded(account.id))")
+            scope["$store_only"] = true
+        }
         return scope
     }
 }

@@ -30,7 +30,7 @@ struct ObjectBrowser {
         guard let account = page.scope["$account"].string, !bucket.isEmpty else {
             throw Fault(404, "There is no such bucket.")
         }
-        return "/v1/\(account)" + Self.encoded(bucket, key)
+        return "/v1/\(RequestTarget.encoded(account))" + Self.encoded(bucket, key)
     }
 
     static func encoded(_ bucket: String, _ key: String) -> String {

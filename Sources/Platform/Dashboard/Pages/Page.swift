@@ -29,6 +29,7 @@ final class Page {
         var scope = session.scope
         let settings = visit.dashboard.cookies.read(.settings, in: visit.request)
         scope["$settings"] = (try? JSONValue(parsing: Array((settings ?? "").utf8))) ?? JSONValue.null
+        scope["$authority"] = .bool(visit.dashboard.configuration.authority != nil)
         self.scope = scope
     }
 
@@ -64,9 +65,14 @@ final class Page {
         var view = heading
         view.set("blocks", blocks)
         view.set("groups", navigation(current: panel))
-        view.set("scopes", scopes())
+        view.set("scopes", session.isOfStoreUser ? [] : scopes())
         view.set("scope", session.text(session.project == nil ? "domain" : "project", "name"))
         view.set("scopeKind", session.details["domain"] == nil ? "Project" : "Domain")
+        if let account = session.account {
+            view.set("scope", account.name)
+            view.set("scopeKind", "Account")
+            view.set("isStoreUser", account.isOwn)
+        }
         view.set("user", session.userName)
         view.set("csrf", csrfToken)
         view.set("message", message)

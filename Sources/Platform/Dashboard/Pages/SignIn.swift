@@ -15,12 +15,20 @@ struct SignIn {
     private static let renewalSeconds: Int64 = 3300
     private var request: WebRequest { visit.request }
     private var api: APIClient { visit.api }
+    private var accounts: AccountSessions { AccountSessions(visit: visit) }
 
     /// The session of the request's cookie, if its token is still valid.
-    func resume(_ credentials: Credentials) throws -> Session? { try session(of: credentials.token) }
+    func resume(_ credentials: Credentials) throws -> Session? {
+        switch credentials.account {
+        case nil: try session(of: credentials.token)
+        case .own(let usedAt): accounts.resume(token: credentials.token, usedAt: usedAt)
+        case .opened(let account): try session(of: credentials.token).flatMap { try accounts.resume($0, in: account) }
+        }
+    }
 
     /// The cookie with a new token, if one is due. A failure leaves the session as it is.
     func renewal(of session: Session, _ credentials: Credentials) -> APIClient.Headers {
+        if case .own(let usedAt) = credentials.account { return accounts.renewal(of: credentials, usedAt: usedAt) }
         guard let began = credentials.began, let end = Moment.seconds(session.text("expires_at")),
             end - WallClock.system.seconds < Self.renewalSeconds
         else { return [] }
@@ -64,7 +72,8 @@ struct SignIn {
     }
 
     func signOut(_ session: Session) throws -> WebResponse {
-        try revoke(session.token)
+        // The store cannot revoke a single token.
+        if !session.isOfStoreUser { try revoke(session.token) }
         var response = try visit.proceed(to: Address.of("sign-in"))
         response.headers.append(try visit.dashboard.cookies.header(.session, nil, for: request))
         return response
@@ -72,6 +81,7 @@ struct SignIn {
 
     /// Replaces the token with one for another project or a domain.
     func switchScope(_ session: Session, since began: Int64?) throws -> WebResponse {
+        guard !session.isOfStoreUser else { throw Fault(403, "A user of the store has only their own account.") }
         let kind = request.query["domain"] == nil ? "project" : "domain"
         return try begin(try exchange(session, kind, JSONValue(request.query[kind])), since: began, at: Address.root)
     }
@@ -142,6 +152,11 @@ struct SignIn {
     }
 
     private func signIn() throws -> WebResponse {
+        if let credentials = try accounts.signIn() {
+            var response = try visit.proceed(to: Address.local(request.form["next"]) ?? Address.of("buckets"))
+            response.headers.append(try visit.dashboard.cookies.header(credentials, for: request))
+            return response
+        }
         var session = try authenticate()
         // Only a sign-in is renewed. Any other token that is sent here, perhaps a stolen one, keeps its end.
         let isSignIn = request.form["token"] == nil || session.details["methods"] == ["mapped"]

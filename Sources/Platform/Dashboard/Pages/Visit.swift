@@ -38,7 +38,8 @@ final class Visit {
         }
         // The cookie of a long transfer could arrive after the user has switched projects or signed out.
         if !request.isIdle, !request.isTransfer, !["switch", "sign-out"].contains(request.name) {
-            response.headers += signIn.renewal(of: session, credentials)
+            // First, so that a cookie which the page has set wins.
+            response.headers = signIn.renewal(of: session, credentials) + response.headers
         }
         response.user = session.userName
         return response
@@ -56,8 +57,13 @@ final class Visit {
         case ("POST", "sign-out"): return try SignIn(visit: self).signOut(session)
         case ("POST", "switch"): return try SignIn(visit: self).switchScope(session, since: page.credentials.began)
         case ("GET", "session"): return WebResponse(status: 204)
-        case ("GET", "openrc"): return ClientSettings(session: session).openrc
-        case ("GET", "clouds.yaml"): return ClientSettings(session: session).cloudsYAML
+        case ("GET", "ca.pem"):
+            guard let certificate = dashboard.configuration.authority else {
+                throw Fault(404, "This node does not use the cluster's own certificate authority.")
+            }
+            return .attachment("ca.pem", body: certificate)
+        case ("GET", "openrc") where session.account == nil: return ClientSettings(session: session).openrc
+        case ("GET", "clouds.yaml") where session.account == nil: return ClientSettings(session: session).cloudsYAML
         case ("GET", "download"): return try ObjectTransfers(page: page).download()
         case ("PUT", "upload"): return try ObjectTransfers(page: page).upload()
         case ("POST", "upload"): return try ObjectTransfers(page: page).changeMultipartUpload()

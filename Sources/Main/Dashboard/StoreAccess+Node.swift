@@ -1,0 +1,44 @@
+import Access
+import Daemon
+import Dashboard
+import HTTPServer
+import NIOCore
+import PlatformKit
+
+extension StoreAccess {
+    /// The users and accounts of this node's store. `caller` tells who has a token of the identity service.
+    init(proxy: ProxyAssembly, grants: AccountGrants, caller: @escaping @Sendable (String) throws -> Caller?) {
+        let users = proxy.users
+        let clock = proxy.clock.forStore
+        @Sendable func administrator(_ token: String) throws -> Caller {
+            guard let caller = try caller(token), caller.isAdmin, caller.program == nil, caller.trust == nil else {
+                throw Fault(403, "Only an administrator who has signed in as themselves can open other accounts.")
+            }
+            return caller
+        }
+        self.init(
+            port: proxy.listener.address.port,
+            user: { token in
+                let now = UInt64(clamping: clock.seconds)
+                guard token.hasPrefix("AUTH_tk"), let name = users.verify(token.utf8, now: now)?.user,
+                    let user = users.users(now: now, { $0[name] })
+                else { return nil }
+                let keys = AccountKeys(token: Array(token.utf8), accessKey: name, secret: user.key)
+                return (String(decoding: name, as: UTF8.self), String(decoding: user.account, as: UTF8.self), keys)
+            },
+            accounts: { token in
+                _ = try administrator(token)
+                let names = users.users(now: UInt64(clamping: clock.seconds)) { Set($0.list.map(\.account)) }
+                return names.map { String(decoding: $0, as: UTF8.self) }
+            },
+            grant: { token, account in
+                let user = try administrator(token).user
+                var identity = Identity(
+                    user: Array(user.id.utf8), ownedAccounts: [StorageAccount.name(of: account.utf8)], groups: [],
+                    memberships: [.init(project: Array(account.utf8), user: Array(user.id.utf8))],
+                    isResellerAdmin: false, isService: false)
+                identity.userName = Array(user.name.utf8)
+                return try grants.issue(for: identity)
+            })
+    }
+}

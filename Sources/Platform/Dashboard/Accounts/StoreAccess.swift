@@ -1,0 +1,40 @@
+/// What the dashboard asks the store directly, because its APIs have no route for it. Accounts are without `AUTH_`.
+package struct StoreAccess: Sendable {
+    package typealias User = (name: String, account: String, keys: AccountKeys)
+
+    /// Of the S3 and Swift APIs.
+    let port: Int?
+    /// Who has a token of the store; `nil` if it is no longer valid.
+    let user: @Sendable (_ token: String) -> User?
+    /// The accounts that have users. Throws unless the token is an administrator's.
+    let accounts: @Sendable (_ token: String) throws -> [String]
+    /// An owner's rights in an account. Throws unless the token is an administrator's.
+    let grant: @Sendable (_ token: String, _ account: String) throws -> AccountKeys
+
+    package init(
+        port: Int?, user: @escaping @Sendable (String) -> User?,
+        accounts: @escaping @Sendable (String) throws -> [String],
+        grant: @escaping @Sendable (String, String) throws -> AccountKeys
+    ) {
+        self.port = port
+        self.user = user
+        self.accounts = accounts
+        self.grant = grant
+    }
+}
+
+/// Credentials for the Swift and S3 APIs. No page shows them.
+package final class AccountKeys {
+    let token, accessKey, secret: String
+    private let revoke: () -> Void
+
+    /// `revoke` is called when nothing refers to them any more.
+    package init(token: [UInt8], accessKey: [UInt8], secret: [UInt8], revoke: @escaping () -> Void = {}) {
+        self.token = String(decoding: token, as: UTF8.self)
+        self.accessKey = String(decoding: accessKey, as: UTF8.self)
+        self.secret = String(decoding: secret, as: UTF8.self)
+        self.revoke = revoke
+    }
+
+    deinit { revoke() }
+}
