@@ -10,6 +10,10 @@ struct Action: Sendable {
         case saveSettings = "save-settings"
         case saveRule = "save-rule"
         case removeRule = "remove-rule"
+        case openAccount = "open-account"
+        case changeHardware = "change-hardware"
+        case createBalancer = "create-balancer"
+        case deleteBalancer = "delete-balancer"
     }
 
     /// A dry run, whose result the user sees before the action is carried out.

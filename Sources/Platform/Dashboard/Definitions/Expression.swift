@@ -21,7 +21,7 @@ struct Expression: Sendable {
     enum Filter: String {
         case text, first, count, yesno, bytes, mebibytes, number, duration, pairs, wrap, base64, xml, json
         case `where`, get, at, named, sentence, integer, or, map, parse, words, rows, lines, encoded, pointer, segment
-        case last, upper, digest, unnamed, arn
+        case last, upper, digest, unnamed, arn, commas
         // These leave the value alone and say how it is shown, or put into a URL.
         case status, time, code, link, meter, unit, prose, path, message, linkby
     }
@@ -110,6 +110,11 @@ struct Expression: Sendable {
         case .integer: return Int(value.plain).map { .integer($0) } ?? .null
         case .or: return value.isEmpty ? .string(argument) : value
         case .words: return .array(value.plain.split { $0 == "," || $0.isWhitespace }.map { .string(String($0)) })
+        case .commas:
+            let items = value.plain.split(separator: ",").map { item in
+                String(item.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
+            }
+            return .array(items.filter { !$0.isEmpty }.map { .string($0) })
         case .encoded: return .string(RequestTarget.encoded(value.plain).replacing("%2F", with: "/"))
         case .pointer: return .string(value.plain.replacing("~", with: "~0").replacing("/", with: "~1"))
         case .segment: return JSONValue(value.plain.split(separator: "/").last.map(String.init))

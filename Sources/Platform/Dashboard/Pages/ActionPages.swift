@@ -157,6 +157,11 @@ struct ActionPages {
             let old: JSONValue? = action.isForList ? Optional.none : scope.item
             try BucketRules(api: page.api, panel: panel, scope: scope).replace(
                 old, with: action.rule?.value(in: scope, depth: 1))
+        case .openAccount:
+            page.headers += try AccountSessions(visit: page.visit).open(scope["account"].plain, with: page.credentials)
+        case .changeHardware: try HardwareChange(page: page, server: scope.item).apply(scope["$form"])
+        case .createBalancer: scope["$result"] = try BalancerSetup(page: page).create(scope["$form"])
+        case .deleteBalancer: try BalancerSetup(page: page).delete(scope.item)
         case nil: break
         }
         for call in action.calls where call.condition?.holds(in: scope) ?? true {
