@@ -148,6 +148,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/metering.json", (const unsigned char[]){
 #embed "panels/metering.json" suffix(,)
     0}},
+    {"panels/tasks.json", (const unsigned char[]){
+#embed "panels/tasks.json" suffix(,)
+    0}},
     {"panels/identity.json", (const unsigned char[]){
 #embed "panels/identity.json" suffix(,)
     0}},

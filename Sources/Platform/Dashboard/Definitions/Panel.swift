@@ -27,7 +27,8 @@ struct Panels: Sendable {
                 }
             } catch { throw DefinitionError("\(file.path): \(error)") }
         }
-        let named = navigation.flatMap(\.entries).flatMap(\.panels) + Array(nouns.values)
+        var named = navigation.flatMap(\.entries).flatMap(\.panels) + Array(nouns.values)
+        named += all.flatMap(\.tasks).map(\.panel) + all.compactMap(\.panelForAll)
         if let id = named.first(where: { self[$0] == nil }) { throw DefinitionError("\(id): unknown panel") }
         if let panel = all.first(where: { panel in all.count { $0.id == panel.id } > 1 }) {
             throw DefinitionError("\(panel.id): two panels have this id")
@@ -79,6 +80,10 @@ struct Panel: Sendable {
     let service: String?
     let condition: Condition
     let list, show: APICall?
+    /// In place of `list`: the panels whose running and failed rows it gathers.
+    let tasks: [TaskSource]
+    /// The panel that lists the resources of all projects, if this one cannot.
+    let panelForAll: String?
     /// Its response is `$loaded` for the columns.
     let load: APICall?
     /// Inputs above the list, whose values are `$filter`.
@@ -125,6 +130,8 @@ struct Panel: Sendable {
         self.service = service
         condition = try definition.condition("when", or: "$project")
         list = try definition.call("list")
+        tasks = try definition.list("tasks", TaskSource.init)
+        panelForAll = definition.string("all")
         show = try definition.call("show")
         load = try definition.call("load")
         filters = try definition.list("filters", Field.init)
@@ -152,6 +159,7 @@ struct Panel: Sendable {
         sections = try definition.list("sections") { try Section($0, service: nil) }
     }
 
+    var isList: Bool { list != nil || !tasks.isEmpty || id == AllBuckets.panel }
     var hasDetails: Bool { !facts.isEmpty || !sections.isEmpty }
 
     /// The title within a sentence. An abbreviation keeps its capitals.
@@ -203,7 +211,7 @@ struct Section: Sendable {
 
     /// What is too particular to be described as data.
     enum CustomView: String {
-        case folder, preview, topology, console, health, ssh
+        case folder, preview, topology, console, health, ssh, capacity
     }
 
     let title: Template?

@@ -121,7 +121,7 @@ struct ActionPages {
             targets = [resources.scope]
             return
         }
-        let isSingle = panel.list == nil && !action.removes
+        let isSingle = !panel.isList && !action.removes
         let ids = isSingle ? [request.query["id"] ?? ""] : request.query.values("id")
         guard 1...(action.isBulk ? Self.maxTargets : 1) ~= ids.count else {
             throw Fault.invalid(action.isBulk ? "Select 1 to \(Self.maxTargets) rows first." : "Select one row first.")

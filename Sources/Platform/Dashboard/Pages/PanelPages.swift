@@ -9,8 +9,11 @@ struct PanelPages {
     private var query: Fields { page.request.query }
 
     func respond() throws -> WebResponse {
+        if let other = panel.panelForAll, query["all"] != nil, page.scope["$admin"].isTrue {
+            return .redirect(Address.of(other))
+        }
         let resources = try Resources(page: page, panel: panel)
-        return panel.list != nil && query["id"] == nil ? try list(resources) : try details(resources)
+        return panel.isList && query["id"] == nil ? try list(resources) : try details(resources)
     }
 
     private func list(_ resources: Resources) throws -> WebResponse {
@@ -223,6 +226,7 @@ struct PanelPages {
         case .custom(.preview): return try ObjectBrowser(page: page).preview(scope.item)
         case .custom(.topology): return try Topology(page: page).view
         case .custom(.health): return HealthView(page: page).view
+        case .custom(.capacity): return try CapacityView(page: page).view
         case .custom(.ssh): return SSHCommand(page: page, server: scope.item).view
         case .custom(.console):
             let address = Address.of(panel.id, [("id", id), ("tab", section.tab)])

@@ -38,7 +38,8 @@ struct Resources {
 
     /// The page that a row leads to.
     func address(of item: JSONValue) -> String? {
-        (try? panel.link?.url(in: scope.with(item)))
+        if !panel.tasks.isEmpty { return item["$href"]?.string }
+        return (try? panel.link?.url(in: scope.with(item)))
             ?? (panel.hasDetails ? Address.of(panel.id, [("id", key(of: item))]) : nil)
     }
 
@@ -53,6 +54,7 @@ struct Resources {
 
     func item(_ id: String) throws -> JSONValue {
         if panel.id == ObjectBrowser.panel { return try ObjectBrowser(page: page).item(id) }
+        if panel.id == AllBuckets.panel { return try AllBuckets(page: page).item(id) }
         var scope = scope
         scope["$id"] = .string(id)
         if let show = panel.show {
@@ -72,22 +74,23 @@ struct Resources {
     func list(after marker: String? = nil, search: String? = nil, limit: Int? = nil) throws -> (
         items: [JSONValue], next: String?
     ) {
-        guard let call = panel.list else { return ([], nil) }
         let (wanted, limit) = (search?.lowercased(), limit ?? page.pageSize)
         func matches(_ item: JSONValue) -> Bool {
             panel.filter.holds(in: scope.with(item))
                 && wanted.map { name(of: item).lowercased().contains($0) || key(of: item) == search } ?? true
         }
+        if panel.id == AllBuckets.panel {
+            return try AllBuckets(page: page).list(after: marker, limit: limit, where: matches)
+        }
         var (found, marker, scanned): ([JSONValue], String?, Int) = ([], marker, 0)
         if !panel.isPaged {
-            let rows = try panel.isSummed ? sums(call) : page.api.perform(call, in: scope).elements
-            var all = rows.filter(matches)
+            var all = try unpagedRows().filter(matches)
             if let order = panel.order {
                 all = all.map { (order.text(in: scope.with($0)).lowercased(), $0) }.sorted { $0.0 < $1.0 }.map { $0.1 }
             }
             found = Array(all.dropFirst(all.firstIndex { marker != nil && key(of: $0) == marker }.map { $0 + 1 } ?? 0))
         }
-        while panel.isPaged, found.count <= limit {
+        while let call = panel.list, panel.isPaged, found.count <= limit {
             guard scanned < max(Self.maxScanned, limit) else { return (found, marker) }
             let size = search == nil && scanned == 0 ? min(limit + 1, Self.scanSize) : Self.scanSize
             let query = "limit=\(size)" + (marker.map { "&marker=\(RequestTarget.encoded($0))" } ?? "")
@@ -97,6 +100,11 @@ struct Resources {
             (marker, scanned) = (key(of: last), scanned + size)
         }
         return (Array(found.prefix(limit)), found.count > limit ? key(of: found[limit - 1]) : nil)
+    }
+
+    private func unpagedRows() throws -> [JSONValue] {
+        guard let call = panel.list else { return TaskList(page: page, scope: scope).rows(from: panel.tasks) }
+        return try panel.isSummed ? sums(call) : page.api.perform(call, in: scope).elements
     }
 
     /// Follows the `next` links of a report, and adds up the numbers of the rows that have the same key.

@@ -47,7 +47,7 @@ struct LinePlots {
                 "href": Address.of(panel.id, [("id", id), ("tab", tab), ("range", String(other.seconds))]),
             ]
         }
-        return ["template": "plots", "plots": views, "ranges": plots.contains { !$0.measures.isEmpty } ? links : []]
+        return ["template": "plots", "plots": views, "ranges": plots.allSatisfy { !$0.measures.isEmpty } ? links : []]
     }
 
     private func sampled(_ plot: PlotDefinition) -> View {
