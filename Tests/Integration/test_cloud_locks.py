@@ -135,7 +135,9 @@ class LockTests(OnPostgreSQL, MeteringTestCase):
     def test_an_upload_to_an_image_waits_for_the_volumes_lock(self):
         volume = self.api.new_volume()
         upload = ("POST", f"{CINDER}/volumes/{volume}/action", {"os-volume_upload_image": {"image_name": "copy"}})
-        table = self.sql("SELECT attrelid::regclass FROM pg_attribute WHERE attrelid::regclass::text LIKE '%.volume' LIMIT 1")
+        table = self.sql(
+            "SELECT attrelid::regclass FROM pg_attribute WHERE attrelid::regclass::text LIKE '%.volume' LIMIT 1"
+        )
         command = [self.server.programs / "psql", "-qAt", self.server.url(self.store.database)]
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
             # The deletion has its lock, and cannot write its row yet.

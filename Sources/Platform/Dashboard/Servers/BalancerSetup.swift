@@ -41,11 +41,18 @@ struct BalancerSetup {
     /// Also closes the port that `create` has opened. A floating IP stays with the project.
     func delete(_ balancer: JSONValue) throws {
         try api.json("DELETE", "\(Self.balancers)/\(RequestTarget.encoded(balancer.at(["id"]).plain))?cascade=true")
+        do { try deleteGroup(of: balancer) } catch {
+            let reason = page.visit.dashboard.fault(of: error).message
+            let rest = "The load balancer is deleted, but its security group \(groupName(of: balancer)) may be left."
+            throw Fault(503, "\(reason) \(rest) Remove it from the servers and delete it.")
+        }
+    }
+
+    private func deleteGroup(of balancer: JSONValue) throws {
         let own = ["project_id": balancer.at(["project_id"]), "description": groupDescription(of: balancer)]
         for group in try list("security-groups", own).map({ $0.at(["id"]) }) {
             for port in try list("ports", ["security_groups": group]) {
-                let groups = port.at(["security_groups"]).elements
-                if groups.contains(group) { try setGroups(groups.filter { $0 != group }, of: port) }
+                try changeGroups(of: port) { $0.filter { $0 != group } }
             }
             try api.json("DELETE", path("security-groups", group))
         }
@@ -83,7 +90,7 @@ struct BalancerSetup {
     /// Gives the ports one more security group. Their own groups may belong to other servers too.
     private func open(_ ports: [JSONValue], to balancer: JSONValue, on subnet: JSONValue, _ form: JSONValue) throws {
         let fields: JSONValue = [
-            "name": .string("balancer-\(balancer.at(["id"]).plain.prefix(8))"),
+            "name": .string(groupName(of: balancer)),
             "description": groupDescription(of: balancer),
         ]
         let group = try api.json("POST", Self.network + "security-groups", body: ["security_group": fields])
@@ -100,7 +107,7 @@ struct BalancerSetup {
             "port_range_max": memberPort(form), "remote_ip_prefix": isUDP ? .null : subnet.at(["cidr"]),
         ]
         try api.json("POST", Self.network + "security-group-rules", body: ["security_group_rule": rule])
-        for port in ports { try setGroups(port.at(["security_groups"]).elements + [group.at(["id"])], of: port) }
+        for port in ports { try changeGroups(of: port) { $0 + [group.at(["id"])] } }
     }
 
     /// Null if no router leads from its subnet to an external network, or if its address is IPv6.
@@ -122,8 +129,21 @@ struct BalancerSetup {
         .string("Admits the load balancer \(balancer.at(["id"]).plain), and is deleted with it")
     }
 
-    private func setGroups(_ groups: [JSONValue], of port: JSONValue) throws {
-        try api.json("PUT", path("ports", port.at(["id"])), body: ["port": ["security_groups": .array(groups)]])
+    private func groupName(of balancer: JSONValue) -> String { "balancer-\(balancer.at(["id"]).plain.prefix(8))" }
+
+    /// The write is conditional, so that it cannot bring back a group that someone has just removed.
+    private func changeGroups(of port: JSONValue, attempts: Int = 5, _ change: ([JSONValue]) -> [JSONValue]) throws {
+        let location = path("ports", port.at(["id"]))
+        let current = try api.json("GET", location).at(["port"])
+        let groups = current.at(["security_groups"]).elements
+        guard change(groups) != groups else { return }
+        do {
+            try api.json(
+                "PUT", location, body: ["port": ["security_groups": .array(change(groups))]],
+                headers: [("If-Match", "revision_number=\(current.at(["revision_number"]).plain)")])
+        } catch let fault as Fault where fault.status == 412 && attempts > 1 {
+            try changeGroups(of: port, attempts: attempts - 1, change)
+        }
     }
 
     private func path(_ collection: String, _ id: JSONValue) -> String {
