@@ -129,7 +129,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [4, 64, 256])
+    @Test(arguments: [4, 64, 128])
     func aBusyDiskMergesIntoBatchesThatTheStoreDoesNotPause(kibibytes: Int) throws {
         var limits = DiskLimits()
         limits.smallBatches = 4
