@@ -110,10 +110,10 @@ class Process:
     def tail(self, lines=40):
         return "\n".join(self.log.read_text(errors="replace").splitlines()[-lines:])
 
-    def wait_for_log(self, text, seconds=10):
-        """A thread of its own writes the log, so a line may appear after the response that caused it."""
+    def wait_for_log(self, text, seconds=10, lines=40):
+        """A thread of its own writes the log, so a line may appear after its cause. `lines=0` searches all of it."""
         deadline = time.monotonic() + seconds
-        while text not in self.tail():
+        while text not in self.tail(lines):
             assert time.monotonic() < deadline, f"the log lacks {text!r}:\n{self.tail()}"
             time.sleep(0.02)
 

@@ -235,7 +235,7 @@ class OutageTests(OnPostgreSQL, unittest.TestCase):
         eventually(lambda: self.ask_store(token) == 200, "the token is good")
         self.assertIsInstance(self.store.token(), str)
         eventually(lambda: ringfort_json("status", "--data", self.store.data)["cloud"]["ready"], "the cloud is ready")
-        self.assertIn("have started", self.store.tail(100))
+        self.store.wait_for_log("have started", lines=100)
 
     def test_a_failed_start_closes_its_connections(self):
         def sql(statement):
@@ -245,7 +245,7 @@ class OutageTests(OnPostgreSQL, unittest.TestCase):
         self.store.stop()
         sql(f"ALTER DATABASE {database} CONNECTION LIMIT 6")
         self.store.start()
-        self.assertIn("too many connections", self.store.tail(100))
+        self.store.wait_for_log("too many connections", lines=100)
         count = f"SELECT count(*) FROM pg_stat_activity WHERE datname = '{database}' AND backend_start < "
         count += f"'{sql('SELECT now()')}'"
         eventually(lambda: sql(count) == "0", "the connections of the first attempt are closed")

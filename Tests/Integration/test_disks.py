@@ -119,7 +119,7 @@ class ClusterTests(DiskTestCase):
         two.stop()
         self.disk.rename(self.away)
         two.start()
-        self.assertIn("is its disk mounted?", two.log.read_text())
+        two.wait_for_log("is its disk mounted?", lines=0)
         self.settle()
         # A disk that lacks nothing would have caught up before anybody looks, also while nothing may be moved.
         self.write(b"new")
@@ -129,7 +129,7 @@ class ClusterTests(DiskTestCase):
         self.away.rename(self.disk)
         two.start()
         self.assertIsNone(self.behind())
-        self.assertIn("has been in its place", two.log.read_text())
+        two.wait_for_log("has been in its place", lines=0)
         # As the log says, for who needs what is on it.
         two.stop()
         (self.disk / "generation").unlink()

@@ -206,7 +206,7 @@ class DirectoryTests(unittest.TestCase):
         shutil.copy(facts[1], facts[0])
         stores[0].start()
         name = facts[0].parent.name
-        self.assertIn(f"device {name}", stores[0].log.read_text())
+        stores[0].wait_for_log(f"device {name}", lines=0)
         status = ringfort_json("status", "--data", stores[0].data)
         self.assertNotIn(name, [device["name"] for device in status["devices"]])
         self.assertIn(f"/{name} ", " ".join(status["warnings"]))

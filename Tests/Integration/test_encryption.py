@@ -187,7 +187,7 @@ class RefusalTests(unittest.TestCase):
             heard = false.communicate()[0].decode(errors="replace")
         self.assertIn("alert", heard)
         self.assertNotIn("RFW1", heard)
-        self.assertIn("certificate verify failed", self.cluster.proxy.log.read_text())
+        self.cluster.proxy.wait_for_log("certificate verify failed", lines=0)
 
     def test_processes_are_restarted_with_it_one_by_one(self):
         """Those that have it not yet are let in by none that has it, and encrypt with it when they call."""

@@ -256,7 +256,7 @@ class UpgradeTests(JoinTestCase):
         second.kill()
         self.assertFalse(self.create("https://login.example"))
         self.assertLess(self.users_format(), 6)
-        self.assertIn("nodes=two", self.nodes[0].log.read_text())
+        self.nodes[0].wait_for_log("nodes=two", lines=0)
         second.again("up")
         eventually(lambda: self.create("https://login.example"), "the first provider is accepted")
         self.assertEqual(self.users_format(), 6)

@@ -273,7 +273,7 @@ class RoleTests(JoinTestCase):
         disk.rename(away)
         disk.write_text("no folder")
         storage.again("up")
-        self.assertIn("continuing without it", storage.log.read_text())
+        storage.wait_for_log("continuing without it", lines=0)
         self.assertNotIn("stopped", self.workers(storage).values())
         status = self.nodes[0].status()
         self.assertEqual(len(status["devices"]), 5)

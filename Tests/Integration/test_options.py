@@ -190,7 +190,8 @@ class StartTests(unittest.TestCase):
         # A removed disk that the service's environment still lists does not keep the node from starting.
         store.prefix.append(f"RINGFORT_DEVICE={self.scratch / 'other'}")
         (store.data / "devices/sde").mkdir()
-        self.assertRegex(store.start().tail(), r"is not used.*devices/sde")
+        store.start().wait_for_log("is not used")
+        self.assertRegex(store.tail(), r"is not used.*devices/sde")
 
     @unittest.skipUnless(has_ipv6(), "no IPv6 loopback address")
     def test_ipv6_addresses_have_brackets(self):

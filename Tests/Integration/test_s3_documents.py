@@ -277,4 +277,4 @@ class StoredDocumentTests(unittest.TestCase):
         ringfort("user", "add", "--data", store.data, "b:bob", "--key", "k", "--role", ".admin")
         self.assertEqual(store.client("b:bob", "k")("PUT", "/c").status, 405)
         for reported in ("is repeated", "true or false", "logs/", "read-only.accounts"):
-            self.assertIn(reported, store.log.read_text())
+            store.wait_for_log(reported, lines=0)
