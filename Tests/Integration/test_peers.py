@@ -177,8 +177,10 @@ class PeerTests(unittest.TestCase):
 
     @full_only
     def test_a_missing_volume_does_not_hide_the_only_replica(self) -> None:
-        a, b, _ = self.form()
-        ringfort("policy", "add", "single", "--replicas", 1, "--data", b.data)
+        a, *_ = nodes = self.nodes[:3]
+        for node in nodes:
+            node.begin("--replicas=1")
+        self.assert_one_cluster(*nodes)
         a.wipe()
         a.begin()
         a.says("the only replica")
