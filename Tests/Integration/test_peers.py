@@ -11,7 +11,6 @@ import unittest
 
 import botocore.exceptions
 import isolation
-from mode import full_only
 from peers import ADMIN_SECRET, OBJECTS, PEER_SECRET, connect, cover, eventually, has_objects, write_objects
 from ringfort import BINARY, Process, ringfort, ringfort_json
 
@@ -175,7 +174,6 @@ class PeerTests(unittest.TestCase):
         c.kill()
         eventually(lambda: has_objects(connect(a.address)))
 
-    @full_only
     def test_a_missing_volume_does_not_hide_the_only_replica(self) -> None:
         a, *_ = nodes = self.nodes[:3]
         for node in nodes:
@@ -186,7 +184,6 @@ class PeerTests(unittest.TestCase):
         a.says("the only replica")
         self.assertIsNone(a.cluster())
 
-    @full_only
     def test_an_empty_majority_waits_for_the_operator(self) -> None:
         a, b, c = self.form()
         a.wipe()
