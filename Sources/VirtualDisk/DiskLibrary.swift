@@ -117,7 +117,7 @@ package struct DiskLibrary: Sendable {
     ///
     /// - Parameter goesOn: asked between steps; false ends the pass early.
     package func collectGarbage(goesOn: () -> Bool) throws {
-        try Collector(catalog: catalog.essential).collect(goesOn: goesOn)
+        try Collector(catalog: catalog.essential, isPeriodic: true).collect(goesOn: goesOn)
     }
 
     /// Counts all objects of all disks and snapshots, garbage included, by listing them.

@@ -1,4 +1,6 @@
+import Dispatch
 import NIOCore
+import Synchronization
 import Testing
 
 @testable import VirtualDisk
@@ -43,6 +45,23 @@ import Testing
         // A full store cannot record all deletions, so the collector has to finish them.
         if isFull { for _ in 0..<2 { try library.collectGarbage { true } } }
         #expect(base.names == [])
+    }
+
+    @Test func thePeriodicCollectorDeletesALiveDisksGarbageOneObjectAtATime() throws {
+        store.handlesDelete = { _, then in then(.success(())) }
+        for round in 1...4 { try write(.pattern(round, count: 100_000), at: 0) }
+        let pending = Atomic(0)
+        let before = base.names.count
+        store.handlesDelete = { [base] name, then in
+            let others = pending.add(1, ordering: .relaxed).oldValue
+            #expect(others == 0)
+            DispatchQueue.global().asyncAfter(deadline: .now() + .milliseconds(1)) {
+                pending.subtract(1, ordering: .relaxed)
+                base.delete(name, then: then)
+            }
+        }
+        try library.collectGarbage { true }
+        #expect(base.names.count < before - 10)
     }
 
     @Test(arguments: [0, 100])

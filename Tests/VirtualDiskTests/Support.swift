@@ -47,6 +47,8 @@ final class FaultyStore: DiskStore, @unchecked Sendable {
     var delayed: [() -> Void] = []
     /// So many further reads find no object.
     var hidesObjects = 0
+    /// While set, this handles deletes instead of the store.
+    var handlesDelete: ((String, @escaping DiskCompletion<Void>) -> Void)?
     private(set) var writeCount = 0
     private(set) var bytesRead = 0
 
@@ -82,6 +84,7 @@ final class FaultyStore: DiskStore, @unchecked Sendable {
     }
 
     func delete(_ name: String, then: @escaping DiskCompletion<Void>) {
+        if let handlesDelete { return handlesDelete(name, then) }
         run(then) { [self] in base.delete(name, then: then) }
     }
 

@@ -1,6 +1,8 @@
 /// Deletes the objects that no disk, snapshot or clone needs. Every step is safe to interrupt, repeat or run twice at once.
 struct Collector {
     let catalog: Catalog
+    /// Set for the pass over all disks, which nobody waits for.
+    var isPeriodic = false
 
     private var store: any DiskStore { catalog.store }
 
@@ -108,10 +110,13 @@ struct Collector {
 
     private func sweep(_ record: DiskRecord, keeping inUse: Set<LogPosition>, goesOn: () -> Bool) throws -> Bool {
         let retention = Retention(record, batchesInUse: inUse)
+        // A live disk's owner may be deleting the same objects, at a pace that spares its client. It leaves those of a
+        // rewind window to the collector.
+        let width = isPeriodic && !record.isDeleted && record.history == nil ? 1 : requestWindow
         var isComplete = true
         try store.forEachPage(prefix: record.key.directory) { page in
             let unused = page.filter { !retention.keeps($0) }
-            try store.delete(unused.map(\.name))
+            try store.delete(unused.map(\.name), width: width)
             isComplete = goesOn()
             return isComplete
         }

@@ -59,9 +59,12 @@ extension DiskStore {
         }
     }
 
-    package func delete(_ names: [String]) throws {
-        for start in stride(from: 0, to: names.count, by: requestWindow) {
-            let _: [Void] = try waitForAll(names[start...].prefix(requestWindow)) { delete($0, then: $1) }
+    package func delete(_ names: [String]) throws { try delete(names, width: requestWindow) }
+
+    /// Deletes so many objects at a time.
+    func delete(_ names: [String], width: Int) throws {
+        for start in stride(from: 0, to: names.count, by: width) {
+            let _: [Void] = try waitForAll(names[start...].prefix(width)) { delete($0, then: $1) }
         }
     }
 }
