@@ -25,6 +25,13 @@ extension ClusterMap {
             ? members : nodes.filter { $0.cloudDatabase != nil }
     }
 
+    /// The voters, and two further nodes if there are that many, so that a host can tell the loss of two control nodes
+    /// from being cut off itself.
+    package var cloudObservers: [MapNode] {
+        let (voters, further) = (cloudVoters, controlCandidates.prefix(2))
+        return voters == controlMembers && isUpgraded && further.count == 2 ? voters + further : voters
+    }
+
     /// The clients in the order in which they take a free place: first those in a zone without a member.
     package var controlCandidates: [MapNode] {
         let (members, clients) = (controlMembers, nodes.filter { $0.controlRole == .client && !$0.isInMaintenance })
@@ -43,7 +50,7 @@ extension ClusterMap {
         }
     }
 
-    private static func zoneCount(_ nodes: [MapNode]) -> Int { Set(nodes.map { [$0.region, $0.zone] }).count }
+    package static func zoneCount(_ nodes: [MapNode]) -> Int { Set(nodes.map { [$0.region, $0.zone] }).count }
 
     mutating func moveControlRole(from: String, to: String) throws(MapRefusal) {
         try requireUpgrade(for: "moving a control node's role")
@@ -56,9 +63,6 @@ extension ClusterMap {
         }
         guard !nodes[new].isInMaintenance else { throw MapRefusal("\(nodes[new].name) is in maintenance") }
         (nodes[old].controlRole, nodes[new].controlRole) = (.client, .member)
-        guard Self.zoneCount(controlMembers) >= Self.zoneCount(members) else {
-            throw MapRefusal("the control nodes would be in fewer zones than now")
-        }
     }
 
     /// A member stays one until it leaves. The first node that joins takes the one with the cloud's rows along.

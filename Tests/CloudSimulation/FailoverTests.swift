@@ -104,6 +104,24 @@ final class FailoverTests {
         #expect(try migrationCount() == 0)
     }
 
+    @Test func furtherNodesTellTheLossOfTwoVotersFromACut() throws {
+        cloud.close()
+        tenant = try Tenant(seed: 1, nodes: ["a", "b", "c", "d", "e"])
+        cloud.maxVoters = 3
+        let id = try launch(on: "e")
+        let (host, voter) = (ModelCluster(cloud: cloud, node: "e"), ModelCluster(cloud: cloud, node: "a"))
+        // One voter's broken link is not enough.
+        #expect(voter.confirmed(silent: ["e"], by: "a").isEmpty)
+        try node("e").suffer(.cutOff)
+        pass(28)
+        #expect(try host.isCutOff() && server(id).host != "e")
+        try node("e").recover()
+        for name in ["a", "b"] { try node(name).suffer(.powerOff) }
+        #expect(!host.isCutOff())
+        try node("d").suffer(.powerOff)
+        #expect(host.isCutOff())
+    }
+
     @Test func withoutAMajorityNothingMoves() throws {
         _ = try ["a", "b"].map { try launch(on: $0) }
         for name in ["a", "b"] { try node(name).suffer(.powerOff) }

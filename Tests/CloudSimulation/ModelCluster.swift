@@ -7,11 +7,17 @@ struct ModelCluster: ClusterView {
     unowned let cloud: SimulatedCloud
     let node: String
 
-    var voters: [String] { cloud.nodes.prefix(5).map(\.name) }
+    var voters: [String] { Array(observers.prefix(cloud.maxVoters)) }
+    var observers: [String] { cloud.nodes.prefix(5).map(\.name) }
     var restartsServers: Bool { cloud.restartsServers }
     var balancesServers: Bool { cloud.balancesServers }
     var usesCommonCPU: Bool { true }
     var nodesInMaintenance: Set<String> { cloud.nodesInMaintenance }
+
+    func silentNodes(among nodes: [String], probedBy others: [String]) -> [Set<String>] {
+        let silent = silentNodes(among: others)
+        return others.filter { !silent.contains($0) }.map { Self(cloud: cloud, node: $0).silentNodes(among: nodes) }
+    }
 
     func vacantNodes(among nodes: [String]) -> Set<String> { [] }
 

@@ -43,6 +43,8 @@ final class SimulatedCloud: @unchecked Sendable {
     var databases: SimulatedDatabases?
     /// What the cluster map would say.
     var restartsServers = true
+    /// Three with control nodes, and five on the operator's own database.
+    var maxVoters = 5
     var balancesServers = false
     var freeShare = 1.0
     var nodesInMaintenance: Set<String> = []

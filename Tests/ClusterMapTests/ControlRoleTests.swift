@@ -31,7 +31,7 @@ struct ControlRoleTests {
         #expect(map.nodes.map(\.controlRole) == [nil, .member, .member, .member])
     }
 
-    @Test mutating func rolesMoveToMoreZonesAndNeverToFewer() throws {
+    @Test mutating func rolesMoveToMoreZones() throws {
         for id in Self.ids.prefix(3) { try apply(.setControlPlane(node: id, joins: true)) }
         for id in Self.ids { try apply(.describeNode(id: id, wireVersion: 11, classes: [:])) }
         for (index, zone) in [1, 1, 3, 2].enumerated() { map.nodes[index].zone = zone }
@@ -41,8 +41,8 @@ struct ControlRoleTests {
         // A node that was down when its role moved still has its database in the map.
         for index in map.nodes.indices { map.nodes[index].cloudDatabase = .sqlite }
         #expect(map.cloudVoters == map.controlMembers)
-        let back = try? map.applying(.moveControlRole(from: Self.ids[2], to: Self.ids[1]), id: "other", now: 1_000_002)
-        #expect(back == nil)
+        // A fourth observer would only make their majority harder to reach.
+        #expect(map.cloudObservers == map.cloudVoters)
     }
 
     @Test mutating func onlyOneMemberIsInMaintenanceAtATime() throws {

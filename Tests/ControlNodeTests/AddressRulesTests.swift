@@ -28,6 +28,10 @@ struct AddressRulesTests {
         #expect(obstacles(report(reaching: []), [:], candidates: 1) == [nil, nil, nil])
     }
 
+    @Test func aLoneNodeLeavesItToAnotherCloud() {
+        #expect(obstacles(report(reaching: [], holders: ["b"]), [:], candidates: 1, hearsVRRP: true)[0] == .otherCloud)
+    }
+
     @Test func itGoesToTheNodeThatServesAndReachesMost() {
         let (partial, whole) = (report(reaching: ["c"]), report(reaching: ["a", "b"]))
         #expect(obstacles(partial, ["c": whole]) == [.starting, nil, .betterNode])

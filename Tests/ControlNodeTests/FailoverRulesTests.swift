@@ -83,6 +83,36 @@ struct FailoverRulesTests {
         #expect([choice(at: 1), choice(at: 60)] == [nil, nil])
     }
 
+    @Test mutating func aLastPrimaryThatCannotStartIsReplaced() {
+        losePrimary()
+        write(DatabaseKeys.Name.member("a"), #"{"state": "start failed"}"#)
+        #expect([choice(at: 1), choice(at: 30), choice(at: 31)] == [nil, nil, "c"])
+    }
+
+    @Test(arguments: [true, false]) mutating func anUpgradeEndsWhenANodeHangs(isPrimary: Bool) {
+        write(DatabaseKeys.Name.upgrade, #"{"version": 17, "node": "a", "stage": "preparing"}"#)
+        let end = (0...100).first { second in
+            if !isPrimary { write(DatabaseKeys.Name.upgradeHeartbeat, "") }
+            rules.note(keys, now: start + .seconds(second))
+            return rules.upgradeProblem(now: start + .seconds(second)) != nil
+        }
+        #expect(end == (isPrimary ? 31 : 61))
+        for name in ["b", "c"] { write(DatabaseKeys.Name.member(name), #"{"state": "stopped"}"#) }
+        write(DatabaseKeys.Name.upgradeHeartbeat, "")
+        rules.note(keys, now: start + .seconds(1000))
+        #expect(rules.upgradeProblem(now: start + .seconds(1000)) == nil)
+    }
+
+    @Test(arguments: [true, false]) mutating func aPrimaryWithoutStandbyStepsDownOnlyIfBothRun(bothRun: Bool) {
+        if !bothRun { write(DatabaseKeys.Name.member("c"), nil) }
+        var stepDown = StepDown()
+        let active = (0...70).filter { second in
+            stepDown.note(keys, others: ["b", "c"], isPrimaryWithoutStandby: true, now: start + .seconds(second))
+            return stepDown.isActive
+        }
+        #expect(active == (bothRun ? Array(20..<65) : []))
+    }
+
     @Test mutating func aPrimaryStopsBeforeItsKeyExpires() {
         var lease = PrimaryLease()
         lease.note(keys, own: "a", now: start)

@@ -1,6 +1,7 @@
 """Three control nodes and simulated hypervisors beyond them, and `ringfort control`."""
 
 import json
+import socket
 import time
 
 import isolation
@@ -20,7 +21,7 @@ class ControlTests(ControlTestCase):
     def test_hypervisors_need_no_database_and_the_operator_steers(self):
         for name in ("two", "three"):
             self.add(name)
-        four, five = self.add("four"), self.add("five")
+        four, five = self.add("four"), self.add("five", "--zone", 1)
         api = self.api(four)
         self.assertEqual((database_url(four), database_url(five)), (None, None))
         refused = ringfort("identity", "rotate-keys", "--data", four.data, check=False)
@@ -59,9 +60,13 @@ class ControlTests(ControlTestCase):
             ("switch", "four"): "four is not a control node",
             ("promote", "two", "--force"): "one is the primary",
             ("move", "four", "five"): "only one of three control nodes",
+            ("move", "two", "five"): "in fewer zones",
             ("move", "two", "six"): "there is no node six",
         }.items():
             self.assertIn(reason, ringfort("control", *words, "--data", four.data, check=False).stderr)
+        with socket.create_server(("127.0.0.1", 6232)):
+            refused = ringfort("control", "move", "two", "four", "--data", four.data, check=False)
+        self.assertIn("port 6232 of four is in use", refused.stderr)
         self.assertIn("already runs on the newest", ringfort("control", "upgrade", "--data", four.data).stderr)
         self.assertEqual(self.roles("switch", "three")["three"], "primary")
         self.assertEqual(set(self.roles("move", "three", "four")), {"one", "two", "four"})

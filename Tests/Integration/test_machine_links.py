@@ -28,6 +28,13 @@ class LinkTests(SickCloudTestCase):
             for machine, _ in rules:
                 machine.run("nft", "delete table ip fault")
 
+    def test_a_firewall_closes_the_port_of_the_primary(self):
+        machine = self.primary()
+        with self.clients(), self.dropping((machine, "iif != lo tcp dport 6204")):
+            self.doctor_says(self.others(machine)[0], "control-plane-degraded")
+            self.serves()
+            self.assertIsNot(self.primary(), machine)
+
     def test_two_machines_do_not_reach_each_other(self):
         for is_one_way in (False, True):
             first = self.primary()
@@ -71,6 +78,14 @@ class GuestTests(SickCloudTestCase):
     def setUpClass(cls):
         super().setUpClass()
         cls.guest = cls.cloud.launch("web", cls.cloud.machines[0])
+
+    def test_a_firewall_drops_the_tunnels(self):
+        # On the switch, because the userspace datapath takes the packets before a machine's own firewall does.
+        run("nft", "table bridge fault { chain forward { type filter hook forward priority 0; udp dport 6081 drop; }; }")
+        try:
+            self.doctor_says(self.primary(), "tunnel-down")
+        finally:
+            run("nft", "delete table bridge fault")
 
     def test_the_external_cable_is_pulled(self):
         for machine in self.cloud.machines:

@@ -51,9 +51,34 @@ class LossTests(SickCloudTestCase):
         with self.assertRaisesRegex(AssertionError, "nothing was changed. Changes that .* has not received are lost"):
             stale.control("promote", stale.name)
         stale.control("promote", stale.name, "--force")
+        earlier = primary.data / "control/postgresql/abandoned/earlier"
+        earlier.mkdir(parents=True)
         with self.clients():
             primary.power_on()
-        self.assertTrue((primary.data / "control/postgresql/abandoned/PG_VERSION").exists())
+        self.assertTrue(earlier.exists() and (primary.data / "control/postgresql/abandoned-2/PG_VERSION").exists())
+
+    def test_all_are_off_and_two_return_while_the_first_has_lost_its_data_directory(self):
+        first, *others = self.cloud.machines
+        with APIWriter(self.cloud) as api, S3Writer(self.cloud) as s3:
+            for machine in self.cloud.machines:
+                machine.power_off()
+        first.data.rename(first.disk / "unmounted")
+        try:
+            first.power_on()
+            wait_until(lambda: self.cloud.holders_of_virtual_ip() == [first], "it has founded another cloud")
+            for machine in others:
+                machine.power_on()
+            self.doctor_says(first, "virtual-ip-taken")
+            wait_until(lambda: first not in self.cloud.holders_of_virtual_ip(), "it gives the address up", 15)
+            with APIWriter(self.cloud):
+                self.assertEqual(len(self.cloud.holders_of_virtual_ip()), 1)
+            self.doctor_says(others[0], "control-plane-degraded")
+            self.assertEqual((api.lost(), s3.lost()), ([], []))
+        finally:
+            first.power_off()
+            shutil.rmtree(first.data)
+            (first.disk / "unmounted").rename(first.data)
+            first.power_on()
 
     def test_the_first_machine_boots_without_its_data_directory(self):
         machine = self.cloud.machines[0]

@@ -83,15 +83,33 @@ class RoleTests(unittest.TestCase):
 
     def test_4_its_guests_restart_elsewhere_when_it_is_lost(self):
         host = self.cloud.machines[-1]
+        # From five nodes on, two more confirm the votes of the control nodes.
+        self.cloud.add_machine(is_witness=True)
+        self.cloud.grow(5)
         self.guest.move_to(host)
+        self.check_that_the_guest_outlasts_two_control_nodes(host)
         host.power_off()
         self.guest.wait_until_active(away_from=host)
         self.guest.shell("true")
         host.power_on()
         self.cloud.wait_until_healthy()
 
+    def check_that_the_guest_outlasts_two_control_nodes(self, host):
+        lost = self.cloud.machines[1:3]
+        for machine in lost:
+            machine.power_off()
+        try:
+            wait_until(lambda: "control-unavailable" in host.problems(), "doctor reports it", 120, 2)
+            time.sleep(20)
+            self.guest.shell("true")
+        finally:
+            for machine in lost:
+                machine.power_on()
+        self.assertNotIn("taking a guest off the network", (host.folder / "log").read_text())
+        self.cloud.wait_until_healthy()
+
     def test_5_it_takes_the_place_of_a_control_node_that_is_down(self):
-        cloud, (first, second, witness, host) = self.cloud, self.cloud.machines
+        cloud, (first, second, witness, host, _) = self.cloud, self.cloud.machines
         witness.power_off()
         cloud.retry(cloud, "GET", "/compute/v2.1/servers")
         first.control("move", witness.name, host.name)

@@ -168,6 +168,11 @@ class ProxyTests(Balancing, HostTestCase):
         for process in processes_of(balancer):
             os.kill(process, signal.SIGKILL)
         eventually(self.get, "HAProxy has been restarted")
+        hung = set(processes_of(balancer))
+        for process in hung:
+            os.kill(process, signal.SIGSTOP)
+        eventually(lambda: not hung & set(processes_of(balancer)), "the hung HAProxy has been ended", 90)
+        eventually(self.get, "HAProxy has been restarted again")
 
     def test_a_refused_configuration_leaves_the_last_one_serving(self):
         balancer = self.balance(listener_of(pool_of(self.first)))

@@ -71,6 +71,11 @@ struct SetupPlanTests {
         return plan
     }
 
+    @Test func aMachineWithAnIPv6AddressListensThere() throws {
+        let variables = try plan(["advertise": "fd00::1"], answers: ["", ""], hasPackage: false).file.variables
+        #expect(variables["RINGFORT_LISTEN"] == "::")
+    }
+
     @Test func aNewMachineIsAskedThreeQuestionsOnce() throws {
         let first = try plan(answers: ["", "", "10.0.0.5-10.0.0.9"])
         let expected = [

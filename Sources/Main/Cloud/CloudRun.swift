@@ -136,7 +136,8 @@ final class CloudRun: Sendable {
         -> CloudStart.Opened
     {
         do {
-            let (tasks, checks) = (try agent.chores.start(logger: logger), [agent.healthCheck])
+            let checks = [agent.healthCheck, agent.host.proxy.cloudStores.healthCheck(of: agent.host.member.map.nodeID)]
+            let tasks = try agent.chores.start(logger: logger)
             health.watch(tasks)
             try health.add(checks)
             return CloudStart.Opened(agentOnly: agent, tasks: tasks, healthChecks: checks)
@@ -186,9 +187,7 @@ final class CloudRun: Sendable {
             func isWaiting() -> Bool {
                 start.withLock { $0 }.map { $0.opened.map { $0.agentOnly?.host.hasAgent == false } ?? true } ?? false
             }
-            guard isWaiting(), cluster.canDeclareHostsLost,
-                cluster.isMajority(cluster.silentNodes(among: cluster.voters).count), isWaiting()
-            else { return }
+            guard isWaiting(), cluster.canDeclareHostsLost, cluster.isCutOff(), isWaiting() else { return }
             try HostCommand.hostSwitch(of: member.directory).takeGuestLinksDown()
         }
     }

@@ -24,7 +24,9 @@ enum ControlCalls {
     /// The major versions of PostgreSQL on a node that can be a control node.
     private static let versions = NodeCall<Nothing, [Int]>("control.versions")
 
-    static func serve(on member: Member, supervisor current: @escaping @Sendable () -> ControlSupervisor?) {
+    static func serve(
+        on member: Member, files: ControlDirectory, supervisor current: @escaping @Sendable () -> ControlSupervisor?
+    ) {
         @Sendable func supervisor() throws -> ControlSupervisor {
             guard let supervisor = current() else { throw Fault.ending }
             return supervisor
@@ -42,6 +44,7 @@ enum ControlCalls {
         }
         calls.serve(versions) { _ in
             do { try ControlSupervisor.checkRequirements() } catch { throw Fault.conflict("\(error)") }
+            guard !files.isNearlyFull else { throw Fault.conflict("the disk of its data directory is full") }
             return ControlSupervisor.installedVersions
         }
         calls.serve(upgrade) { _ in
@@ -60,24 +63,20 @@ enum ControlCalls {
         }
     }
 
-    /// Moves a role to a zone that has no control node, whenever all three have worked for a minute. The primary does it.
+    /// Moves roles to zones that have no control node. The primary does it.
     static func spreading(_ member: Member, _ supervisor: ControlSupervisor, _ logger: Logger) -> Chore {
-        let quietRuns = Mutex(0)
+        let rules = Mutex(ZoneSpreading())
         return Chore("control-zones", everySeconds: 10) { _ in
             let report = supervisor.report
-            let runs = quietRuns.withLock { runs in
-                runs = report.isComplete ? runs + 1 : 0
-                return runs
-            }
-            guard runs > 6, let map = member.map.map, map.isUpgraded, let own = map.node(member.map.nodeID),
+            guard let map = member.map.map, map.isUpgraded, let own = map.node(member.map.nodeID),
                 report.primary?.name == own.name, !map.controlMembers.contains(where: \.isInMaintenance)
             else { return }
-            quietRuns.withLock { $0 = 0 }
-            for (from, to) in map.spreadingMoves.filter({ $0.from != own }).prefix(10) {
-                guard (try? moveRole(Move(from: from.name, to: to.name), member, report)) != nil else { continue }
-                return logger.notice(
-                    "Moving a control node's role to another zone",
-                    metadata: ["from": "\(from.name)", "to": "\(to.name)"])
+            let possible = map.spreadingMoves.filter { $0.from != own }.map { ($0.from.name, $0.to.name) }
+            rules.withLock { rules in
+                rules.advance(report, possible: possible, now: .now) { from, to in
+                    try moveRole(Move(from: from, to: to), member, report)
+                    logger.notice("Moving a control node's role", metadata: ["from": "\(from)", "to": "\(to)"])
+                }
             }
         }
     }
@@ -92,7 +91,7 @@ enum ControlCalls {
         let (from, to) = (try node(move.from), try node(move.to))
         let staying = report.members.filter { $0.name != from.name }
         guard staying.contains(where: { $0.role == .primary }), !report.isUpgrading,
-            !staying.contains(where: { [.down, .waiting].contains($0.role) })
+            staying.allSatisfy(\.isCurrent)
         else { throw Fault.conflict("the other two control nodes must be up, and one of them the primary") }
         if to.controlRole == .client, let version = report.postgresql {
             let installed: [Int]
@@ -101,6 +100,18 @@ enum ControlCalls {
             }
             guard installed.contains(version) else {
                 throw Fault.conflict("\(to.name) does not have the package postgresql-\(version)")
+            }
+            for port in (1...ControlMember.portCount).map({ to.storagePort + $0 }) {
+                let probe = PortProbe(to.host, port: port, seconds: 2)
+                guard probe != .refused else { continue }
+                throw Fault.conflict("port \(port) of \(to.name) is \(probe == .silent ? "blocked" : "in use")")
+            }
+            // Three that work in fewer zones are better than two.
+            let members = member.map.map?.controlMembers ?? []
+            if report.isComplete,
+                ClusterMap.zoneCount(members.filter { $0 != from } + [to]) < ClusterMap.zoneCount(members)
+            {
+                throw Fault.conflict("the control nodes would be in fewer zones than now")
             }
         }
         do { _ = try MapChanger(member.map).change(.moveControlRole(from: from.id, to: to.id)) } catch {

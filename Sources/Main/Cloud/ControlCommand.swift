@@ -165,10 +165,10 @@ struct ControlCommand: ParsableCommand {
             guard map.nodes.first(where: { $0.name == name })?.isInMaintenance != true else {
                 throw CommandError("\(name) is in maintenance")
             }
-            let before = try report().members.count { ![.down, .waiting].contains($0.role) }
+            let before = try report().members.count(where: \.isCurrent)
             _ = try ask(ControlCalls.switchPrimary, name)
             return try wait(for: "\(name) to become the primary", seconds: 120) { report in
-                report.primary?.name == name && report.members.count { ![.down, .waiting].contains($0.role) } >= before
+                report.primary?.name == name && report.members.count(where: \.isCurrent) >= before
             }
         }
 

@@ -59,7 +59,8 @@ final class ControlPlaneAssembly: Sendable {
             ? isEstablished && member.map.map?.node(file.node)?.controlRole != nil
             : isEstablished || others.map(\.cloudDatabase) == [.sqlite]
         state = Mutex(State(isInUse: file.usesControlPlane || joins))
-        ControlCalls.serve(on: member) { [weak self] in self?.state.withLock { $0.supervisor } }
+        MapClusterView(member: member).serveProbes()
+        ControlCalls.serve(on: member, files: files) { [weak self] in self?.state.withLock { $0.supervisor } }
         // A service's store has to keep serving; `doctor` then names the packages.
         guard joins, !file.usesControlPlane, CommandEnvironment.isTyped(anyOf: CloudOptions.self) else { return }
         do { try checkRequirements() } catch {

@@ -17,8 +17,10 @@ struct MapClusterView: ClusterView {
 
     private static let maxVoters = 5
     private static let (requestTimeout, connectTimeout) = (TimeAmount.milliseconds(1500), TimeAmount.seconds(1))
+    private static let probe = NodeCall<[String], [String]>("node.probe", timeout: .milliseconds(3500))
 
     var voters: [String] { (service.map?.cloudVoters ?? []).prefix(Self.maxVoters).map(\.id) }
+    var observers: [String] { (service.map?.cloudObservers ?? []).prefix(Self.maxVoters).map(\.id) }
 
     var restartsServers: Bool { proxy?.cloudRestartsServers ?? false }
     var balancesServers: Bool { proxy?.cloudBalancesServers ?? false }
@@ -35,7 +37,14 @@ struct MapClusterView: ClusterView {
         return Set(probes.filter { (try? $0.1.wait()) == true }.map(\.0))
     }
 
-    /// Every export keeps a connection to each voter.
+    func silentNodes(among nodes: [String], probedBy others: [String]) -> [Set<String>] {
+        ask(others, Self.probe, nodes).map { Set($0) }
+    }
+
+    /// Lets voters have this node probe others.
+    func serveProbes() { member.calls.own.serve(Self.probe) { silentNodes(among: $0).sorted() } }
+
+    /// While its node is stopped, every export keeps a connection to each voter.
     func vacantNodes(among nodes: [String]) -> Set<String> {
         let (all, connected) = (service.map?.nodes ?? [], member.peerAddresses)
         let addresses = Dictionary(all.map { ($0.id, MachineAddresses.resolve($0.host)?.description) }) { $1 }
@@ -53,15 +62,17 @@ struct MapClusterView: ClusterView {
 
     /// Those of some addresses that these nodes report as their machines'.
     private func claimed(among addresses: Set<String>, by nodes: [String]) -> Set<String> {
-        let call = NodeCalls.ownAddresses
+        Set(ask(nodes, NodeCalls.ownAddresses, addresses.sorted()).joined())
+    }
+
+    /// Asks the nodes at once, and returns the responses that arrive.
+    private func ask(_ nodes: [String], _ call: NodeCall<[String], [String]>, _ request: [String]) -> [[String]] {
         let responses = nodes.map { node in
             let response = service.group.next().makePromise(of: CallResponse?.self)
-            member.calls.send(call.message(addresses.sorted()), to: node, timeout: call.timeout) {
-                response.succeed($0)
-            }
+            member.calls.send(call.message(request), to: node, timeout: call.timeout) { response.succeed($0) }
             return response.futureResult
         }
-        return Set(responses.flatMap { response in (try? response.wait().map(call.read)) ?? [] })
+        return responses.compactMap { try? $0.wait().map(call.read) }
     }
 
     /// A frozen machine may still accept connections, so only a response or a refusal counts.

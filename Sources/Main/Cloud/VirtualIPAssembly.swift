@@ -114,7 +114,7 @@ final class VirtualIPAssembly: Sendable {
         let (report, others) = exchangeReports(with: peers, holds: holds)
         let obstacle = state.rules.obstacle(
             for: own.id, report, others: others, candidates: candidates.count,
-            hearsVRRP: state.keepalived.hasHeardOthers(),
+            hearsVRRP: state.keepalived.hasHeardOthers(claiming: address),
             now: .now)
         let isComplete = others.count == report.reached.count
         reports.withLock {
@@ -163,6 +163,12 @@ final class VirtualIPAssembly: Sendable {
         _ obstacle: AddressRules.Obstacle?, _ isComplete: Bool
     ) -> [Finding] {
         func names(_ ids: Set<String>) -> String { Finding.list(nodes.filter { ids.contains($0.id) }.map(\.name)) }
+        guard obstacle != .otherCloud else {
+            let fix =
+                "If this machine was one of its nodes, it has started without its data directory: stop it, and mount "
+                + "that or join again. Otherwise change the setting cloud.virtual-ip."
+            return [.problem("virtual-ip-taken", "Another cloud has the virtual IP \(address).", fix: fix)]
+        }
         var findings: [Finding] = []
         let holders = AddressRules.holders(report, others: others)
         if holders.count > 1 || holders.isEmpty && isComplete {

@@ -137,7 +137,8 @@ package struct SetupPlan {
         }
         guard !isChosen("listen") else { return }
         let isShared = try Self.confirm("Serve other machines too, over HTTPS?", default: true, ask)
-        set("listen", isShared ? "0.0.0.0" : "127.0.0.1")
+        let everywhere = self["advertise"]?.contains(":") == true ? "::" : "0.0.0.0"
+        set("listen", isShared ? everywhere : "127.0.0.1")
         if isShared, !isChosen("tls"), !isChosen("tls-cert") { set("tls", "true") }
     }
 

@@ -23,13 +23,17 @@ package struct AddressRules: Sendable {
         case betterNode
         /// Both have had the address, so they do not hear each other's VRRP.
         case rival
+        /// It is alone in its cloud, and a machine outside it announces the address.
+        case otherCloud
     }
 
     private static let startTime = Duration.seconds(3)
     /// Longer than reports differ after one event.
     private static let gracePeriod = Duration.seconds(5)
+    /// Longer than a failover in the other cloud. A node that has just left this one counts as such for as long.
+    private static let otherCloudTimeout = Duration.seconds(10)
 
-    private var startedAt, outrankedSince, conflictSince: ContinuousClock.Instant?
+    private var startedAt, outrankedSince, conflictSince, otherCloudHeardAt: ContinuousClock.Instant?
     private var rival: String?
 
     package init() {}
@@ -56,6 +60,8 @@ package struct AddressRules: Sendable {
         conflictSince = first == nil ? nil : conflictSince ?? now
         if let conflictSince, now - conflictSince >= Self.gracePeriod { rival = first }
         if let known = rival, hearsVRRP || !holders.contains(known) { rival = nil }
+        otherCloudHeardAt = candidates > 1 ? nil : hearsVRRP ? now : otherCloudHeardAt
+        if let otherCloudHeardAt, now - otherCloudHeardAt < Self.otherCloudTimeout { return .otherCloud }
         // A node that has crashed and started again keeps the address.
         guard now - started >= Self.startTime else { return own.holders.contains(id) ? nil : .starting }
         guard hasMajority(own) else { return .noMajority }

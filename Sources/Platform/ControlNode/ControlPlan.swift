@@ -1,3 +1,5 @@
+import PlatformKit
+
 /// A node that runs etcd and PostgreSQL for the cloud.
 package struct ControlMember: Equatable, Sendable {
     package let id, name, host: String
@@ -20,6 +22,9 @@ package struct ControlMember: Equatable, Sendable {
     var etcdPeerPort: Int { storagePort + 2 }
     var patroniPort: Int { storagePort + 3 }
     package var databasePort: Int { storagePort + 4 }
+
+    /// Whether this machine can connect to the member's PostgreSQL. Blocks for two seconds at most.
+    var isDatabaseReachable: Bool { PortProbe(host, port: databasePort, seconds: 2) == .accepted }
 
     var etcdURL: String { "https://" + authority(host, etcdPort) }
     var etcdPeerURL: String { "https://" + authority(host, etcdPeerPort) }

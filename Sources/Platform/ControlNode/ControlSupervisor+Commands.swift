@@ -18,6 +18,8 @@ package struct ControlReport: StoredValue {
         package let mayBePromoted: Bool
         /// How many bytes of log it lacks of those that the last primary has reported.
         package let lagBytes: Int?
+
+        package var isCurrent: Bool { ![.waiting, .down].contains(role) }
     }
 
     package let members: [Member]
@@ -29,8 +31,10 @@ package struct ControlReport: StoredValue {
     package let upgradeProblem: String?
 
     package var primary: Member? { members.first { $0.role == .primary } }
-    /// Whether all members have a current copy.
-    package var isComplete: Bool { members.allSatisfy { [.primary, .synchronous, .standby].contains($0.role) } }
+    /// Whether every member that should have a copy has a current one.
+    package var isComplete: Bool {
+        primary != nil && (members.count < ControlPlan.fullSize || members.allSatisfy(\.isCurrent))
+    }
 }
 
 /// What an operator can make the control plane do. Refusals are 409 `Fault`s.
@@ -99,7 +103,8 @@ extension ControlSupervisor {
                 try databaseGuard.client.write(name, nil)
             }
         }
-        try databaseGuard.promote(own, keys, discarding: plan.members.filter { $0 != own }.map(\.engineName))
+        let others = plan.members.filter { $0 != own }.map(\.engineName)
+        try databaseGuard.promote(own, keys, discarding: others, isForced: true)
         return loss
     }
 

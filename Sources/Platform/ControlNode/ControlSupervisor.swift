@@ -19,7 +19,8 @@ package final class ControlSupervisor: Sendable {
         var version: Int?
     }
 
-    private static let packages = "apt-get install --no-install-recommends postgresql patroni etcd-server etcd-client"
+    private static let packages =
+        "apt-get install --no-install-recommends postgresql patroni python3-etcd python3-idna etcd-server etcd-client"
     private static let certificateInterval: Int64 = 30 * 86_400
 
     let directory: ControlDirectory
@@ -180,6 +181,13 @@ package final class ControlSupervisor: Sendable {
     private func runPatroni(_ patroni: inout Patroni, as own: ControlMember, _ plan: ControlPlan) throws {
         let (status, stored) = (summary.withLock { $0.status }, try patroni.storedVersion)
         let discard = DatabaseKeys.Name.discard(own.engineName)
+        if databaseGuard.stepsDown(own, plan, status) {
+            summary.withLock { $0.runsPatroni = false }
+            patroni.stop()
+            // The standbys would otherwise wait for this key to expire.
+            try databaseGuard.client.write(DatabaseKeys.Name.member(own.engineName), nil)
+            return
+        }
         var mayRun = databaseGuard.keys != nil || patroni.process.isRunning
         if let known = databaseGuard.keys,
             known.entries[discard] != nil || known.upgrade.map({ $0.concerns(version: stored) }) == true
@@ -187,12 +195,12 @@ package final class ControlSupervisor: Sendable {
             summary.withLock { ($0.runsPatroni, $0.version) = (false, stored) }
             let keys = try databaseGuard.client.read().keys
             let hasPrimary = status?.primary != nil && status?.primary != own
-            if keys.entries[discard] != nil {
+            if let reason = keys.entries[discard]?.value {
                 patroni.stop()
                 // After `node forget`, this is the only copy.
                 if plan.members.count == 1 { try databaseGuard.client.write(discard, nil) }
-                guard hasPrimary, plan.members.count > 1 else { return }
-                try patroni.setDataAside()
+                guard hasPrimary, plan.members.count > 1, status?.primary?.isDatabaseReachable == true else { return }
+                try reason == DatabaseKeys.forced ? patroni.abandonData() : patroni.setDataAside()
                 try databaseGuard.client.write(discard, nil)
                 return
             }
@@ -218,7 +226,7 @@ package final class ControlSupervisor: Sendable {
 
     private func watchDatabase() throws {
         let (plan, keys) = (currentPlan, databaseGuard.keys)
-        try watch.withLock { watch in
+        let needsNewCopy = try watch.withLock { watch in
             watch.refresh(plan.members, keys: keys)
             var status = watch.status
             // Patroni does not respond before etcd has a majority.
@@ -228,12 +236,14 @@ package final class ControlSupervisor: Sendable {
                 if status.primary != nil { summary.primarySeenAt = .now }
                 return summary
             }
-            guard known.runsPatroni, let own, let keys else { return }
+            guard known.runsPatroni, let own, let keys else { return false }
             let wanted = DatabaseKeys.Name.wanted
             if status.primary == own, let entry = keys.entries[wanted], entry.value == own.engineName {
                 try databaseGuard.client.write(wanted, nil, ifAt: entry.index)
             }
             try watch.tend(as: own, plan, voters: known.voters, keys: keys)
+            return watch.needsNewCopy(own)
         }
+        if needsNewCopy { try engines.withLock { try $0.patroni.setDataAside() } }
     }
 }

@@ -12,6 +12,7 @@ final class DatabaseGuard: Sendable {
         var latest: (keys: DatabaseKeys, at: ContinuousClock.Instant)?
         var rules = FailoverRules()
         var lease = PrimaryLease()
+        var stepDown = StepDown()
         var etcd = HangWatch(limit: .seconds(15))
         /// The last write of this node's Patroni, or when it last had an excuse for making none.
         var patroni: (process: pid_t?, index: Int?, at: ContinuousClock.Instant) = (nil, nil, .now)
@@ -85,17 +86,36 @@ final class DatabaseGuard: Sendable {
         if let chosen = rules.choice(among: plan.members.map(\.engineName), now: now), chosen == own.engineName {
             logger.warning(
                 "The last primary named no successor; promoting this node, which has every acknowledged change")
-            try promote(own, keys, discarding: [keys.sync.leader].compactMap { $0 })
+            try promote(own, keys, discarding: [keys.sync.leader].compactMap { $0 }, isForced: false)
         }
-        try endAbandonedUpgrade(keys, plan, age: rules.age(of: DatabaseKeys.Name.upgrade, now: now) ?? .zero)
+        guard var upgrade = keys.upgrade, upgrade.stage == .preparing else { return }
+        if upgrade.node == own.engineName { try client.write(DatabaseKeys.Name.upgradeHeartbeat, "") }
+        guard let problem = rules.upgradeProblem(now: now) else { return }
+        (upgrade.stage, upgrade.problem) = (.failed, problem)
+        let name = DatabaseKeys.Name.upgrade
+        try client.write(name, upgrade.stored.text, ifAt: keys.entries[name]?.index)
+    }
+
+    /// Whether Patroni must stay stopped, so that a standby takes over from this primary. To be called every second.
+    func stepsDown(_ own: ControlMember, _ plan: ControlPlan, _ status: DatabaseWatch.Status?) -> Bool {
+        let (keys, others) = (keys, plan.members.filter { $0 != own }.map(\.engineName))
+        let isAlone = plan.isUpgraded && status?.primary == own && status?.standbys.isEmpty == true
+        return state.withLock { state in
+            let wasActive = state.stepDown.isActive
+            state.stepDown.note(keys ?? DatabaseKeys(), others: others, isPrimaryWithoutStandby: isAlone, now: .now)
+            if state.stepDown.isActive, !wasActive {
+                logger.error("No standby reaches this node's PostgreSQL; letting another node become the primary")
+            }
+            return state.stepDown.isActive
+        }
     }
 
     /// Lets Patroni promote one member and no other.
     ///
     /// - Parameter discarding: members whose log may have gone another way under the number of the new timeline. Patroni
     ///   would not notice that, so they set their copies aside.
-    func promote(_ member: ControlMember, _ keys: DatabaseKeys, discarding: [String]) throws {
-        for name in discarding { try client.write(DatabaseKeys.Name.discard(name), "") }
+    func promote(_ member: ControlMember, _ keys: DatabaseKeys, discarding: [String], isForced: Bool) throws {
+        for name in discarding { try client.write(DatabaseKeys.Name.discard(name), isForced ? DatabaseKeys.forced : "") }
         try client.write(DatabaseKeys.Name.discard(member.engineName), nil)
         let name = DatabaseKeys.Name.sync
         guard
@@ -134,15 +154,5 @@ final class DatabaseGuard: Sendable {
     private func restart(_ name: String, _ kill: () -> Void) {
         DaemonRestarts.note(name, logger: logger)
         kill()
-    }
-
-    /// The standbys have stopped for an upgrade whose node is gone.
-    private func endAbandonedUpgrade(_ keys: DatabaseKeys, _ plan: ControlPlan, age: Duration) throws {
-        guard var upgrade = keys.upgrade, upgrade.stage == .preparing, age > .seconds(20),
-            plan.member(upgrade.node).map({ PortProbe($0.host, port: $0.storagePort, seconds: 2) }) != .accepted
-        else { return }
-        (upgrade.stage, upgrade.problem) = (.failed, "the primary was lost")
-        let name = DatabaseKeys.Name.upgrade
-        try client.write(name, upgrade.stored.text, ifAt: keys.entries[name]?.index)
     }
 }

@@ -37,6 +37,8 @@ struct DatabaseKeys: Sendable {
         /// What ties Patroni to one database and its history.
         static let history = ["initialize", "status", "history", "optime/leader"].map { "ringfort/\($0)" }
         static let upgrade = "supervisor/upgrade"
+        /// The member that prepares an upgrade writes this every second.
+        static let upgradeHeartbeat = "supervisor/upgrade-heartbeat"
         /// The member that an operator wants as the primary.
         static let wanted = "supervisor/wanted"
 
@@ -44,6 +46,9 @@ struct DatabaseKeys: Sendable {
         /// Set for a member whose copy may have changes that the primary lacks.
         static func discard(_ name: String) -> String { "supervisor/discard/\(name)" }
     }
+
+    /// The value of a discard key if those changes may have been acknowledged.
+    static let forced = "forced"
 
     /// By their names below `/service`.
     var entries: [String: Entry] = [:]

@@ -78,11 +78,7 @@ struct DatabaseWatch: Sendable {
 
     /// For a node that runs Patroni. `voters` is the number of etcd's.
     mutating func tend(as own: ControlMember, _ plan: ControlPlan, voters: Int, keys: DatabaseKeys) throws {
-        guard status.primary == own else {
-            replication = nil
-            return try reinitializeIfStale(own)
-        }
-        staleSince = nil
+        guard status.primary == own else { return replication = nil }
         let wanted = Replication.wanted(
             members: plan.members.count, voters: voters, hasStandby: !status.standbys.isEmpty)
         if let wanted, wanted != replication {
@@ -110,10 +106,15 @@ struct DatabaseWatch: Sendable {
         try? send("GET", "/patroni", to: member)["xlog"]?["replayed_timestamp"]?.string
     }
 
-    private mutating func reinitializeIfStale(_ own: ControlMember) throws {
-        guard status.primary != nil, !status.standbys.contains(own),
-            ["running", "starting", "start failed"].contains(try? send("GET", "/patroni", to: own)["state"]?.string)
-        else { return staleSince = nil }
+    /// Whether this standby cannot follow a primary that it reaches. Halfway there, its server is restarted.
+    mutating func needsNewCopy(_ own: ControlMember) -> Bool {
+        guard let primary = status.primary, primary != own, !status.standbys.contains(own),
+            ["running", "starting", "start failed"].contains(try? send("GET", "/patroni", to: own)["state"]?.string),
+            primary.isDatabaseReachable
+        else {
+            staleSince = nil
+            return false
+        }
         let since = staleSince ?? .now
         staleSince = since
         // One of its processes may hang.
@@ -121,9 +122,9 @@ struct DatabaseWatch: Sendable {
             killedAt = since
             server.kill()
         }
-        guard since.duration(to: .now) > Self.staleTime else { return }
+        guard since.duration(to: .now) > Self.staleTime else { return false }
         staleSince = nil
-        try send("POST", "/reinitialize", ["force": true], to: own)
+        return true
     }
 
     @discardableResult

@@ -16,6 +16,8 @@ struct FailoverRules {
     private static let choiceDelay = Duration.seconds(10)
     /// For so long the standbys' positions must have stood still.
     private static let settlingTime = Duration.seconds(4)
+    /// For a last primary whose PostgreSQL does not start.
+    private static let restartTime = Duration.seconds(30)
 
     private var keys = DatabaseKeys()
     private var firstSeen: [String: (index: Int, at: Instant)] = [:]
@@ -61,8 +63,8 @@ struct FailoverRules {
     /// Each such change is on a standby, so it takes all of them to know which.
     func choice(among members: [String], now: Instant) -> String? {
         guard let leaderlessSince, now - leaderlessSince >= Self.choiceDelay, keys.isStrict,
-            let lost = keys.sync.leader, !keys.isPresent(lost), let since = positions.since,
-            now - since >= Self.settlingTime
+            let lost = keys.sync.leader, let since = positions.since, now - since >= Self.settlingTime,
+            !keys.isPresent(lost) || keys.state(of: lost) == "start failed" && now - leaderlessSince >= Self.restartTime
         else { return nil }
         let others = members.filter { $0 != lost }
         let known = others.compactMap { name in positions.value[name].map { (position: $0, name: name) } }
@@ -73,6 +75,43 @@ struct FailoverRules {
             others.allSatisfy({ keys.entries[DatabaseKeys.Name.discard($0)] == nil })
         else { return nil }
         return known.max { $0 < $1 }?.name
+    }
+
+    /// Why a major upgrade that is being prepared must be given up. No change is acknowledged while it lasts.
+    func upgradeProblem(now: Instant) -> String? {
+        guard let upgrade = keys.upgrade, upgrade.stage == .preparing,
+            let elapsed = age(of: DatabaseKeys.Name.upgrade, now: now)
+        else { return nil }
+        let silence = min(elapsed, age(of: DatabaseKeys.Name.upgradeHeartbeat, now: now) ?? elapsed)
+        guard silence <= .seconds(30) else { return "the primary was lost" }
+        let hasRunningStandby = memberNames.contains { $0 != upgrade.node && keys.state(of: $0) != "stopped" }
+        return hasRunningStandby && elapsed > .seconds(60) ? "a standby did not stop" : nil
+    }
+}
+
+/// Makes a primary give up when all standbys run but none follows it, because it can commit nothing. It does no I/O.
+struct StepDown {
+    /// Longer than the standbys need to follow a new primary.
+    private static let delay = Duration.seconds(20)
+    /// If no standby has taken over by then, it tries again itself.
+    private static let maxWait = Duration.seconds(45)
+
+    private var aloneSince, until: ContinuousClock.Instant?
+
+    var isActive: Bool { until != nil }
+
+    mutating func note(
+        _ keys: DatabaseKeys, others: [String], isPrimaryWithoutStandby: Bool, now: ContinuousClock.Instant
+    ) {
+        if let end = until {
+            if now >= end || keys.leader.map(others.contains) == true { until = nil }
+            return
+        }
+        let ready = others.count { keys.position(of: $0) != nil && keys.entries[DatabaseKeys.Name.discard($0)] == nil }
+        guard isPrimaryWithoutStandby, keys.isStrict, ready == ControlPlan.fullSize - 1 else { return aloneSince = nil }
+        let since = aloneSince ?? now
+        aloneSince = since
+        if now - since >= Self.delay { (aloneSince, until) = (nil, now + Self.maxWait) }
     }
 }
 

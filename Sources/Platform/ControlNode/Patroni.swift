@@ -57,8 +57,18 @@ struct Patroni: Sendable {
         if server.postmaster != nil { server.kill() }
     }
 
+    /// For a copy that may have changes which no other has. Only an operator deletes it.
+    mutating func abandonData() throws {
+        var (name, count) = ("abandoned", 1)
+        while directory.exists("postgresql/\(name)") {
+            count += 1
+            name = "abandoned-\(count)"
+        }
+        try setDataAside(as: name)
+    }
+
     /// Replaces what was set aside under that name before.
-    mutating func setDataAside(as name: String = "abandoned") throws {
+    mutating func setDataAside(as name: String = "replaced") throws {
         stop()
         guard directory.exists("postgresql/data") else { return }
         let folder = "\(directory.path)/postgresql"

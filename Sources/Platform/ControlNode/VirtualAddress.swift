@@ -81,15 +81,17 @@ package struct VirtualAddress: Sendable {
         if listener >= 0 { close(exchange(&listener, with: -1)) }
     }
 
-    /// Whether a VRRP message of this cloud has arrived since the last call. keepalived does not tell.
-    package mutating func hasHeardOthers() -> Bool {
+    /// Whether a VRRP message for the address has arrived since the last call. keepalived does not tell.
+    package mutating func hasHeardOthers(claiming address: String) -> Bool {
         let type = Int32(SOCK_RAW.rawValue | SOCK_NONBLOCK.rawValue | SOCK_CLOEXEC.rawValue)
         if listener < 0 { listener = socket(AF_INET, type, 112) }
-        var (packet, hasHeard) = ([UInt8](repeating: 0, count: 64), false)
-        // The router's id is the second byte after the IP header.
+        var (packet, hasHeard) = ([UInt8](repeating: 0, count: 128), false)
+        let bytes = address.split(separator: ".").compactMap { UInt8($0) }
         for _ in 0..<1000 {
             guard recv(listener, &packet, packet.count, 0) > 0 else { break }
-            if packet[Int(packet[0] & 15) * 4 + 1] == routerID { hasHeard = true }
+            // The address follows the IP header and eight bytes of VRRP. A node that is alone may get its own messages.
+            let isOwn = applied?[1] == packet[12..<16].map(String.init).joined(separator: ".")
+            if !isOwn, packet[(Int(packet[0] & 15) * 4 + 8)...].starts(with: bytes) { hasHeard = true }
         }
         return hasHeard
     }

@@ -62,7 +62,7 @@ final class Isolation: Sendable {
         let now = Self.time(world)
         let (silence, stall) = state.withLock { (now - $0.heartbeat, now - exchange(&$0.lastPass, with: now)) }
         guard cluster.canDeclareHostsLost, silence >= Self.heartbeatTimeout,
-            stall >= Self.maxStall || cluster.isMajority(cluster.silentNodes(among: cluster.voters).count)
+            stall >= Self.maxStall || cluster.isCutOff()
         else { return }
         try links.withLock { _ in
             let spared = state.withLock { state in

@@ -15,7 +15,26 @@ extension HostSwitch {
                 guard status.hasSuffix("not connected") else { return }
                 throw HostNetworkError("it is not connected to OVN's southbound database")
             },
+            tunnelCheck,
         ] + centralChecks
+    }
+
+    /// OVN runs BFD on the tunnels to and between the gateways of routers.
+    private var tunnelCheck: HealthCheck {
+        HealthCheck("tunnels", every: .seconds(10), grace: .seconds(20)) { outcome in
+            // The check of Open vSwitch reports a failure of this.
+            let options = try? Command.run(
+                ["ovs-vsctl", "--db=\(daemons.switchDatabase)"]
+                    + Command.words("--timeout=3 --bare --columns=options find Interface bfd_status:state=down"))
+            let peers = (options ?? "").split(whereSeparator: \.isWhitespace).filter { $0.hasPrefix("remote_ip=") }
+                .map { $0.trimmingPrefix("remote_ip=").filter { $0 != "\"" } }.map { String($0) }
+            guard !peers.isEmpty else { return }
+            outcome.findings = [
+                .problem(
+                    "tunnel-down", "Guests' packets do not arrive from the hosts at \(Finding.list(peers.sorted())).",
+                    fix: "If those hosts are up, let UDP port 6081 pass between all hosts.")
+            ]
+        }
     }
 
     var centralChecks: [HealthCheck] {

@@ -2,12 +2,15 @@ import Daemon
 import Glibc
 import PlatformKit
 import SQL
+import Synchronization
 
 /// The database of the service, and the signal that tells the reconciler about changes.
 final class Context: Sendable {
     let database: Database
     let world: World
     let certificates: BalancerCertificates
+    /// See `Agents.recent`.
+    let recentAgents = Mutex<(version: [Int64?], agents: [Entity])>(([], []))
     private let publisher: String
     /// A pipe that is readable after a change on this node.
     let changeSignal: Int32

@@ -27,11 +27,13 @@ package final class DetachedProxy: Sendable {
         var remotes: [String: RemoteNode] = [:]
         /// Those with the OpenStack services.
         var voters: [RemoteNode] = []
+        var own: RemoteNode?
     }
 
     private let group: MultiThreadedEventLoopGroup
     private let workers = WorkerPool(named: "digest", threads: 2, idleSeconds: nil)
     private let mapPath: String
+    private let nodeID: String?
     private let credentials: WireCredentials
     private let nodes: NodeTable
     private let state: Mutex<State>
@@ -41,6 +43,7 @@ package final class DetachedProxy: Sendable {
     package init(directory: ClusterDirectory, logger: Logger) throws {
         let identity = try directory.open()
         mapPath = directory.file("cluster.map")
+        nodeID = try MemberFile.open(directory)?.node
         credentials = try identity.wireCredentials()
         self.logger = logger
         guard let map = try Self.storedMap(mapPath, newerThan: 0) else {
@@ -69,13 +72,7 @@ package final class DetachedProxy: Sendable {
     /// Switches to a newer cluster map if there is one. Blocks; call it about once a second, from one thread.
     func refresh() throws {
         let (version, last) = state.withLock { ($0.version, $0.rings) }
-        // The connections also show the nodes that vote on lost hosts that this machine still has guests.
-        let asked = state.withLock { state in
-            let any = state.remotes.values.shuffled()
-            return (state.voters.shuffled().prefix(1) + any).prefix(2)
-        }
-        guard let map = try Self.storedMap(mapPath, newerThan: version) ?? fetchMap(from: asked, newerThan: version)
-        else { return }
+        guard let map = try Self.storedMap(mapPath, newerThan: version) ?? fetchMap(newerThan: version) else { return }
         let rings = ClusterRings(map: map, hasher: last.hasher)
         connect(map)
         try eventLoop.flatSubmit { [self] in
@@ -98,11 +95,15 @@ package final class DetachedProxy: Sendable {
         return stored.version > version ? try ClusterMap(decoding: stored.value) : nil
     }
 
-    private func fetchMap(from remotes: ArraySlice<RemoteNode>, newerThan version: UInt64) throws -> ClusterMap? {
-        for remote in remotes {
+    /// Other nodes are asked only while the own one does not respond, because a large cloud has thousands of exports.
+    private func fetchMap(newerThan version: UInt64) throws -> ClusterMap? {
+        // The connections also show the nodes that vote on lost hosts that this machine still has guests.
+        let (own, voter, other) = state.withLock { ($0.own, $0.voters.randomElement(), $0.remotes.randomElement()?.value) }
+        for case let remote? in [own, voter, other] {
             let reply = try eventLoop.flatSubmit { [eventLoop] in
                 remote.ask(.readMap(newerThan: version), within: MapService.answerTimeout, on: eventLoop)
             }.wait()
+            if remote === own, case .mapStanding = reply { break }
             guard case .map(let standing, let value) = reply, standing.version > version else { continue }
             return try ClusterMap(decoding: Array(value.readableBytesView))
         }
@@ -127,7 +128,8 @@ package final class DetachedProxy: Sendable {
         }
         nodes.set(devices)
         let voters = map.cloudVoters.compactMap { remotes["\($0.host):\($0.storagePort)"] }
-        state.withLock { ($0.remotes, $0.voters) = (remotes, voters) }
+        let own = nodeID.flatMap { map.node($0) }.flatMap { remotes["\($0.host):\($0.storagePort)"] }
+        state.withLock { ($0.remotes, $0.voters, $0.own) = (remotes, voters, own) }
         for remote in previous.values { _ = remote.close() }
     }
 }

@@ -26,16 +26,19 @@ final class HostVoting: Sendable {
                 try Host.count(where: "lost_at IS NULL", [], in: rows)
             )
         }
-        var silentNodes = late.isEmpty ? [] : cluster.silentNodes(among: late.map(\.nodeID))
+        let silentNodes = late.isEmpty ? [] : cluster.silentNodes(among: late.map(\.nodeID))
         // A machine that has booted without its node has lost its guests.
         let running = "deleted_at IS NULL AND host = ? AND power_state = \(ServerPower.running.rawValue)"
         let occupied = try late.filter { host in
             try !silentNodes.contains(host.nodeID)
                 && context.read { try Server.count(where: running, [.text(host.name)], in: $0) } > 0
         }
-        if !occupied.isEmpty { silentNodes.formUnion(cluster.vacantNodes(among: occupied.map(\.nodeID))) }
-        let silent = late.filter { silentNodes.contains($0.nodeID) }
-        for host in watch.withLock({ $0.votes(silent: silent, among: count, now: context.world.now) }) {
+        let vacant = occupied.isEmpty ? [] : cluster.vacantNodes(among: occupied.map(\.nodeID))
+        let silent = late.filter { silentNodes.contains($0.nodeID) || vacant.contains($0.nodeID) }
+        let due = watch.withLock { $0.votes(silent: silent, among: count, now: context.world.now) }
+        let confirmed = cluster.confirmed(
+            silent: due.map(\.nodeID).filter(silentNodes.contains), by: context.configuration.nodeID)
+        for host in due where confirmed.contains(host.nodeID) || vacant.contains(host.nodeID) {
             guard try context.write(locking: [.host(host.name)], { try vote(against: host, $0) }) else { continue }
             context.logger.error("A compute host is lost", metadata: ["host": "\(host.name)"])
         }

@@ -4,6 +4,7 @@ import HostNetwork
 import JSON
 import PlatformKit
 import SQL
+import Synchronization
 
 /// The network agents of the hosts, known from their reports.
 enum Agents: Resource {
@@ -113,7 +114,7 @@ enum Agents: Resource {
             OVNMembers(agents, tx, isInCluster: isInCluster, controlNodes: controlNodes)
         }
         let current = try context.read { tx -> (plan: HostPlan, needsHeartbeat: Bool)? in
-            let agents = try tx.all(Self.self)
+            let agents = try recent(context, tx)
             let members = members(agents, tx)
             // A cloud without hosts needs no OVN.
             guard !report.isWitness || !agents.isEmpty else { return (try plan(for: "", [], members, tx), false) }
@@ -137,6 +138,18 @@ enum Agents: Resource {
                 }
                 return try plan(for: report.host, tx.all(Self.self), now(), tx)
             }
+    }
+
+    /// All agents, with heartbeats from this second. After any change, every host's next report needs them.
+    private static func recent(_ context: Context, _ tx: Transaction) throws -> [Entity] {
+        let sums = try tx.rows.rows(
+            "SELECT count(*) AS agents, CAST(sum(revision_number) AS INTEGER) AS changes FROM agent", []
+        ).first
+        let version = [tx.now, sums?.integer("agents"), sums?.integer("changes")]
+        if let known = context.recentAgents.withLock({ $0.version == version ? $0.agents : nil }) { return known }
+        let agents = try tx.all(Self.self)
+        context.recentAgents.withLock { $0 = (version, agents) }
+        return agents
     }
 
     /// The port behind a request to the metadata service.

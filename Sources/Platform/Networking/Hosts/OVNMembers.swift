@@ -24,9 +24,10 @@ struct OVNMembers {
     init(_ agents: [Entity], _ tx: Transaction, isInCluster: (_ node: String) -> Bool, controlNodes: Set<String>) {
         self.controlNodes = controlNodes
         // This node may not have heard yet of one that has just joined.
-        let present = agents.filter { isInCluster($0.text("node_id")) || Agents.isAlive($0, tx) }
+        retired = agents.filter { !Agents.isAlive($0, tx) && !isInCluster($0.text("node_id")) }
+        let gone = Set(retired.map(\.id))
+        let present = gone.isEmpty ? agents : agents.filter { !gone.contains($0.id) }
         members = present.filter { $0.flag("is_central") }
-        retired = agents.filter { agent in !present.contains { $0.id == agent.id } }
         let canCluster = present.count >= Self.clusterSize && present.allSatisfy { $0["ovn_servers"] != .null }
         isClustered = canCluster || members.contains { !$0.text("ovn_servers").isEmpty }
         let settled = Moment.text(tx.now - Self.settlingTime)
