@@ -43,8 +43,10 @@ struct HostOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Connect a physical network, for flat and VLAN networks; repeat for several.",
-            discussion:
-                "The interface is put on the bridge br-NAME and must have no address. ADDRESS goes on the bridge.",
+            discussion: """
+                The interface is put on the bridge br-NAME and must have no address, unless it is a Linux bridge. \
+                ADDRESS goes on br-NAME.
+                """,
             valueName: "name:interface[:address/length]"))
     var physicalNetwork: [String] = []
 

@@ -47,10 +47,7 @@ package struct HostSwitch: Sendable {
             if daemons.usesSystemSwitch { try releaseSystemController() }
             let interfaces = try marked("interface")
             try remove(interfaces.filter { $0.value != "uplink" }.map(\.key))
-            for (name, role) in interfaces where role == "uplink" {
-                try control("del-port \(name)")
-                if Command.hasDevice(name) { try Command.run(line: "ip link set \(name) arp on group default") }
-            }
+            for (name, role) in interfaces where role == "uplink" { try release(uplink: name) }
             for bridge in try marked("bridge").keys { try control("del-br \(bridge)") }
         }
         try daemons.stop(Daemons.hostNames)
@@ -64,6 +61,12 @@ package struct HostSwitch: Sendable {
             for name in (try? DirectoryListing.names(in: directory)) ?? [] { unlink("\(directory)/\(name)") }
             rmdir(directory)
         }
+    }
+
+    /// Gives a physical network's interface back to the machine.
+    func release(uplink name: String) throws {
+        try control("del-port \(name)")
+        if Command.hasDevice(name) { try Command.run(line: "ip link set \(name) arp on group default") }
     }
 
     static func deviceName(of port: String) -> String { "tap" + port.prefix(11) }

@@ -40,6 +40,15 @@ enum MachineNetwork {
         }
     }
 
+    /// The MTUs of the Linux bridges, by their names.
+    static func bridgeMTUs() throws -> [String: Int] {
+        var mtus: [String: Int] = [:]
+        for link in try list("link show type bridge") {
+            if let name = link["ifname"]?.string { mtus[name] = link["mtu"]?.integer }
+        }
+        return mtus
+    }
+
     /// The IPv4 routes of a table, or of `all`, without default routes and those to the external network's own bridge.
     static func routes(table: String) throws -> [Route] {
         try list("-4 route show table all").compactMap { route in

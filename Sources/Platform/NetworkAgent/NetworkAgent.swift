@@ -291,21 +291,9 @@ package final class NetworkAgent: HostNetworking {
         if hostSwitch.isUserspace { try HostFirewall.install() }
         try hostSwitch.ensureIntegrationBridge()
         try hostSwitch.ensureBridge(HostSwitch.greBridge)
+        let linked = try BridgeLink.update(for: configuration.physicalNetworks, on: hostSwitch)
         for network in configuration.physicalNetworks {
-            guard Command.hasDevice(network.interface) else {
-                throw HostNetworkError("this machine has no interface \(network.interface)")
-            }
-            guard try Command.run(line: "ip -o address show dev \(network.interface) scope global").isEmpty else {
-                throw HostNetworkError(
-                    "the interface \(network.interface) has an address, which would stop working on a bridge. Remove it, and give it as "
-                        + "--physical-network \(network.name):\(network.interface):ADDRESS/LENGTH")
-            }
-            try hostSwitch.ensureBridge(network.bridge)
-            try hostSwitch.control(
-                "--may-exist add-port \(network.bridge) \(network.interface) "
-                    + "-- set interface \(network.interface) external_ids:ringfort=uplink")
-            try Command.run(line: "ip link set \(network.interface) arp off up")
-            if hostSwitch.isUserspace { try HostFirewall.isolate(network.interface) }
+            if !linked.contains(network.name) { try takeInterface(of: network) }
             guard let address = network.address else { continue }
             try Command.run(line: "ip address replace \(address) dev \(network.bridge)")
             try Command.run(line: "ip link set \(network.bridge) up")
@@ -324,6 +312,24 @@ package final class NetworkAgent: HostNetworking {
             }
         }
         updateFirewall()
+    }
+
+    private func takeInterface(of network: PhysicalNetwork) throws {
+        guard Command.hasDevice(network.interface) else {
+            throw HostNetworkError("this machine has no interface \(network.interface)")
+        }
+        guard try Command.run(line: "ip -o address show dev \(network.interface) scope global").isEmpty else {
+            throw HostNetworkError(
+                "the interface \(network.interface) has an address, which would stop working on a bridge. Remove it, and give it as "
+                    + "--physical-network \(network.name):\(network.interface):ADDRESS/LENGTH, or name a Linux bridge that has both"
+            )
+        }
+        try hostSwitch.ensureBridge(network.bridge)
+        try hostSwitch.control(
+            "--may-exist add-port \(network.bridge) \(network.interface) "
+                + "-- set interface \(network.interface) external_ids:ringfort=uplink")
+        try Command.run(line: "ip link set \(network.interface) arp off up")
+        if hostSwitch.isUserspace { try HostFirewall.isolate(network.interface) }
     }
 
     /// Another program's firewall never keeps the node from starting.
