@@ -4,6 +4,16 @@ import PlatformKit
 
 /// What a host's agent tells the networking service about itself, every few seconds.
 package struct HostReport: StoredValue {
+    /// The address that the guest on a port has been seen with.
+    package struct PortAddress: StoredValue {
+        package let port, address: String
+
+        package init(port: String, address: String) {
+            self.port = port
+            self.address = address
+        }
+    }
+
     package let host: String
     package let nodeID: String
     /// OVN's name for the host.
@@ -25,6 +35,8 @@ package struct HostReport: StoredValue {
     package var isInMaintenance: Bool?
     /// Those of its physical networks whose interface has no link.
     package var downNetworks: [String]?
+    /// For `HostPlan.watchedPorts`.
+    package var observedAddresses: [PortAddress]?
 
     /// A control node without guests, which only runs OVN's databases.
     package var isWitness: Bool { chassis.isEmpty }
@@ -77,6 +89,8 @@ package struct HostPlan: Equatable, Sendable {
     package let greKeys: [Int: Int]
     /// The networks that have ports on this host, by id.
     package let networkMTUs: [String: Int]
+    /// The host's ports on networks with an external DHCP server, by id.
+    package var watchedPorts: [String: MACAddress] = [:]
 
     /// OVN has no GRE, so it sees a GRE network as a VLAN on this physical network. Users' names have no dot.
     package static let grePhysicalNetwork = "ringfort.gre"
@@ -112,6 +126,9 @@ package struct HostPlan: Equatable, Sendable {
         ovnMembers = (json["ovn_members"]?.array ?? []).compactMap {
             try? ValueDecoder.decode(OVNMember.self, from: $0, named: "member", source: .lenientRequest)
         }.filter { IPAddress($0.address) != nil }
+        for port in json["watched_ports"]?.members ?? [] where UUIDText.isOne(port.name) {
+            watchedPorts[port.name] = port.value.string.flatMap { MACAddress($0) }
+        }
     }
 
     package var json: JSONValue {
@@ -119,7 +136,7 @@ package struct HostPlan: Equatable, Sendable {
             "central_node": .string(centralNode), "central_address": .string(centralAddress),
             "ovn_members": .array(ovnMembers.map(\.stored)), "peers": .array(peers.map { .string($0) }),
             "gre_keys": .object(greKeys.sorted(by: <).map { JSONMember("\($0)", .integer($1)) }),
-            "network_mtus": networkMTUs.stored,
+            "network_mtus": networkMTUs.stored, "watched_ports": watchedPorts.mapValues(\.description).stored,
         ]
     }
 }

@@ -45,6 +45,7 @@ package final class NetworkAgent: HostNetworking {
         var ovnServers: [String] = []
         var hasRemovedPredecessors = false
         var report: HostReport?
+        var addressWatch = AddressWatch()
         var switchProcesses: [pid_t] = []
         var (repairedAt, certifiedAt): (Int64, Int64) = (0, 0)
     }
@@ -190,6 +191,8 @@ package final class NetworkAgent: HostNetworking {
             let down = configuration.unpluggedNetworks()
             unplugged.withLock { $0 = down.map(\.interface) }
             report.downNetworks = down.map(\.name)
+            let observed = state.addressWatch.addresses(now: now)
+            report.observedAddresses = observed.isEmpty ? nil : observed
             // Without the service, the processes of the last plan are still kept running.
             let answer = Result { try links.report(report) }
             guard let plan = (try? answer.get()) ?? state.applied ?? storedPlan() else {
@@ -199,6 +202,7 @@ package final class NetworkAgent: HostNetworking {
                 try links.writeCertificates(to: configuration.directory)
                 state.certifiedAt = now
             }
+            let listeners = Result { try state.addressWatch.watch(plan.watchedPorts) }
             // One broken bridge must not stop the rest.
             let bridges = Result {
                 if needsRepair { try setUpBridges() }
@@ -221,6 +225,7 @@ package final class NetworkAgent: HostNetworking {
             try databases.get()
             try bridges.get()
             if needsRepair { state.repairedAt = now }
+            try listeners.get()
             _ = try answer.get()
         }
     }

@@ -93,7 +93,8 @@ package final class NetworkingService: Sendable {
     package func receive(
         _ report: HostReport, isInCluster: (_ node: String) -> Bool = { _ in true }, controlNodes: Set<String> = []
     ) throws -> HostPlan {
-        try Agents.receive(report, context, isInCluster: isInCluster, controlNodes: controlNodes)
+        try ExternalDHCP.record(report, context)
+        return try Agents.receive(report, context, isInCluster: isInCluster, controlNodes: controlNodes)
     }
 
     /// Stores the heartbeats of the nodes whose reports have been the same as before.

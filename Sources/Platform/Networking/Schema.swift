@@ -5,6 +5,7 @@ enum Schema {
     static let migrations = [
         Leases.migration, Outbox.migration, Quotas.migration, first, lookups, inferredSubnets, linkMTUs, ovnCluster,
         proxies, rangesAndTemplates, columns("agent", "down_networks TEXT DEFAULT '[]'"),
+        columns("network", "external_dhcp INTEGER DEFAULT 0") + columns("port", "observed_address TEXT"),
     ]
 
     private static let inferredSubnets = "ALTER TABLE member ADD COLUMN is_subnet_inferred INTEGER;"

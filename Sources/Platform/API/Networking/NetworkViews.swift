@@ -21,6 +21,7 @@ package enum NetworkFault {
 package struct NetworkView: NetworkResource {
     private enum CodingKeys: String, CodingKey {
         case id, name, projectID, mtu, subnets, shared, adminStateUp, portSecurityEnabled
+        case hasExternalDHCP = "external_dhcp"
         case isExternal = "router:external"
     }
 
@@ -30,6 +31,8 @@ package struct NetworkView: NetworkResource {
     package let mtu: Int
     package let subnets: [String]
     package let shared, isExternal, adminStateUp, portSecurityEnabled: Bool
+    /// Whether its guests get their addresses from outside the cloud. `nil` from a release up to 0.11.
+    package let hasExternalDHCP: Bool?
 }
 
 /// A subnet, as other services see it.
@@ -74,7 +77,7 @@ package struct PortView: NetworkResource {
 
     private enum CodingKeys: String, CodingKey {
         case id, name, projectID, networkID, macAddress, deviceID, deviceOwner, dnsName, status, adminStateUp
-        case description, portSecurityEnabled, securityGroups, trunkDetails
+        case description, portSecurityEnabled, securityGroups, trunkDetails, observedAddress
         case fixedIPs = "fixed_ips"
         case host = "binding:host_id"
         case profile = "binding:profile"
@@ -91,6 +94,8 @@ package struct PortView: NetworkResource {
     package let host: String?
     package let profile: JSONValue?
     package let trunkDetails: Trunk?
+    /// On a network with external DHCP: what the guest was last seen with. The guest can choose it.
+    package let observedAddress: String?
 
     package var addresses: [String] { fixedIPs.map(\.ipAddress) }
 }

@@ -84,6 +84,8 @@ struct MetadataDocuments: GuestDocuments {
         let client = context.networks("")
         let ports = try client.list(PortView.self, where: "id", in: server.portIDs)
         let subnets = try client.list(SubnetView.self, where: "id", in: ports.flatMap(\.fixedIPs).map(\.subnetID))
+        let bridged = try NetworkPlan.networksWithExternalDHCP(
+            ports.filter(\.fixedIPs.isEmpty).map(\.networkID), client)
         var (links, networks, services) = ([JSONValue](), [JSONValue](), [JSONValue]())
         for interface in server.interfaces {
             guard let port = ports.first(where: { $0.id == interface.portID }) else { continue }
@@ -92,17 +94,21 @@ struct MetadataDocuments: GuestDocuments {
                 "id": link.stored, "vif_id": interface.portID.stored, "type": "ovs", "mtu": interface.mtu.stored,
                 "ethernet_mac_address": interface.macAddress.stored,
             ])
+            func add(_ configuration: JSONValue) {
+                let names: JSONValue = [
+                    "id": .string("network\(networks.count)"), "link": link.stored,
+                    "network_id": interface.networkID.stored,
+                ]
+                networks.append(names + configuration)
+            }
+            if bridged.contains(port.networkID) { add(["type": "ipv4_dhcp"]) }
             for fixed in port.fixedIPs {
                 guard let subnet = subnets.first(where: { $0.id == fixed.subnetID }) else {
                     continue
                 }
                 let servers: [JSONValue] = subnet.dnsNameservers.map { ["type": "dns", "address": $0.stored] }
                 services += servers.filter { !services.contains($0) }
-                let names: JSONValue = [
-                    "id": .string("network\(networks.count)"), "link": link.stored,
-                    "network_id": interface.networkID.stored,
-                ]
-                networks.append(names + Self.configuration(fixed.ipAddress, in: subnet, servers: servers))
+                add(Self.configuration(fixed.ipAddress, in: subnet, servers: servers))
             }
         }
         return ["links": .array(links), "networks": .array(networks), "services": .array(services)]

@@ -66,7 +66,7 @@ struct NetworkCache {
         var list = AddressList()
         for port in ports {
             let name = (networks[port.networkID]?.name).nonEmpty ?? port.networkID
-            for address in port.addresses {
+            for address in port.observedAddress.map({ [$0] }) ?? port.addresses {
                 list.append(ServerAddress(address, kind: .fixed, macAddress: port.macAddress), on: name)
             }
             for other in floating[port.id] ?? [] {

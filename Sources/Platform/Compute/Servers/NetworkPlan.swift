@@ -35,6 +35,10 @@ struct NetworkPlan {
         {
             server.interfaces.append(try interface(network: network, port: nil, address: nil, tag: nil, missing: 400))
         }
+        // The metadata service knows guests by addresses that the cloud has assigned.
+        if try !Self.networksWithExternalDHCP(server.interfaces.map(\.networkID), client).isEmpty {
+            server.hasConfigDrive = true
+        }
         guard let items = (groups ?? []).array, items.count <= Self.maxGroups else {
             throw Fault.invalid("security_groups", "It must be a list of at most \(Self.maxGroups).")
         }
@@ -46,13 +50,20 @@ struct NetworkPlan {
         server.securityGroups = (names.isEmpty ? ["default"] : names).map { GroupName(name: $0) }
     }
 
+    /// Those of the ids whose guests get their addresses from outside the cloud.
+    static func networksWithExternalDHCP(_ ids: [String], _ client: NetworkClient) throws -> [String] {
+        guard !ids.isEmpty else { return [] }
+        return try client.list(NetworkView.self, where: "id", in: ids).filter { $0.hasExternalDHCP == true }.map(\.id)
+    }
+
     /// The project's only network, if it has one. An external network that is not shared is for routers, and is only the
     /// last resort of a request that allocates none.
     func defaultNetwork(allocates: Bool) throws -> String? {
         let usable =
             try client.list(NetworkView.self, [("project_id", project)])
             + client.list(NetworkView.self, [("shared", "true")])
-        let enabled = usable.filter(\.adminStateUp)
+        // No security group protects a server on the LAN, so it gets there only on request.
+        let enabled = usable.filter { $0.adminStateUp && $0.hasExternalDHCP != true }
         let forServers = enabled.filter { !$0.isExternal || $0.shared }
         let ids = Set((forServers.isEmpty && !allocates ? enabled : forServers).map { $0.id })
         guard ids.count <= 1 else {

@@ -13,6 +13,7 @@ enum Networks: Resource {
             Attribute("is_default", .bool, .admin, default: false),
             Attribute("mtu", .unsetBy(0, .integer(NetworkMTU.range))),
             Attribute("port_security_enabled", .bool, default: true),
+            Attribute("external_dhcp", .bool, [.admin, .fixed], default: false),
             Attribute(
                 "segments", .list(.object(segment.map { ($0.name + "?", $0.type) }), maxCount: 16),
                 [.admin, .transient]),
@@ -119,6 +120,7 @@ enum Networks: Resource {
     }
 
     private static func check(_ network: Entity, _ tx: Transaction) throws {
+        try ExternalDHCP.check(network)
         try PortNames.checkDomain(network.text("dns_domain"))
         try QoSPolicies.checkReference(of: network, tx)
         // Only an administrator knows whether the hosts' network carries larger frames.

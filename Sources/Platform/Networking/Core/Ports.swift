@@ -49,6 +49,8 @@ enum Ports: Resource {
             Attribute("inactive_host", .hostName, .hidden),
             // Of a parent port and of subports.
             Attribute("trunk_id", .id, .hidden),
+            // See `ExternalDHCP`. Only ports that have one show it.
+            Attribute("observed_address", .address, .hidden),
         ])
     static let quota: String? = "port"
     static let fixedIP = ValueType.object([("subnet_id?", .id), ("ip_address?", .address)])
@@ -103,6 +105,7 @@ enum Ports: Resource {
             throw Fault.named(409, "PortInUseAsSubPort", "Port \(port.id) is a subport of a trunk.")
         }
         try authorize(port, from: old, on: network, tx)
+        if port.changes("device_id", "mac_address", from: old) { port["observed_address"] = .null }
         if port.given.contains("extra_dhcp_opts") { port["extra_dhcp_opts"] = DHCPOptions.merged(port, over: old) }
         try settle(&port, from: old, on: network, tx)
         guard port.changes("fixed_ips", "mac_address", from: old) else { return }
@@ -157,6 +160,7 @@ enum Ports: Resource {
             "SELECT dns_domain, qos_policy_id FROM network WHERE id = ?", [.text(port.text("network_id"))])
         view["qos_network_policy_id"] = JSONValue(network?.text("qos_policy_id"))
         view["dns_assignment"] = PortNames.assignments(of: port, networkDomain: network?.text("dns_domain") ?? "")
+        if port["observed_address"] != .null { view["observed_address"] = port["observed_address"] }
         if tx.readsAll { view["binding:vif_details"] = PortBindings.details(port.text("binding:vif_type")) }
         if port.text("device_owner") != DeviceOwner.subport, let trunk = try tx.find(Trunks.self, port.text("trunk_id"))
         {

@@ -54,6 +54,9 @@ enum Subnets: Resource {
 
     static func prepare(_ subnet: inout Entity, _ tx: Transaction) throws {
         let network = try tx.owned(Networks.self, subnet.text("network_id"))
+        guard !network.flag("external_dhcp") else {
+            throw Fault.invalidInput("a network with external_dhcp has no subnets")
+        }
         let siblings = try tx.all(Self.self, "network_id = ?", network.id)
         let version = subnet.number("ip_version")
         guard version != 5 else { throw Fault.invalidInput("ip_version is 4 or 6") }

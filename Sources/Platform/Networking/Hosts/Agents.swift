@@ -194,6 +194,7 @@ enum Agents: Resource {
             greKeys: Dictionary(gre.map { ($0.number("gre_tag"), $0.number("provider:segmentation_id")) }) { $1 },
             networkMTUs: Dictionary(local.map { ($0.text("id") ?? "", Int($0.integer("mtu") ?? 1500)) }) { $1 })
         plan.ovnMembers = members.planned
+        plan.watchedPorts = try ExternalDHCP.ports(on: host, tx)
         return plan
     }
 }

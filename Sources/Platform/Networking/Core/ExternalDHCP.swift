@@ -1,0 +1,47 @@
+import Addressing
+import HostNetwork
+import JSON
+import PlatformKit
+import SQL
+
+/// Physical networks whose addresses come from a DHCP server outside the cloud. Hosts report what their guests get.
+enum ExternalDHCP {
+    /// Port security admits only addresses that this service has assigned.
+    static func check(_ network: Entity) throws {
+        guard network.flag("external_dhcp") else { return }
+        guard network["provider:physical_network"] != .null, !network.flag("port_security_enabled"),
+            !network.flag("router:external")
+        else {
+            throw Fault.invalidInput(
+                "external_dhcp needs a flat or VLAN network without port security and without router:external")
+        }
+    }
+
+    /// See `HostPlan.watchedPorts`.
+    static func ports(on host: String, _ tx: Transaction) throws -> [String: MACAddress] {
+        try column("mac_address", ofPortsOn: host, tx).compactMapValues { MACAddress($0) }
+    }
+
+    /// Stores the addresses that have changed. A port keeps its last one while its host knows none.
+    static func record(_ report: HostReport, _ context: Context) throws {
+        guard let observed = report.observedAddresses else { return }
+        let stored = try context.read { try column("observed_address", ofPortsOn: report.host, $0) }
+        for entry in observed where IPAddress(entry.address) != nil {
+            guard let known = stored[entry.port], known != entry.address else { continue }
+            try context.write { tx -> Void in
+                guard let port = try tx.find(Ports.self, entry.port) else { return }
+                try tx.set(Ports.self, port, ["observed_address": .string(entry.address)])
+            }
+        }
+    }
+
+    /// By the ids of the ports; empty for null.
+    private static func column(_ name: String, ofPortsOn host: String, _ tx: Transaction) throws -> [String: String] {
+        let rows = try tx.rows.rows(
+            """
+            SELECT port.id AS id, \(name) FROM port JOIN network ON network.id = network_id
+            WHERE binding_host_id = ? AND external_dhcp = 1
+            """, [.text(host)])
+        return Dictionary(rows.map { ($0.text("id") ?? "", $0.text(name) ?? "") }) { $1 }
+    }
+}
