@@ -191,6 +191,35 @@ class AdministratorTests(ServerTestCase):
         self.assertEqual((self.server("show", "tiny")["flavor"], len(self.servers())), ("m1.tiny", 4))
 
 
+class BridgedTests(ServerTestCase):
+    """test_guest_commands.py has a real guest on a LAN."""
+
+    def test_only_an_administrator_opens_the_lan(self) -> None:
+        launch, path = ("launch", "tiny", "--bridged"), "/networking/v2.0/networks"
+        self.assertIn("only an administrator", self.refuse(*launch))
+        self.assertIn("--physical-network lan:", self.refuse(*launch, "--data", cloud.data))
+        self.assertIn("excludes", self.refuse(*launch, "--network", "public"))
+        self.assertFalse((self.home / ".ssh").exists())
+        tunnel = {"external_dhcp": True, "port_security_enabled": False}
+        flat = {**tunnel, "provider:network_type": "flat", "provider:physical_network": "lan"}
+        for fields in (tunnel, flat):
+            self.assertEqual(self.user.status("POST", path, {"network": fields}), 403)
+        for fields in (tunnel, {**flat, "port_security_enabled": True}, {**flat, "router:external": True}):
+            self.assertEqual(admin.status("POST", path, {"network": fields}), 400)
+        lan = admin.neutron("network", **flat)["id"]
+        subnet = {"network_id": lan, "cidr": "10.9.0.0/24", "ip_version": 4}
+        self.assertEqual(admin.status("POST", "/networking/v2.0/subnets", {"subnet": subnet}), 400)
+        self.assertIn("only an administrator", self.refuse(*launch))
+
+        admin("PUT", f"{path}/{lan}", {"network": {"shared": True}})
+        self.user.boot(image, name="elsewhere", networks="auto")
+        self.assertEqual(self.user.ports(f"network_id={lan}"), [])
+        self.refuse(*launch, "--timeout", "1s")
+        shown = self.user.settle(self.server("show", "tiny")["id"])
+        self.assertIn("no address from the LAN's DHCP", self.refuse(*launch, "--timeout", "1s"))
+        self.assertEqual((shown["config_drive"], len(self.user.ports(f"network_id={lan}"))), ("True", 1))
+
+
 class EchoConsole(http.server.BaseHTTPRequestHandler):
     """Simulated hosts have no consoles. This is a cloud with only a console, which echoes in capitals."""
 

@@ -44,6 +44,8 @@ struct LaunchCommand: ParsableCommand {
     @Option(
         help: "A network's name or id. Defaults to the project's oldest with a route out.", completion: .names(.network)
     ) var network: String?
+    @Flag(help: "Put the server directly on the LAN, with an address from its DHCP and no security groups.")
+    var bridged = false
     @Option(help: ArgumentHelp("What a file or URL must match: sha256:HEX or sha512:HEX.", valueName: "sum"))
     var checksum: String?
     @Option(help: "The format of a file or URL, such as qcow2 or raw. Defaults to the file's, or the URL's suffix.")
@@ -58,12 +60,14 @@ struct LaunchCommand: ParsableCommand {
             throw ValidationError("--timeout takes whole seconds from 1s to 1d, such as 90s or 15m")
         }
         guard !image.isEmpty else { throw ValidationError("the image must not be empty") }
+        guard !bridged || network == nil else { throw ValidationError("--bridged excludes --network") }
         var request = LaunchRequest(image: image, timeout: .seconds(seconds))
         request.name = name
         request.flavor = flavor
         request.key = key
         request.user = user
         request.network = network
+        request.isBridged = bridged
         request.checksum = checksum
         request.format = format
         request.size = try ServerSize(cpus: size.cpus, memory: size.memory, disk: disk)

@@ -17,6 +17,8 @@ package struct LaunchRequest {
     package var key: String?
     package var user: String?
     package var network: String?
+    /// Instead of a network: the hosts' LAN.
+    package var isBridged = false
     /// Of a file or a URL.
     package var checksum: String?
     package var format: String?
@@ -119,6 +121,7 @@ package struct LaunchServer {
         let user = request.user ?? server.metadata[Self.userKey] ?? "root"
         try Self.check(user: user)
         try compute.activate(server.id, deadline: deadline)
+        try networking.awaitLease(of: server.id, deadline: deadline)
         let (address, isPrivate) = try networking.address(of: server.id)
         if isPrivate {
             // From here, another machine may answer at that address.
@@ -156,6 +159,9 @@ package struct LaunchServer {
         if let data = inputs.userData, server.metadata[Self.userDataKey] != data.digest {
             throw conflict("with other user data")
         }
+        if request.isBridged, server.status != "BUILD", try !networking.isBridged(server.id) {
+            throw conflict("but is not on the LAN")
+        }
         guard let key = inputs.key, let pair = server.keyName, try compute.keyPairs(with: key).contains(pair) else {
             throw conflict("with another SSH key")
         }
@@ -164,7 +170,8 @@ package struct LaunchServer {
     }
 
     private func create(_ names: [String], _ inputs: Inputs) throws -> [Pending] {
-        let knownNetwork = try networking.find(request.network)
+        let lan = request.isBridged ? BridgedNetwork(session: session, log: log) : nil
+        let knownNetwork = try request.isBridged ? lan?.find() : networking.find(request.network)
         let image = try inputs.image.image(session, log: log)
         let flavor = try inputs.flavor ?? flavors.flavor(for: image, size: request.size)
         let user = request.user ?? image.loginUser
@@ -172,7 +179,7 @@ package struct LaunchServer {
         try Self.check(user: user ?? "root")
         let key = try inputs.key ?? SSHKey.generate(for: InvokingUser(), log: log)
         let pair = try compute.keyPair(for: key)
-        let network = try knownNetwork ?? networking.create()
+        let network = try knownNetwork ?? lan?.create() ?? networking.create()
         var metadata = [Self.imageKey: inputs.image.identity, Self.userKey: user ?? "root"]
         metadata[Self.sizeKey] = request.size?.description
         metadata[Self.userDataKey] = inputs.userData?.digest

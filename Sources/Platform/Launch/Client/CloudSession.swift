@@ -24,6 +24,7 @@ package final class CloudSession {
         let text: String
         let project: String
         let catalog: [JSONValue]
+        let roles: [String]
     }
 
     private let credentials: CloudCredentials
@@ -49,6 +50,8 @@ package final class CloudSession {
     /// The id of the token's project.
     var project: String { token.project }
     var tokenText: String { token.text }
+    /// Only for early and clear errors. The services decide what is allowed.
+    var isAdministrator: Bool { token.roles.contains("admin") }
     var caFile: String? { credentials.caFile }
 
     /// Returns the body of the response, or null if it has none.
@@ -146,7 +149,8 @@ package final class CloudSession {
         guard let text = response.header("X-Subject-Token"), let project = token?["project"]?["id"]?.string,
             let catalog = token?["catalog"]?.array
         else { throw LaunchError("\(url.authority) sent no token for a project") }
-        return Token(text: text, project: project, catalog: catalog)
+        let roles = (token?["roles"]?.array ?? []).compactMap { $0["name"]?.string }
+        return Token(text: text, project: project, catalog: catalog, roles: roles)
     }
 
     static func exchange(_ request: HTTPClientRequest, _ body: HTTPClientBody, _ client: HTTPClient) throws

@@ -12,6 +12,7 @@ struct LaunchNetwork {
         let name: String
         let createdAt: String
         let portSecurityEnabled: Bool?
+        let externalDhcp: Bool?
         let projectID: String
         let shared: Bool
     }
@@ -35,9 +36,11 @@ struct LaunchNetwork {
         let networkID: String
         let deviceOwner: String
         let fixedIps: JSONValue
+        /// From a DHCP server outside the cloud.
+        let observedAddress: String?
 
         var ipv4Address: String? {
-            fixedIps.array?.compactMap { $0["ip_address"]?.string }.first { !$0.contains(":") }
+            fixedIps.array?.compactMap { $0["ip_address"]?.string }.first { !$0.contains(":") } ?? observedAddress
         }
     }
 
@@ -161,6 +164,25 @@ struct LaunchNetwork {
 
     // MARK: The address
 
+    /// Whether the server is on a network whose addresses come from the LAN's DHCP.
+    func isBridged(_ server: String) throws -> Bool {
+        try ports(of: server).contains { port in
+            try port.fixedIps == [] && networks(where: ["id": port.networkID]).first?.externalDhcp == true
+        }
+    }
+
+    /// Waits until the host of a bridged server has seen its address. Other servers have theirs from the start.
+    func awaitLease(of server: String, deadline: ContinuousClock.Instant) throws {
+        func address() throws -> String? { try ports(of: server).compactMap(\.ipv4Address).first }
+        guard try address() == nil, try isBridged(server) else { return }
+        log.step("Waiting for an address from the LAN's DHCP server")
+        guard try waitFor(until: deadline, address) != nil else {
+            throw LaunchError(
+                "the server has no address from the LAN's DHCP server yet. Repeat the command to wait longer, or see: "
+                    + "ringfort server console --log \(server)")
+        }
+    }
+
     /// The server's floating IP, which it gets if it has none. On a network without a router, its own address.
     ///
     /// - Returns: `isPrivate` if the address has a meaning only inside its network.
@@ -198,6 +220,7 @@ struct LaunchNetwork {
 
     /// Whether the port's address has a meaning outside its network.
     private func isOpen(_ port: Port) throws -> Bool {
+        guard port.observedAddress == nil else { return true }
         let network: JSONValue = try session.send(.network, "GET", "/v2.0/networks/\(port.networkID)")
             .decoded("network")
         // Only administrators see the physical network, and they share such a network with its users.
