@@ -317,6 +317,7 @@ paths:
   "/v2.1/servers/{id}/cdroms":
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-volumes-attachments:index", x-roles: [reader]}
+    post: {x-rule: "os_compute_api:os-volumes-attachments:create", x-roles: [member]}
   "/v2.1/servers/{id}/cdroms/{cdrom}":
     parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/cdrom"}]
     delete: {x-rule: "os_compute_api:os-volumes-attachments:delete", x-roles: [member]}
@@ -765,6 +766,7 @@ paths:
   "/v2.1/{project}/servers/{id}/cdroms":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}]
     get: {x-rule: "os_compute_api:os-volumes-attachments:index", x-roles: [reader]}
+    post: {x-rule: "os_compute_api:os-volumes-attachments:create", x-roles: [member]}
   "/v2.1/{project}/servers/{id}/cdroms/{cdrom}":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/cdrom"}]
     delete: {x-rule: "os_compute_api:os-volumes-attachments:delete", x-roles: [member]}

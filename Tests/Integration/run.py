@@ -21,7 +21,7 @@ NOT_IN_CI = (
     "test_guest_databases", "test_guest_snapshots", "test_manual_guests", "test_manual_proxy", "test_tool_examples",
     "test_systemd", "test_systemd_machines", "test_machines", "test_machine_faults", "test_machine_upgrade",
     "test_machine_hangs", "test_machine_links", "test_machine_losses", "test_machine_roles", "test_machine_debian",
-    "test_network_hosts", "test_network_proxy_hosts", "test_containers", "test_guest_commands",
+    "test_network_hosts", "test_network_proxy_hosts", "test_containers", "test_guest_commands", "test_guest_cds",
 )  # fmt: skip
 # CI runs these after `make test`, in this order. The first list guards stored data. Long files lead each list.
 GUARDING_DATA = (

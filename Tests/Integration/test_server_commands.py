@@ -105,7 +105,7 @@ class MemberTests(ServerTestCase):
         self.assertIn("no larger one", self.refuse("server", "resize", "web", "--cpus", "99"))
 
     def test_volumes_and_cds(self):
-        self.user.boot(admin.public_image(ISO, name="installer", disk_format="iso"), name="web")
+        server = self.user.boot(admin.public_image(ISO, name="installer", disk_format="iso"), name="web")
         (self.home / "tools.iso").write_bytes(ISO)
         for _ in range(2):
             volume = self.server("attach", "web", "--volume", "data", "--size", "1")
@@ -113,6 +113,10 @@ class MemberTests(ServerTestCase):
         drives = {drive["name"]: drive["kind"] for drive in self.server("show", "web")["drives"]}
         self.assertEqual(drives, {"data": "volume", "tools": "iso", "installer": "cdrom"})
         self.assertEqual((len(self.user.volumes()), self.user.volume(copy["id"])["metadata"]["readonly"]), (2, "True"))
+        cdroms = f"servers/{server}/cdroms"
+        self.assertEqual([one["volume_id"] for one in self.user("GET", cdroms)["cdroms"]], [None, copy["id"]])
+        for status, wrong in ((400, "tools"), (400, volume["id"]), (404, admin.new_volume())):
+            self.assertEqual(self.user.status("POST", cdroms, {"cdrom": {"volume_id": wrong}}), status)
         self.assertIn("not an ISO image", self.refuse("server", "attach", "web", "--cd", "tiny"))
         self.assertIn("with 1 GiB", self.refuse("server", "attach", "web", "--volume", "data", "--size", "2"))
         self.assertIn("has no CD data", self.refuse("server", "detach", "web", "--cd", "data"))

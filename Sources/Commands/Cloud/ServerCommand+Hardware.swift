@@ -41,7 +41,7 @@ extension ServerCommand {
 
     struct Attach: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Attach a volume, or an ISO image as a read-only disk.",
+            abstract: "Attach a volume, or an ISO image as a CD.",
             discussion: "Example: ringfort server attach web --volume data --size 10GiB")
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String

@@ -16,8 +16,8 @@ extension LibvirtDriver {
         try DomainXML.check(disk)
         try change(guest) { record, domain in
             guard let domain = try pluggable(record, domain), try !has(disk.volumeID, record, domain) else { return }
-            guard !disk.isCDROM, !disk.isFirmware else {
-                throw HypervisorError.unsupported("A CD-ROM or a firmware volume cannot be added to a running guest.")
+            guard !disk.isFirmware else {
+                throw HypervisorError.unsupported("A firmware volume cannot be added to a running guest.")
             }
             try disconnect(&record, only: disk.volumeID)
             guard !record.disks.contains(where: { $0.letters == disk.letters }) else {
@@ -26,7 +26,8 @@ extension LibvirtDriver {
             try update(&record) { $0.disks.append(disk) }
             try add(disk.volumeID, to: domain, &record) { record in
                 try startExports([disk], of: record)
-                return record.defaults.hotPlugged(disk)
+                guard !disk.isCDROM else { return try insert(disk, into: domain, record.defaults) }
+                try domain.attachDevice(xml: record.defaults.hotPlugged(disk))
             }
         }
     }
@@ -37,7 +38,7 @@ extension LibvirtDriver {
             guard let domain = try pluggable(record, domain), try !has(interface.portID, record, domain) else { return }
             try disconnect(&record, only: interface.portID)
             try update(&record) { $0.interfaces.append(interface) }
-            try add(interface.portID, to: domain, &record) { try plug(interface, into: $0) }
+            try add(interface.portID, to: domain, &record) { try domain.attachDevice(xml: plug(interface, into: $0)) }
         }
     }
 
@@ -145,12 +146,29 @@ extension LibvirtDriver {
         return try configuration.isSimulated || domain.xml().contains("<alias name='\(DeviceDefaults.alias(device))'")
     }
 
-    /// `connect` returns the device's XML.
+    private func insert(_ cd: GuestDisk, into domain: Domain, _ defaults: DeviceDefaults) throws {
+        let drives = CDDrives(xml: try domain.xml(), defaults: defaults)
+        if let drive = drives.emptyDrive(loadedWith: cd) { return try changeMedium(drive, in: domain) }
+        let drive = try drives.newDrive(with: cd)
+        // libvirt would add a controller of another model.
+        if !drives.hasSCSIController { try domain.attachDevice(xml: defaults.scsiController) }
+        try domain.attachDevice(xml: drive)
+    }
+
+    private func changeMedium(_ drive: String, in domain: Domain) throws {
+        // libvirt 9.0 does not open the tray of a hot-plugged drive. If this fails, so does the change.
+        if let id = CDDrives.hotPluggedID(of: drive) {
+            _ = try domain.monitorCommand(#"{"execute":"blockdev-open-tray","arguments":{"id":"\#(id)","force":true}}"#)
+        }
+        try domain.changeMedium(xml: drive)
+    }
+
+    /// Forgets the device if `connect` fails to give it to the guest.
     private func add(
-        _ device: String, to domain: Domain, _ record: inout GuestRecord, connect: (GuestRecord) throws -> String
+        _ device: String, to domain: Domain, _ record: inout GuestRecord, connect: (GuestRecord) throws -> Void
     ) throws {
         guard !configuration.isSimulated else { return }
-        do { try domain.attachDevice(xml: try connect(record)) } catch {
+        do { try connect(record) } catch {
             if try !has(device, record, domain) { try disconnect(&record, only: device) }
             throw error
         }
@@ -161,7 +179,7 @@ extension LibvirtDriver {
             if let domain = try pluggable(record, domain), !configuration.isSimulated {
                 func isGone() throws -> Bool { try !domain.state().isActive || !has(device, record, domain) }
                 let cdrom = record.disks.first { $0.volumeID == device && $0.isCDROM }
-                if let drive = try cdrom?.emptyDrive(inDomain: domain.xml()) { try domain.changeMedium(xml: drive) }
+                if let drive = try cdrom?.emptyDrive(inDomain: domain.xml()) { try changeMedium(drive, in: domain) }
                 var attempts = 0
                 while try !isGone() {
                     guard try domain.state() != .paused else { throw HypervisorError.wrongState(.paused) }

@@ -43,7 +43,7 @@ package struct GuestDisk: Sendable, Codable, Equatable {
     package var device: String
     /// 0 boots first; `nil` is never booted from.
     package var bootIndex: Int?
-    /// For a volume that holds an ISO image. It is read-only, and cannot be attached to a running guest.
+    /// For a volume that holds an ISO image. It is read-only. A running guest needs `scsi` or an empty drive for it.
     package var isCDROM: Bool
     package var isReadOnly: Bool
     /// `nil` leaves it to the image's properties. Only `virtio` and `scsi` take a disk while the guest runs.

@@ -2,13 +2,14 @@ import JSON
 import PlatformKit
 import ServiceAPI
 
-/// Lists and ejects a server's CDs. Nova has no such routes.
+/// Lists, inserts and ejects a server's CDs. Nova has no such routes.
 struct CDROMHandlers: Sendable {
     let context: Context
 
     var routes: [Route] {
         [
             Route("GET", "/servers/{id}/cdroms", .reader("os-volumes-attachments:index"), list),
+            Route("POST", "/servers/{id}/cdroms", .writer("os-volumes-attachments:create"), insert),
             Route("DELETE", "/servers/{id}/cdroms/{cdrom}", .writer("os-volumes-attachments:delete"), eject),
         ]
     }
@@ -27,6 +28,18 @@ struct CDROMHandlers: Sendable {
             ]
         }
         return Reply(200, ["cdroms": .array(views)])
+    }
+
+    private func insert(_ call: Call) throws -> Reply {
+        struct Request: Decodable {
+            let volumeID: String
+            let deleteOnTermination: Bool?
+        }
+        let request: Request = try call.request("cdrom")
+        _ = try DeviceHandlers(context: context).attach(
+            Validation.uuid(request.volumeID, "volume_id"), as: .cdrom,
+            deletesWithServer: request.deleteOnTermination ?? false, call)
+        return .accepted
     }
 
     private func eject(_ call: Call) throws -> Reply {

@@ -1,3 +1,4 @@
+import Hypervisor
 import JSON
 import ServiceAPI
 import PlatformKit
@@ -71,7 +72,17 @@ struct DeviceHandlers: Sendable {
         }
         let request: Request = try call.request(
             "volumeAttachment", ["tag": 49...latest, "delete_on_termination": 79...latest])
-        let (id, known) = (try Validation.uuid(request.volumeId, "volumeId"), try context.server(call))
+        let disk = try attach(
+            Validation.uuid(request.volumeId, "volumeId"), as: .data, tag: request.tag,
+            deletesWithServer: request.deleteOnTermination ?? false, call)
+        return Reply(200, ["volumeAttachment": view(disk, call, isNew: true)])
+    }
+
+    /// Starts to attach one of the project's volumes to the call's server, as a data disk or a CD.
+    func attach(_ id: String, as role: ServerDisk.Role, tag: String? = nil, deletesWithServer: Bool, _ call: Call)
+        throws -> ServerDisk
+    {
+        let known = try context.server(call)
         let states = Self.volumeStates + (call.minor >= 20 ? [.shelved] : [])
         try known.require(states, to: "attach_volume", call)
         let volume = try DiskPlan(context: context, call: call).find(volume: id, for: known, missing: 404)
@@ -80,17 +91,26 @@ struct DeviceHandlers: Sendable {
             try context.read { (try? Server.requireUnused(id, column: "disks", in: known.projectID, $0)) != nil }
         }
         var disk = ServerDisk(
-            volumeID: id, role: .data, source: .existing, isLocal: false,
-            deletesWithServer: request.deleteOnTermination ?? false, tag: try Validation.tag(request.tag),
-            isReadOnly: volume.isReadOnly)
+            volumeID: id, role: role, source: .existing, isLocal: false, deletesWithServer: deletesWithServer,
+            tag: try Validation.tag(tag), isReadOnly: volume.isReadOnly)
         try context.start(call) { server, header, change in
             try server.require(states, to: "attach_volume", call)
             try Server.requireUnused(id, column: "disks", in: server.projectID, change.rows)
             disk.device = try DiskPlan.freeDevice(among: server.disks)
-            disk.bus = Self.busOfNewVolume(in: server)
+            disk.bus = role == .cdrom ? Self.busOfNewCD(in: server) : Self.busOfNewVolume(in: server)
             return AttachVolume(header: header, staged: server.stage([disk], change))
         }
-        return Reply(200, ["volumeAttachment": view(disk, call, isNew: true)])
+        return disk
+    }
+
+    private static func busOfNewCD(in server: Server) -> String {
+        let bus = GuestOptions.model("hw_cdrom_bus", in: server.image.properties)
+        return bus == "ide" && !hasRoomOnIDE(server) ? "sata" : bus
+    }
+
+    private static func hasRoomOnIDE(_ server: Server) -> Bool {
+        GuestOptions.model("hw_machine_type", in: server.image.properties) != "q35"
+            && server.disks.count + (server.hasConfigDrive ? 1 : 0) < ideDrives
     }
 
     /// The server's own bus where that is possible: SATA and IDE take no disk while the guest runs.
@@ -99,7 +119,7 @@ struct DeviceHandlers: Sendable {
         switch server.image.properties["hw_disk_bus"] {
         case "scsi": return "scsi"
         case "sata" where isOff: return "sata"
-        case "ide" where isOff && server.disks.count + (server.hasConfigDrive ? 1 : 0) < ideDrives: return "ide"
+        case "ide" where isOff && hasRoomOnIDE(server): return "ide"
         default: return "virtio"
         }
     }

@@ -28,6 +28,9 @@ struct DeviceDefaults: StoredValue, Equatable {
 
     /// The attributes of the `<driver>` of a virtio disk or controller.
     var threadAttributes: String { diskQueues.map { " iothread='1' queues='\($0)'" } ?? "" }
+    var scsiController: String {
+        "<controller type='scsi' model='virtio-scsi'><driver\(threadAttributes)/></controller>"
+    }
     var isMultiqueue: Bool { interfaceQueues != nil && interfaceModel == "virtio" }
 
     func disk(_ disk: GuestDisk, bus: String, more: String = "") -> String {
@@ -37,14 +40,21 @@ struct DeviceDefaults: StoredValue, Equatable {
         let serial = bus == "scsi" ? disk.volumeID : String(disk.volumeID.prefix(20))
         let alias = Self.alias(disk.isCDROM ? "cd-\(disk.volumeID)" : disk.volumeID)
         return """
-            <disk type='network' device='\(disk.isCDROM ? "cdrom" : "disk")'>
-            <driver name='qemu' type='raw' cache='none' discard='unmap'\(bus == "virtio" ? threadAttributes : "")/>
-            <source protocol='nbd'>
-            <host transport='unix' socket='\(LibvirtDaemon.guestsInXML)/\(guest)/\(disk.socketName)'/></source>
+            \(medium(disk, driver: bus == "virtio" ? threadAttributes : ""))
             <target dev='\(Self.prefix(on: bus))\(disk.targetLetters)' bus='\(bus)'/><serial>\(serial)</serial>
             <alias name='\(alias)'/>\(disk.isReadOnly || disk.isCDROM ? "<readonly/>" : "")
             \(geometry)\(diskLimits)\(more)</disk>
             """
+    }
+
+    /// The start of a disk's element, up to its `<target>`.
+    func medium(_ disk: GuestDisk, driver: String = "") -> String {
+        """
+        <disk type='network' device='\(disk.isCDROM ? "cdrom" : "disk")'>
+        <driver name='qemu' type='raw' cache='none' discard='unmap'\(driver)/>
+        <source protocol='nbd'>
+        <host transport='unix' socket='\(LibvirtDaemon.guestsInXML)/\(guest)/\(disk.socketName)'/></source>
+        """
     }
 
     /// The element of a disk for the running guest.

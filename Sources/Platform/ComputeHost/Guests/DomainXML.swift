@@ -265,8 +265,7 @@ struct DomainXML {
                 """)
         }
         if used["scsi"] != nil || property("hw_disk_bus") == "scsi" {
-            elements.append(
-                "<controller type='scsi' model='virtio-scsi'><driver\(defaults.threadAttributes)/></controller>")
+            elements.append(defaults.scsiController)
         }
         return elements.joined()
     }

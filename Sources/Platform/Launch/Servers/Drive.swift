@@ -6,7 +6,7 @@ import ServiceAPI
 struct Drive: StoredValue, CustomStringConvertible {
     enum Kind: String, StoredValue {
         case volume
-        /// In a CD drive, which a server only gets when it is created.
+        /// A CD that `attach --cd` has not made.
         case cdrom
         /// A read-only copy of an ISO image, which `attach --cd` has made.
         case iso
@@ -47,18 +47,19 @@ extension CloudSession {
         let cdroms: [CDROM] = try ifFound { try list(.compute, path + "/cdroms", "cdroms") } ?? []
         let attachments: [ServerVolumeView] = try list(.compute, path + "/os-volume_attachments", "volumeAttachments")
         var drives: [Drive] = []
-        for attachment in attachments where !cdroms.contains(where: { $0.id == attachment.volumeID }) {
+        for attachment in attachments {
             let id = attachment.volumeID
             // A server that is being built names volumes that do not exist yet.
             let volume: VolumeView? = try ifFound { try send(.volume, "GET", "/volumes/\(id)").decoded("volume") }
             let isCD = volume?.isCD(of: server) == true
+            guard isCD || !cdroms.contains(where: { $0.id == id }) else { continue }
             drives.append(
                 Drive(
                     kind: isCD ? .iso : .volume, id: id, name: volume?.name.flatMap { $0.isEmpty ? nil : $0 } ?? id,
                     device: attachment.device, imageID: isCD ? volume?.imageID : nil, sizeGib: isCD ? nil : volume?.size
                 ))
         }
-        for cdrom in cdroms {
+        for cdrom in cdroms where !drives.contains(where: { $0.id == cdrom.id }) {
             let name = try cdrom.imageID.flatMap(imageIfVisible)?.title ?? cdrom.id
             drives.append(
                 Drive(

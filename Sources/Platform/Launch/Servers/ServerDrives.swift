@@ -26,10 +26,10 @@ package struct ServerDrives {
             }
             if existing.isEmpty { _ = try createVolume(named: name, ["size": size.stored]) }
         }
-        return try attach(session.volumeID(name), deletedWithServer: false)
+        return try attach(session.volumeID(name), asCD: false)
     }
 
-    /// Attaches a read-only copy of an ISO image as a disk, because the API adds no CD drive to an existing server.
+    /// Puts a copy of an ISO image into a CD drive. The copy is deleted with the server.
     ///
     /// - Parameter source: an image's name or id, a file or a URL.
     package func attach(cd source: String) throws -> CommandResult {
@@ -38,7 +38,7 @@ package struct ServerDrives {
         let image = try choice.image(session, log: log)
         if let earlier = try volumes(named: image.title).first(where: { $0.isCD(of: server) && $0.imageID == image.id })
         {
-            return try attach(earlier.id, deletedWithServer: true)
+            return try attach(earlier.id, asCD: true)
         }
         let fields: JSONValue = [
             "size": image.neededGibibytes.stored, "imageRef": image.id.stored,
@@ -47,7 +47,7 @@ package struct ServerDrives {
         let id = try createVolume(named: image.title, fields)
         do {
             try session.send(.volume, "POST", "/volumes/\(id)/action", ["os-update_readonly_flag": ["readonly": true]])
-            return try attach(id, deletedWithServer: true)
+            return try attach(id, asCD: true)
         } catch {
             _ = try? session.send(.volume, "DELETE", "/volumes/\(id)")
             throw error
@@ -71,16 +71,16 @@ package struct ServerDrives {
         return CommandResult(drive.stored, "\(drive.name) is detached from \(server.name).")
     }
 
-    private func attach(_ id: String, deletedWithServer: Bool) throws -> CommandResult {
+    private func attach(_ id: String, asCD: Bool) throws -> CommandResult {
         if !server.volumes.contains(where: { $0.id == id }) {
-            let fields: JSONValue = ["volumeId": id.stored, "delete_on_termination": deletedWithServer.stored]
-            try session.perform("POST", "os-volume_attachments", on: server, ["volumeAttachment": fields])
+            let cd: JSONValue = ["cdrom": ["volume_id": id.stored, "delete_on_termination": true]]
+            let disk: JSONValue = ["volumeAttachment": ["volumeId": id.stored]]
+            try session.perform("POST", asCD ? "cdroms" : "os-volume_attachments", on: server, asCD ? cd : disk)
         }
         guard let drive = try session.drives(of: server).first(where: { $0.id == id }) else {
             throw LaunchError("the volume \(id) was detached again")
         }
-        return CommandResult(
-            drive.stored, "\(server.name) has \(drive)\(drive.kind == .iso ? ", as a read-only disk" : "").")
+        return CommandResult(drive.stored, "\(server.name) has \(asCD ? "the CD \(drive.name)" : drive.description).")
     }
 
     private func volumes(named name: String) throws -> [VolumeView] {
