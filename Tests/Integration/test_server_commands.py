@@ -93,16 +93,40 @@ class MemberTests(ServerTestCase):
         self.assertEqual(done.returncode, 7)
         self.assertIn("no valid login name", self.refuse("server", "ssh", "web", "--user=-v"))
 
-    def test_a_resize_takes_the_next_larger_flavor(self):
+    def test_a_resize_reduces_the_next_larger_flavor(self):
         server = self.user.boot(image, name="web")
-        self.assertEqual(Terminal(self, "server", "resize", "web", "--memory", "1G").expect("[y/N]", "n\n").finish(), 1)
         self.user.do(server, "resize", "VERIFY_RESIZE", flavorRef="2")
         self.assertIn("--confirm or --revert", self.refuse("server", "resize", "web", "--cpus", "2"))
         self.assertEqual(self.size("resize", "web", "--revert"), (1, 512, 1))
-        self.assertEqual(self.size("resize", "web", "--memory", "1G"), (1, 2048, 20))
+        self.assertEqual(self.size("resize", "web", "--memory", "1G"), (1, 1024, 1))
         self.assertEqual(self.size("resize", "web", "--flavor", "m1.small"), (1, 2048, 20))
-        self.assertIn("nearest flavor", self.refuse("server", "resize", "web", "--memory", "512"))
+        self.assertEqual(self.size("resize", "web", "--memory", "512"), (1, 512, 20))
         self.assertIn("no larger one", self.refuse("server", "resize", "web", "--cpus", "99"))
+
+    def test_a_resize_asks_before_it_adds_a_disk(self) -> None:
+        specs = {"hw:watchdog_action": "pause"}
+        flavors = [admin.flavor(specs, ram=700), admin.flavor(specs, ram=1500, swap=64)]
+        for flavor in flavors:
+            self.addCleanup(admin, "DELETE", f"flavors/{flavor}")
+        server = self.user.boot(image, name="web", flavorRef=flavors[0])
+        self.assertEqual(Terminal(self, "server", "resize", "web", "--memory", "1G").expect("[y/N]", "n\n").finish(), 1)
+        self.assertEqual(self.size("resize", "web", "--memory", "1G", "--yes"), (1, 1024, 1))
+        self.assertEqual(self.user.server(server)["flavor"]["extra_specs"], specs)
+
+    def test_sizes_stay_within_the_flavors_and_the_quota(self) -> None:
+        admin("PUT", f"os-quota-sets/{self.user.project}", {"quota_set": {"ram": 800}})
+        self.succeed("launch", "tiny", "--cpus", "2", "--memory", "768", "--disk", "3")
+        self.assertEqual((self.size("show", "tiny"), self.user.used()), ((2, 768, 3), (1, 2, 768)))
+        self.assertIn("Quota exceeded", self.refuse("server", "resize", "tiny", "--memory", "801"))
+        admin("PUT", f"os-quota-sets/{self.user.project}", {"quota_set": {"ram": 1600}})
+        self.server("snapshot", "create", "tiny", "first")
+        self.server("snapshot", "rollback", "tiny", "first", "--new-server", "copy")
+        self.assertEqual(self.size("show", "copy"), (2, 768, 3))
+        private = admin.flavor(**{"os-flavor-access:is_public": False})
+        sizes = ("2c-64m-1g", "1c-513m-1g", "1c-64m-2g", "0c-64m-1g", "1c-63m-1g", "1c-64m-0g", "1-64-1", "")
+        for flavor in (f"{private}:1c-64m-1g", *(f"1:{size}" for size in sizes)):
+            self.assertEqual(self.user.status("POST", "servers", self.user.request(image, flavorRef=flavor)), 400)
+        self.assertEqual([admin.status(method, "flavors/1:1c-64m-1g") for method in ("GET", "DELETE")], [200, 404])
 
     def test_volumes_and_cds(self):
         server = self.user.boot(admin.public_image(ISO, name="installer", disk_format="iso"), name="web")

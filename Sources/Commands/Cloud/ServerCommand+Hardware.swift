@@ -8,7 +8,7 @@ extension ServerCommand {
             abstract: "Change a server's CPUs and memory. A running server restarts.",
             discussion: """
                 If no flavor has these sizes, an administrator gets a new one. Other users get the next larger \
-                one, and are asked first at a terminal.
+                one, reduced to these sizes.
 
                 Example: ringfort server resize web --cpus 2 --memory 4GiB
                 """)

@@ -39,9 +39,8 @@ struct Flavor: Record {
     /// The flavor that a request's `flavorRef` names: an id, or a URL that ends with one.
     static func referenced(by reference: JSONValue, _ call: Call, in rows: SQLConnection) throws -> Flavor {
         let text = reference.string ?? reference.integer.map { "\($0)" } ?? ""
-        do { return try find(String(text.split(separator: "/").last ?? ""), for: call, in: rows) } catch let fault
-            as Fault where fault.status == 404
-        {
+        let id = String(text.split(separator: "/").last ?? "")
+        do { return try findUsable(id, for: call, in: rows) } catch let fault as Fault where fault.status == 404 {
             throw Fault.invalid("flavorRef", fault.message)
         }
     }

@@ -55,7 +55,7 @@ struct FlavorHandlers: Sendable {
     private static func missingSpec(_ call: Call) -> Fault { .notFound("Extra spec", call["key"]) }
 
     private func find(_ call: Call) throws -> Flavor {
-        try context.read { try Flavor.find(call["id"], for: call, in: $0) }
+        try context.read { try Flavor.findUsable(call["id"], for: call, in: $0) }
     }
 
     @discardableResult

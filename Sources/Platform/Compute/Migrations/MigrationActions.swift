@@ -52,7 +52,9 @@ struct MigrationActions: Sendable {
         try context.start(call) { server, header, change in
             let (old, new) = (server.flavor, try Flavor.referenced(by: request.flavorRef, call, in: change.rows))
             try server.require([.active, .stopped], to: "resize", call)
-            guard new.number != old.number else { throw Fault.invalid("When resizing, instances must change flavor!") }
+            guard new.number != old.number || new.id != old.id else {
+                throw Fault.invalid("When resizing, instances must change flavor!")
+            }
             guard new.ram >= Int(server.image.properties["min_ram"] ?? "") ?? 0 else {
                 throw Fault.invalid("Flavor's memory is too small for the server's image.")
             }

@@ -25,6 +25,8 @@ struct ServerDescription: StoredValue {
     }
 
     let flavorName: String
+    /// See `Flavor.reducedSizes`.
+    let reducedSizes: String?
     let vcpus, ram: Int
     let imageID: String?
     let image: BootImage
@@ -39,6 +41,7 @@ struct ServerDescription: StoredValue {
     init(_ server: Server, ports: [Port]? = nil) {
         self.ports = ports
         flavorName = server.flavor.name
+        reducedSizes = server.flavor.reducedSizes
         vcpus = server.flavor.vcpus
         ram = server.flavor.ram
         imageID = server.imageID

@@ -56,7 +56,7 @@ struct ServerOrigin {
         server.publicKey = past.publicKey
     }
 
-    /// The one of the same name, or else the smallest that is large enough.
+    /// The one of the same name, or else the smallest that is large enough. It is reduced as before, if it can be.
     private func flavor() throws -> Flavor {
         let visible = Flavor.visible(to: call)
         let flavors = try context.read {
@@ -66,7 +66,8 @@ struct ServerOrigin {
         guard let flavor = flavors.first(where: { $0.name == past.flavorName }) ?? flavors.first else {
             throw Fault.invalid("No flavor has \(past.vcpus) vCPUs and \(past.ram) MiB, as the server had. Name one.")
         }
-        return flavor
+        guard let sizes = past.reducedSizes else { return flavor }
+        return try context.read { (try? Flavor.findUsable("\(flavor.id):\(sizes)", for: call, in: $0)) ?? flavor }
     }
 
     private func networks() throws -> JSONValue? {

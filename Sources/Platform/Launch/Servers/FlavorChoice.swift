@@ -50,7 +50,8 @@ struct FlavorChoice {
         return try flavor(with: wanted)
     }
 
-    /// A flavor with exactly this hardware, which is created if the user may do that; otherwise the next larger one.
+    /// A flavor with exactly this hardware, which is created if the user may do that. Otherwise it is the next larger
+    /// one, reduced to these sizes if the cloud can do that.
     func flavor(with wanted: Hardware) throws -> Flavor {
         let all = try flavors()
         if let exact = try all.first(where: { $0.hardware == wanted }) ?? create(wanted) { return exact }
@@ -58,6 +59,9 @@ struct FlavorChoice {
         guard let larger = Self.smallest(all.filter { $0.hardware.covers(wanted) }) else {
             throw LaunchError("\(problem), and there is no larger one with the same extra specs")
         }
+        let id = "\(larger.id):\(wanted.vcpus)c-\(wanted.ram)m-\(wanted.disk == 0 ? larger.disk : wanted.disk)g"
+        let reduced = try session.ifFound { try session.send(.compute, "GET", "/flavors/\(RequestTarget.encoded(id))") }
+        if let reduced { return try reduced.decoded("flavor") }
         log.step("Note: \(problem). The next larger is \(larger.name), with \(ServerSize(of: larger.hardware))")
         return larger
     }

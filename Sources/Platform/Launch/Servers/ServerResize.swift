@@ -28,6 +28,7 @@ package struct ServerResize {
             throw LaunchError(
                 "\(server.name) already has the nearest flavor; its disk cannot shrink to a smaller one's")
         }
+        if server.bootsFromVolume { wanted.disk = flavor.disk }
         if flavor.hardware != wanted, asking, Prompt.isInteractive {
             try Prompt.confirm("A disk that grows cannot shrink again. Resize to \(flavor.name)?")
         }
