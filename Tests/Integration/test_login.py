@@ -85,6 +85,16 @@ class LoginTests(UserTestCase):
         self.assertIn("is damaged", self.refuse("server", "list"))
         self.assertEqual((self.succeed("logout", "--local", "--json"), self.file.exists()), ({"revoked": False}, False))
 
+    def test_a_member_sets_a_buckets_quota(self) -> None:
+        self.succeed(*self.login, typed="secret")
+        self.succeed("bucket", "create", "limited", "--max-objects", "5")
+        shown = self.succeed("bucket", "set", "limited", "--quota", "1KiB", "--json")
+        self.assertEqual((shown["quota"], shown["max_objects"]), (1024, 5))
+        (self.home / "file").write_bytes(bytes(2000))
+        self.assertIn("quota", self.execute("ringfort", "cp", "file", "s3://limited/").stderr)
+        self.succeed("bucket", "set", "limited", "--quota", "none")
+        self.succeed("cp", "file", "s3://limited/")
+
     def test_a_failed_login_leaves_no_credentials(self):
         for message, *arguments in (
             ("no identity service", f"http://127.0.0.1:{cloud.port}/photos"),

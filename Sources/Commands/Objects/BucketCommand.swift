@@ -116,7 +116,8 @@ struct BucketCommand: ParsableCommand {
         if let isPublic = try bucket.isPublic() {
             rows.append(("Public", isPublic ? "on" : "off", JSONMember("public", .bool(isPublic))))
         }
-        if let usage = try BucketQuota(of: bucket)?.usage() {
+        // A login's keys work even while the identity service cannot be reached.
+        if let quota = try? BucketQuota(of: bucket), let usage = try quota.usage() {
             add("Size", "bytes", usage.bytes, isSize: true)
             add("Quota", "quota", usage.maxBytes, isSize: true)
             add("Objects", "objects", usage.objects, isSize: false)

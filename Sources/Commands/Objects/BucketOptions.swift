@@ -47,7 +47,7 @@ struct BucketOptions: ParsableArguments {
         guard quota != nil || maxObjects != nil else { return nil }
         guard let access = try BucketQuota(of: bucket) else {
             throw CommandError(
-                "S3 has no quotas, so they need Ringfort's Swift API: pass --data DIR, or load a credentials.env. "
+                "S3 has no quotas, so they need Ringfort's Swift API: log in, pass --data DIR, or load a credentials.env. "
                     + "A Swift client can also set them: swift post BUCKET -m quota-bytes:BYTES")
         }
         return access

@@ -60,6 +60,7 @@ struct EndpointOptions: ParsableArguments {
         settings.accessKey = store.accessKey
         settings.secretKey = store.secretKey
         settings.caFile = login.caFile
+        settings.swiftSignIn = { try login.signIn().swiftAccess() }
         return settings
     }
 }

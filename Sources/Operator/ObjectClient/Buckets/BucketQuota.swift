@@ -20,18 +20,25 @@ package struct BucketQuota {
     private let url: String
     private let token: String
 
-    /// Signs in. `nil` if the keys are not also a Swift user's.
+    /// Signs in. `nil` if the keys come without access to the Swift API.
     package init?(of bucket: Bucket) throws {
         let endpoint = bucket.client.endpoint
-        guard let authURL = endpoint.swiftAuthURL else { return nil }
-        let keys = [HTTPField("X-Auth-User", endpoint.accessKey), HTTPField("X-Auth-Key", endpoint.secretKey)]
-        let response = try Self.send(HTTPClientRequest("GET", authURL, headers: keys), bucket.client)
-        guard let token = response.header("X-Auth-Token"),
-            let account = response.header("X-Storage-Url").flatMap({ HTTPURL($0) })
-        else { throw CommandError("the Swift sign-in at \(authURL) returned no token") }
+        guard let access = try endpoint.swiftSignIn?() ?? Self.signInWithKeys(bucket.client) else { return nil }
+        guard let account = HTTPURL(access.accountURL) else { throw CommandError("the Swift account's URL is invalid") }
         client = bucket.client
         url = endpoint.scheme + endpoint.url.authority + account.path + bucket.location.path
-        self.token = token
+        token = access.token
+    }
+
+    private static func signInWithKeys(_ client: S3Client) throws -> (token: String, accountURL: String)? {
+        let endpoint = client.endpoint
+        guard let authURL = endpoint.swiftAuthURL else { return nil }
+        let keys = [HTTPField("X-Auth-User", endpoint.accessKey), HTTPField("X-Auth-Key", endpoint.secretKey)]
+        let response = try send(HTTPClientRequest("GET", authURL, headers: keys), client)
+        guard let token = response.header("X-Auth-Token"), let account = response.header("X-Storage-Url") else {
+            throw CommandError("the Swift sign-in at \(authURL) returned no token")
+        }
+        return (token, account)
     }
 
     /// `nil` for a bucket of another account.

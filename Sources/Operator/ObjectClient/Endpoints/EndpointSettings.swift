@@ -2,6 +2,9 @@ import Glibc
 
 /// What one source, such as the environment or a profile, says about an endpoint. Nothing is validated yet.
 package struct EndpointSettings: Sendable {
+    /// Returns a token for the Swift API, and the URL of the keys' account.
+    package typealias SwiftSignIn = @Sendable () throws -> (token: String, accountURL: String)
+
     package var url: String?
     package var accessKey: String?
     package var secretKey: String?
@@ -13,6 +16,8 @@ package struct EndpointSettings: Sendable {
     var addressingStyle: String?
     /// Set if the source offers the same keys for Swift's sign-in.
     var swiftAuthURL: String?
+    /// Set if the source has other credentials for the same account.
+    package var swiftSignIn: SwiftSignIn?
 
     package init() {}
 

@@ -17,6 +17,7 @@ package struct S3Endpoint: Sendable {
     let acceptsChecksums: Bool
     /// Where the keys are also a Swift user and password. Always on this endpoint.
     let swiftAuthURL: HTTPURL?
+    let swiftSignIn: EndpointSettings.SwiftSignIn?
     private let isVirtualHosted: Bool
 
     /// Signature Version 4 allows a week at most.
@@ -51,6 +52,7 @@ package struct S3Endpoint: Sendable {
         self.maxAttempts = maxAttempts
         sessionToken = settings.sessionToken
         caFile = settings.caFile
+        swiftSignIn = settings.swiftSignIn
         acceptsChecksums = settings.checksumCalculation?.lowercased() != "when_required"
         isVirtualHosted = settings.addressingStyle?.lowercased() == "virtual"
         let authURL = settings.swiftAuthURL.flatMap { HTTPURL($0) }

@@ -8,6 +8,7 @@ package final class CloudSession {
     enum Service: String {
         case identity, image, network, compute, database
         case volume = "block-storage"
+        case store = "object-store"
     }
 
     /// A response that is no success.
@@ -105,7 +106,10 @@ package final class CloudSession {
         return try elements.map { try $0.decoded() }
     }
 
-    private func request(_ service: Service, _ method: String, _ path: String) throws -> HTTPClientRequest {
+    /// The token, and the URL of the project's account in the Swift API.
+    package func swiftAccess() throws -> (token: String, accountURL: String) { (token.text, try url(of: .store)) }
+
+    private func url(of service: Service) throws -> String {
         let endpoints = token.catalog.filter { $0["type"]?.string == service.rawValue }
             .flatMap { $0["endpoints"]?.array ?? [] }
         let endpoint = endpoints.first { endpoint in
@@ -115,10 +119,14 @@ package final class CloudSession {
         guard let base = endpoint?["url"]?.string else {
             throw LaunchError("the cloud's catalog has no \(credentials.interface) \(service.rawValue) endpoint")
         }
+        return base.withoutFinalSlash
+    }
+
+    private func request(_ service: Service, _ method: String, _ path: String) throws -> HTTPClientRequest {
         var headers = [(name: "X-Auth-Token", value: token.text), (name: "Accept", value: "application/json")]
         if service == .compute { headers.append(("OpenStack-API-Version", Self.computeVersion)) }
         if service == .volume { headers.append(("OpenStack-API-Version", "volume 3.67")) }
-        var request = try HTTPClientRequest(method, url: base.withoutFinalSlash + path, headers: headers)
+        var request = try HTTPClientRequest(method, url: url(of: service) + path, headers: headers)
         request.idleTimeout = idleTimeout
         return request
     }

@@ -4,7 +4,7 @@ import JSON
 import PlatformKit
 
 /// What `ringfort login` remembers of a cloud, in a file that only its user can read. It never holds the password.
-package struct SavedLogin: Codable {
+package struct SavedLogin: Codable, Sendable {
     /// A user or a project.
     struct Reference: Codable {
         let id, name: String
