@@ -435,6 +435,9 @@ paths:
     parameters: [{$ref: "#/components/parameters/user"}, {$ref: "#/components/parameters/id"}]
     get: {x-rule: "identity:get_application_credential", x-roles: [admin, system-reader]}
     delete: {x-rule: "identity:delete_application_credential", x-roles: [admin]}
+  "/v3/users/{user}/application_credentials/{id}/revoke":
+    parameters: [{$ref: "#/components/parameters/user"}, {$ref: "#/components/parameters/id"}]
+    post: {x-rule: "identity:revoke_application_credential", x-roles: [admin]}
   "/v3/users/{user}/credentials/OS-EC2":
     parameters: [{$ref: "#/components/parameters/user"}]
     get: {x-rule: "identity:ec2_list_credentials", x-roles: [admin]}

@@ -57,14 +57,33 @@ class LoginTests(UserTestCase):
         self.assertEqual(s3.list_buckets()["Buckets"], [])
 
         self.assertIn("cannot sign in", self.refuse(*self.login, typed="wrong"))
-        self.assertIn("--local", self.refuse("logout"))
         self.assertEqual(self.succeed("login", "--json"), json.loads(done.stdout))
         self.assertEqual(
             (self.succeed("server", "list", "--json"), self.credential_counts()), ({"servers": []}, (1, 1))
         )
-        self.succeed("logout", typed=password)
+        self.succeed("logout")
         self.assertEqual((self.file.exists(), self.credential_counts()), (False, (0, 0)))
         self.assertIn("not logged in", self.succeed("logout"))
+
+    def test_a_login_revokes_only_what_it_has_the_secrets_of(self) -> None:
+        self.succeed(*self.login, typed="secret")
+        self.succeed("server", "list")
+        saved, cached = (json.loads(path.read_text()) for path in (self.file, self.file.with_name("token.json")))
+        path = f"/v3/users/{self.user_id}/application_credentials/{saved['credential']['id']}"
+        right = {"secret": saved["credential"]["secret"], "key_pair": saved["key_pair"]}
+        for status, token, change in (
+            (403, cached["token"], {"secret": "wrong"}),
+            (403, cached["token"], {"key_pair": {**saved["key_pair"], "secret": "wrong"}}),
+            (400, cached["token"], {"key_pair": {}}),
+            (403, admin.new_user().token, {}),
+        ):
+            self.assertEqual(cloud.ask("POST", f"{path}/revoke", token, right | change)[0], status)
+        self.assertEqual(self.credential_counts(), (1, 1))
+
+        admin("DELETE", f"/identity{path}")
+        self.assertIn("--local", self.refuse("logout"))
+        self.succeed("logout", typed="secret")
+        self.assertEqual(self.credential_counts(), (0, 0))
 
     def test_a_login_that_no_longer_works_says_why(self):
         shown = self.succeed(*self.login, typed="secret")

@@ -61,7 +61,7 @@ struct LogoutCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "logout", abstract: "Revoke the saved login's credentials, and forget it.",
         discussion: """
-            Revoking takes your password, from the terminal or from standard input.
+            It asks for your password only if the login can no longer revoke itself.
 
             Example: ringfort logout
             """)

@@ -232,6 +232,18 @@ struct Credentials: Sendable {
         return row
     }
 
+    /// Throws if the pair has another secret. Does nothing if the user has no such pair.
+    func deletePair(_ access: String, of user: String, knowing secret: String, _ rows: SQLConnection) throws {
+        let own = "FROM credential WHERE id = ? AND user_id = ? AND type = 'ec2'"
+        let ids: [SQLValue] = [.text(Self.id(of: access)), .text(user)]
+        guard let row = try rows.row("SELECT * \(own)", ids) else { return }
+        // The time that comparing digests takes says nothing about the secret.
+        guard try Self.member("secret", of: open(row)).map(Self.digest(of:)) == Self.digest(of: secret) else {
+            throw Fault.forbidden("identity:ec2_delete_credential")
+        }
+        try rows.run("DELETE \(own)", ids)
+    }
+
     private func createPair(_ call: Call) throws -> Reply {
         guard let project = call.body["tenant_id"]?.string else {
             throw Fault.invalid("'tenant_id' is a required property")

@@ -122,7 +122,7 @@ package final class IdentityService: Sendable {
             + managed(endpoints)
             + managed(Resources(kind: .policy, database: database)) + ProjectTags(database: database).routes
             + Trusts(database: database, trustedNow: authentication.trustedNow, now: authentication.now).routes
-            + credentials.routes
+            + credentials.routes + CredentialRevocation(database: database, credentials: credentials).routes
             + ApplicationCredentials(database: database, now: authentication.now).routes
             + AccessRules(database: database).routes + Limits(database: database).routes
             + DomainConfiguration(database: database, secrets: secrets, now: authentication.now).routes

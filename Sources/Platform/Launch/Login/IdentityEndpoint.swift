@@ -2,7 +2,7 @@ import HTTPClient
 import JSON
 import PlatformKit
 
-/// The calls to the identity service that need a user's password: those that create and revoke a login's credentials.
+/// The calls to the identity service that create and revoke a login's credentials.
 struct IdentityEndpoint {
     /// A token, and what the service says about it.
     struct Token {
@@ -118,6 +118,24 @@ struct IdentityEndpoint {
             return try send("POST", path, ["tenant_id": project.stored], as: token).decoded("credential")
         } catch let refusal as CloudSession.Refusal where refusal.status == 403 {
             return nil
+        }
+    }
+
+    /// Has a login's credentials revoke themselves. Asks for the password only if the cloud refuses that.
+    func revoke(_ login: SavedLogin) throws {
+        let credential = login.credential
+        let proof: JSONValue = ["id": credential.id.stored, "secret": credential.secret.stored]
+        let pair = login.keyPair.map { pair -> JSONValue in
+            ["access": pair.access.stored, "secret": pair.secret.stored]
+        }
+        do {
+            let own = try token(["identity": ["methods": ["application_credential"], "application_credential": proof]])
+            _ = try send(
+                "POST", "/users/\(login.user.id)/application_credentials/\(credential.id)/revoke",
+                ["secret": credential.secret.stored, "key_pair": pair ?? .null], as: own)
+        } catch let refusal as CloudSession.Refusal where [401, 403, 404, 405].contains(refusal.status) {
+            // The key pair outlives a deleted application credential, and other clouds lack the route.
+            try revoke(login, as: signIn(["id": login.user.id.stored], named: login.user.name))
         }
     }
 

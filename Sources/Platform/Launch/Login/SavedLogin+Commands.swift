@@ -41,15 +41,13 @@ extension SavedLogin {
 
     /// Removes the login's files.
     ///
-    /// - Parameter revoking: first deletes its credentials in the cloud. They cannot delete themselves, so this asks
-    ///   for the password.
+    /// - Parameter revoking: first deletes its credentials in the cloud.
     package static func logOut(revoking: Bool) throws -> CommandResult {
         guard let path = existingPath else { return CommandResult(["revoked": false], "You are not logged in.") }
         let login = revoking ? try current() : try? current()
         if revoking, let login {
             do {
-                let identity = try IdentityEndpoint(url: login.url, caFile: login.caFile)
-                try identity.revoke(login, as: identity.signIn(["id": login.user.id.stored], named: login.user.name))
+                try IdentityEndpoint(url: login.url, caFile: login.caFile).revoke(login)
             } catch {
                 throw LaunchError("\(error) (To forget the login without revoking it, pass --local.)")
             }
