@@ -1,6 +1,7 @@
 """Grows a cloud by real hypervisor processes with simulated guests, and measures what idle ones cost. Needs root.
 
-All processes run on this machine, in a network namespace with no route out. Each hypervisor has one server.
+All processes run on this machine, in a network namespace with no route out. Each hypervisor has one server,
+but no switch and no disks, so the reports of network agents are not in the figures.
 """
 
 import argparse
@@ -53,6 +54,8 @@ def run(cloud: Any, sizes: list[int], seconds: int) -> None:
     image = api.public_image()
     for node in cloud.nodes:
         api.boot(image, host=node.name)
+    # The first nodes' work after their start would count as the cost of an idle cloud.
+    time.sleep(60)
     base, connections = measure(cloud, seconds)
     print(f"3 hosts: the control nodes use {base:.0%} of a core; {connections} connections", flush=True)
     for size in sizes:

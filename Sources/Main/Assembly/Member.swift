@@ -28,6 +28,8 @@ final class Member: Sendable {
     private let running = Mutex<Running?>(nil)
     /// The version of the map that everything works with.
     private let followed = Mutex<UInt64>(0)
+    /// The versions of the ring files, by name. Most changes of the map leave the rings alone.
+    private let writtenRings = Mutex<[String: Int]>([:])
     private let eventLoop: any EventLoop
     private let logger: Logger
 
@@ -283,9 +285,10 @@ final class Member: Sendable {
 
     /// Copies for `ringfort ring` and OpenStack's tools; the map is what counts.
     private func writeRings(_ map: ClusterMap) throws {
-        for (name, builder) in map.builders.named {
+        for (name, builder) in map.builders.named where writtenRings.withLock({ $0[name] }) != builder.version {
             try AtomicFile.write(BuilderFile.encode(builder), to: directory.file("\(name).builder"))
             try AtomicFile.write(RingFile.encode(builder.ring()), to: directory.file("\(name).ring.gz"))
+            writtenRings.withLock { $0[name] = builder.version }
         }
     }
 
