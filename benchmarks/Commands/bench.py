@@ -85,7 +85,8 @@ def run_rows(program: str, column: int, directory: pathlib.Path) -> dict[str, Sa
         store.remove()
 
 
-def list_servers(count: int, directory: pathlib.Path) -> float:
+def list_servers(count: int, directory: pathlib.Path) -> dict[str, float]:
+    """With `--data`, each command signs in with a password, whose hash is slow on purpose."""
     cloud = ComputeCloud()
     try:
         api = ComputeAPI(cloud.start(), cloud.cloud_port)
@@ -93,8 +94,14 @@ def list_servers(count: int, directory: pathlib.Path) -> float:
         image = api.public_image()
         for _ in range(count):
             api.boot(image)
-        command = [str(BINARY.resolve()), "server", "list", "--data", str(cloud.data)]
-        return statistics.median(measure(command, directory, {}).seconds for _ in range(9))
+        login = [str(BINARY.resolve()), "login", f"http://127.0.0.1:{cloud.cloud_port}", "--user", "admin"]
+        password = cloud.credentials()["ST_KEY"]
+        subprocess.run(login, input=password, text=True, env={"HOME": str(directory)}, capture_output=True, check=True)
+        command = [str(BINARY.resolve()), "server", "list"]
+        return {
+            way: statistics.median(measure(command + options, directory, {}).seconds for _ in range(9))
+            for way, options in {"a login": [], "--data": ["--data", str(cloud.data)]}.items()
+        }
     finally:
         cloud.remove()
 
@@ -137,10 +144,10 @@ def main() -> int:
             if ours.seconds > (MAX_LIST_SECONDS if row == "ls" else theirs.seconds) or ours.mebibytes >= MAX_MEBIBYTES:
                 missed.append(row)
         if options.servers > 0:
-            seconds = list_servers(options.servers, directory)
-            print(f"{'server list':16}{seconds:10.3f} s for {options.servers} servers")
-            if seconds > MAX_LIST_SECONDS:
-                missed.append("server list")
+            for way, seconds in list_servers(options.servers, directory).items():
+                print(f"{'server list':16}{seconds:10.3f} s for {options.servers} servers, with {way}")
+                if seconds > MAX_LIST_SECONDS:
+                    missed.append(f"server list with {way}")
     print(f"Missed targets: {'; '.join(missed) or 'none'}")
     return 1 if missed else 0
 
