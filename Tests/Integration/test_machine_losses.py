@@ -112,7 +112,8 @@ class LossTests(SickCloudTestCase):
             old, machine.address = machine.address, f"10.0.0.{machine.number + 50}"
             machine.arguments = [machine.address if word == old else word for word in machine.arguments]
             machine.power_on()
-            self.doctor_says(self.others(machine)[0], "control-plane-degraded")
+            # If it is back before a standby has taken over, it is the primary again, and no standby is ever missing.
+            self.doctor_says(self.others(machine)[0], "control-plane-degraded|database-unavailable")
         # It counts as one of the three again.
         other = self.others(machine)[0]
         with self.clients():
