@@ -15,7 +15,8 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   healthcheck:
-    test: [CMD, ringfort, ls]
+    # It needs no user's key, so it outlasts a change of the password.
+    test: [CMD, ringfort, status]
     interval: 10s
     start_period: 1m
 

@@ -39,7 +39,7 @@ class Peer(Process):
         """Starts the process with an empty log, and does not wait."""
         command = [BINARY, "up", "--data", self.data, "--name", self.name, "--listen", self.address, *options]
         command += ["--advertise", f"{self.name}.test", *(f"--peer={name}.test" for name in peers)]
-        command += ["--peer-secret", secret, "--encrypt", "--devices=3", "--replicate-every=2"]
+        command += [*(["--peer-secret", secret] if peers else []), "--encrypt", "--devices=3", "--replicate-every=2"]
         command += ["--admin-access-key=admin", "--admin-secret-key", ADMIN_SECRET]
         command += ["--bucket-key", f"photos:gallery:{APP_SECRET}"]
         with self.log.open("w") as log:
@@ -183,6 +183,21 @@ class PeerTests(unittest.TestCase):
         a.begin()
         a.says("the only replica")
         self.assertIsNone(a.cluster())
+
+    def test_a_missing_volume_does_not_hide_what_a_rebalance_has_not_moved(self) -> None:
+        a, b, c = self.nodes[:3]
+        a.begin(peers="")
+        a.says("ready http")
+        connect(a.address).create_bucket(Bucket="photos")
+        write_objects(connect(a.address))
+        ringfort("rebalance", "pause", "--data", a.data)
+        a.stop()
+        for node in (a, b, c):
+            node.begin()
+            node.says("ready http")
+        a.wipe()
+        a.begin()
+        a.says("the only replica")
 
     def test_an_empty_majority_waits_for_the_operator(self) -> None:
         a, b, c = self.form()

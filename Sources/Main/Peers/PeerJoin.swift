@@ -91,7 +91,15 @@ struct PeerJoin {
 
     /// Takes over a member's id and partitions, so that only this node's data has to be copied.
     private func replace(_ former: MapNode, devices: [MapDevice], _ cluster: ClusterClient) throws {
-        guard try cluster.map().builders.all.allSatisfy({ $0.replicas >= 2 }) else {
+        let (map, own) = (try cluster.map(), Set(devices.map { UInt16(truncatingIfNeeded: $0.id) }))
+        // Until a rebalance has ended, data can still be where the previous rings had it.
+        let hadAllReplicas = (map.rings.all + (map.previous?.all ?? [])).contains { ring in
+            (0..<ring.partitionCount).contains { partition in
+                let holders = ring.primaries(of: partition).map { UInt16(truncatingIfNeeded: $0) }
+                return !holders.isEmpty && own.isSuperset(of: holders)
+            }
+        }
+        guard !hadAllReplicas else {
             throw CommandError(
                 "this node may have held the only replica: restore its volume, or run `ringfort node remove --force`")
         }
