@@ -195,6 +195,7 @@ class AnyEndpoint:
 
         self.assertEqual(self.json("bucket", "set", self.name, "--versioning", "off")["versioning"], "suspended")
         self.refused("cannot be rewound", *rewind, before)
+        self.refused("whose versioning is on", "sync", self.url, "out", "--at", before, "--delete")
         self.refused("is not empty", "bucket", "delete", self.name)
         self.command("rm", "-r", "--versions", self.url)
         self.command("bucket", "delete", self.name)
@@ -234,6 +235,23 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         self.refused("quota", "cp", "file", self.url)
         self.assertIsNone(self.json(*change, "--quota", "none")["quota"])
         self.command("cp", "file", self.url)
+
+    def test_an_acl_keeps_a_bucket_public(self):
+        own = (self.name, "--data", self.store.data)
+        self.store.client()("POST", f"/{self.name}", None, {"X-Container-Read": ".r:*,.rlistings"})
+        self.assertTrue(self.json("bucket", "show", *own)["public"])
+        self.refused("still public, by its Swift ACL", "bucket", "set", *own, "--public", "off")
+        self.bucket.put_bucket_acl(ACL="public-read")
+        self.refused("still public, by its S3 ACL", "bucket", "set", self.name, "--public", "off")
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_a_replaced_file_keeps_its_owner(self):
+        self.put({"a": b"new"})
+        self.write({"a": b"old"})
+        os.chown(self.home / "a", 123, 456)
+        self.command("cp", f"{self.url}/a", "a")
+        facts = (self.home / "a").stat()
+        self.assertEqual((facts.st_uid, facts.st_gid, (self.home / "a").read_bytes()), (123, 456, b"new"))
 
     def test_a_restored_version_stays_encrypted(self):
         self.command("bucket", "set", self.name, "--versioning", "on")

@@ -151,9 +151,10 @@ class FaultTests(CommandTestCase):
         self.refused("not UTF-8", "sync", "latin", self.url, "--delete")
         self.refused("no folder", "sync", f"{self.url}/typo", "local", "--delete")
         self.refused("overlap", "sync", f"{self.url}/sub", self.url, "--delete")
-        self.relay.inject(lambda request: request.command == "PUT" and error(403, "AccessDenied"))
-        done = self.command("sync", "local", self.url, "--delete", "--parallel", "1", status=1)
-        self.assertEqual((done.stdout, len(self.sent("PUT"))), (b"25 not copied, 1 not removed.\n", 20))
+        for code, attempts in (("InvalidAccessKeyId", 20), ("AccessDenied", 25)):
+            self.relay.inject(lambda request, code=code: request.command == "PUT" and error(403, code))
+            done = self.command("sync", "local", self.url, "--delete", "--parallel", "1", status=1)
+            self.assertEqual((done.stdout, len(self.sent("PUT"))), (b"25 not copied, 1 not removed.\n", attempts))
         self.assertEqual((list(self.objects()), len(self.files("local"))), (["sub/a"], 25))
 
     def test_a_refused_removal_is_reported(self):

@@ -99,6 +99,8 @@ class OptionTests(CommandTestCase):
         self.variables = {}
         self.assert_connects()
         self.refused("no keys", "ls", "--endpoint", self.endpoint)
+        self.variables = {"OS_CLOUD": "staging"}
+        self.refused("OS_CLOUD gives no S3 keys", "ls")
 
     def test_bad_arguments(self):
         for line, reason in {

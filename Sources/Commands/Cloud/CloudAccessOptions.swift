@@ -3,7 +3,6 @@ import ArgumentParser
 import Daemon
 import Glibc
 package import Launch
-import Setup
 
 /// How a command finds the cloud, and its output format. Unlike `DataOptions`, root stays root: it only reads one file
 /// of the node, and opens the user's files.
@@ -28,7 +27,7 @@ struct CloudAccessOptions: ParsableArguments {
 
     /// A variable that is set, and takes precedence over the saved login.
     static var variableBeforeLogin: String? {
-        ["OS_AUTH_URL", "RINGFORT_DATA", "OS_CLOUD"].first { variable($0) != nil }
+        ["OS_AUTH_URL", "RINGFORT_DATA", "OS_CLOUD", "AWS_PROFILE", "AWS_ACCESS_KEY_ID", "AWS_ENDPOINT_URL"].first { variable($0) != nil }
     }
 
     func signIn() throws -> CloudSession { try Self.signIn(data: data, cloud: osCloud) }
@@ -41,7 +40,7 @@ struct CloudAccessOptions: ParsableArguments {
         if let data = try CommandEnvironment.value(of: "RINGFORT_DATA") { return try signIn(data: data, cloud: nil) }
         if let cloud = variable("OS_CLOUD") { return try signIn(data: nil, cloud: cloud) }
         if let login = try SavedLogin.current() { return try login.signIn() }
-        let directory = (try? EnvironmentFile.read())?.variables["RINGFORT_DATA"] ?? DataOptions.packageDirectory
+        let directory = DataOptions.serviceDirectory
         do { return try CloudSession.signIn(openrcIn: directory) } catch let error as CommandError {
             throw CommandError("\(error) Or sign in with: ringfort login URL")
         }

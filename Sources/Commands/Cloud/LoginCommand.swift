@@ -34,7 +34,8 @@ struct LoginCommand: ParsableCommand {
     func run() throws {
         print(try (url.map(logIn) ?? saved()).text(asJSON: json))
         if let variable = CloudAccessOptions.variableBeforeLogin {
-            Terminal.say("Warning: \(variable) is set, and commands use it instead of this login.")
+            let users = variable.hasPrefix("AWS_") ? "the object commands" : "commands"
+            Terminal.say("Warning: \(variable) is set, and \(users) use it instead of this login.")
         }
     }
 

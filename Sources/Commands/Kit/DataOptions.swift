@@ -16,6 +16,11 @@ package struct DataOptions: ParsableArguments {
     /// Where the Debian package keeps its node.
     package static let packageDirectory = "/var/lib/ringfort"
 
+    /// Where the package's service has its node, which `ringfort init --data` can change.
+    package static var serviceDirectory: String {
+        (try? EnvironmentFile.read())?.variables["RINGFORT_DATA"] ?? packageDirectory
+    }
+
     /// The data directory.
     package var path: String { given ?? Self.packageDirectory }
 

@@ -45,13 +45,17 @@ struct EndpointOptions: ParsableArguments {
         }
         let found = try environment.completed(by: .profile(named))
         guard endpoint == nil, named == nil, found.url == nil, !found.hasKeys else { return found }
-        let service = try? EndpointSettings.node(in: DataOptions.packageDirectory)
+        let service = try? EndpointSettings.node(in: DataOptions.serviceDirectory)
         return service?.completed(by: environment.preferences) ?? found
     }
 
     private static func ownStore() throws -> EndpointSettings? {
         if let data = try CommandEnvironment.value(of: "RINGFORT_DATA") { return try .node(in: data) }
         guard let login = try SavedLogin.current() else { return nil }
+        // The server commands would act on another cloud or project than these.
+        if let variable = ["OS_AUTH_URL", "OS_CLOUD"].first(where: { environmentVariable($0) != nil }) {
+            throw CommandError("\(variable) gives no S3 keys. Pass --profile NAME, or unset it to use the saved login.")
+        }
         guard let store = login.s3 else {
             throw CommandError("the saved login has no S3 keys. Pass --data DIR or --profile NAME.")
         }

@@ -64,9 +64,16 @@ package struct Bucket {
             request("PUT", "versioning").with(document: "VersioningConfiguration") { $0.add("Status", status) })
     }
 
-    /// Whether the bucket's policy allows anything to everyone; `nil` if the policy cannot be read.
+    /// Whether the bucket's policy or an ACL of it allows anything to everyone; `nil` if the policy cannot be read.
     package func isPublic() throws -> Bool? {
-        try S3Failure.ignoring(403, 501) { try policy().statements.contains(where: Self.isPublic) }
+        try S3Failure.ignoring(403, 501) { try policy().statements.contains(where: Self.isPublic) || publicACL() != nil }
+    }
+
+    /// Names an ACL that grants something to everyone, among those that these credentials can read.
+    private func publicACL() throws -> String? {
+        let acl = try S3Failure.ignoring(400, 403, 405, 501) { try client.send(request("GET", "acl")) }
+        if acl?.body.text.contains("/groups/global/AllUsers<") == true { return "its S3 ACL" }
+        return try BucketQuota(of: self)?.usage()?.isPublic == true ? "its Swift ACL, which the dashboard can change" : nil
     }
 
     /// Lets everyone download objects, but not list them, or takes that back.
@@ -83,10 +90,9 @@ package struct Bucket {
         members.append(JSONMember("Statement", .array(statements)))
         let body = JSONValue.object(members).encoded
         try client.send(statements.isEmpty ? request("DELETE", "policy") : request("PUT", "policy").with(body: body))
-        guard isPublic || !statements.contains(where: Self.isPublic) else {
-            throw CommandError(
-                "the bucket \(name) is still public, by a policy statement that this command did not add")
-        }
+        guard !isPublic else { return }
+        let other = statements.contains(where: Self.isPublic) ? "a policy statement that this command did not add" : nil
+        if let cause = try other ?? publicACL() { throw CommandError("the bucket \(name) is still public, by \(cause)") }
     }
 
     private static func isPublic(_ statement: JSONValue) -> Bool {

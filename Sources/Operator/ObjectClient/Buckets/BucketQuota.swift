@@ -14,6 +14,8 @@ package struct BucketQuota {
     /// The quotas are `nil` where there is none.
     package struct Usage {
         package let bytes, objects, maxBytes, maxObjects: Int?
+        /// Whether the container's read ACL admits anonymous requests.
+        let isPublic: Bool
     }
 
     private let client: S3Client
@@ -45,9 +47,11 @@ package struct BucketQuota {
     package func usage() throws -> Usage? {
         guard let response = try S3Failure.ignoring(403, 404, in: { try send("HEAD", []) }) else { return nil }
         func number(_ name: String) -> Int? { response.header(name).flatMap { Int($0) } }
+        let grants = (response.header("X-Container-Read") ?? "").split(separator: ",")
         return Usage(
             bytes: number("X-Container-Bytes-Used"), objects: number("X-Container-Object-Count"),
-            maxBytes: number(Measure.bytes.header), maxObjects: number(Measure.objects.header))
+            maxBytes: number(Measure.bytes.header), maxObjects: number(Measure.objects.header),
+            isPublic: grants.contains { $0.hasPrefix(".r:") && !$0.hasPrefix(".r:-") })
     }
 
     /// Sets a quota, or removes it for `nil`.

@@ -8,7 +8,7 @@ struct FileStatus: Sendable {
     /// When it was last written or renamed. Unlike `modified`, programs cannot set it back.
     let changed: ObjectTime
     let inode: UInt
-    let mode: UInt32
+    let mode, owner, group: UInt32
     /// Whether it belongs to this user and has no second name.
     let isExclusive: Bool
     private let modifiedNanoseconds: Int
@@ -18,7 +18,7 @@ struct FileStatus: Sendable {
         modified = ObjectTime(seconds: Int64(facts.st_mtim.tv_sec))
         changed = ObjectTime(seconds: Int64(facts.st_ctim.tv_sec))
         inode = facts.st_ino
-        mode = facts.st_mode
+        (mode, owner, group) = (facts.st_mode, facts.st_uid, facts.st_gid)
         isExclusive = facts.st_uid == geteuid() && facts.st_nlink == 1
         modifiedNanoseconds = facts.st_mtim.tv_nsec
     }

@@ -11,8 +11,7 @@ struct PartialFile: Sendable {
     private let folder: OpenFile
     private let name: String
     private let target: LocalPath
-    /// Those of the file that it replaces.
-    private let permissions: mode_t?
+    private let replaced: FileStatus?
 
     private static let prefix = ".ringfort-partial-"
     private static let hashLength = 24
@@ -26,7 +25,7 @@ struct PartialFile: Sendable {
         let name = Self.prefix + Checksum.sha256Hex(target.fileName).prefix(Self.hashLength)
         let existing = try folder.status(of: target.fileName)
         guard existing?.isFile != false else { throw CommandError("\(target) exists and is not a regular file") }
-        permissions = existing.map { $0.mode & 0o777 }
+        replaced = existing
         let created = try? OpenFile(
             name, in: folder, flags: O_RDWR | O_CREAT | O_EXCL, mode: existing == nil ? 0o666 : 0o600)
         file = try created ?? OpenFile(name, in: folder, flags: O_RDWR | O_CREAT | O_NOFOLLOW, mode: 0o600)
@@ -48,8 +47,11 @@ struct PartialFile: Sendable {
     func publish(modified: ObjectTime?) throws {
         // Network file systems report failed writes on close. Closing a duplicate keeps the lock.
         try FileError.check("write", file.path) { close(dup(file.descriptor)) }
-        // Some file systems have no permissions or times to set.
-        if let permissions { fchmod(file.descriptor, permissions) }
+        // Some file systems have no permissions or times to set, and only root can give a file away.
+        if let replaced {
+            fchown(file.descriptor, replaced.owner, replaced.group)
+            fchmod(file.descriptor, replaced.mode & 0o777)
+        }
         if let modified {
             let time = timespec(tv_sec: Int(modified.seconds), tv_nsec: 0)
             futimens(file.descriptor, [time, time])

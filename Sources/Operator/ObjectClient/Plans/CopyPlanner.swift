@@ -40,6 +40,10 @@ package struct CopyPlanner {
     /// Copies what is missing or different in the target and, if `deleting`, removes what the source lacks.
     package consuming func sync(_ source: Place, deleting: Bool, trustingTimes: Bool) throws -> Plan {
         try requireApart(source)
+        // An object that was overwritten without a new version would seem not to have existed.
+        if deleting, time != nil, let location = source.location, try Bucket(location, context.client).versioning() != .on {
+            throw CommandError("--delete with --at needs a bucket whose versioning is on")
+        }
         guard let rows = try listSource(source) else {
             throw CommandError("there is no folder \(source)")
         }

@@ -100,8 +100,10 @@ package final class PlanRun: Sendable {
             failuresInARow.store(0, ordering: .relaxed)
             return value
         } catch {
-            // Files that cannot be read or written fail at once, and must not keep the others from being copied.
-            if error is S3Failure || error is HTTPClientError { failuresInARow.add(1, ordering: .relaxed) }
+            // What cannot be read or written fails at once, and must not keep the rest from being copied.
+            if (error as? S3Failure)?.mayConcernAllObjects ?? (error is HTTPClientError) {
+                failuresInARow.add(1, ordering: .relaxed)
+            }
             record(Failure(name: name(), reason: "\(error)"))
             return nil
         }

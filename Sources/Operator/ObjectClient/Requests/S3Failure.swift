@@ -30,6 +30,11 @@ struct S3Failure: Error, CustomStringConvertible {
 
     var isTemporary: Bool { [408, 429, 500, 502, 503, 504].contains(status) || Self.temporaryCodes.contains(code) }
 
+    /// False for what a policy, a lock or a storage class can cause for some keys only. A response to HEAD has no code.
+    var mayConcernAllObjects: Bool {
+        isTemporary || !["AccessDenied", "NoSuchKey", "InvalidObjectState", "InvalidRequest", nil].contains(code)
+    }
+
     static func malformed(_ reason: String) -> any Error {
         CommandError("the endpoint's response is not valid S3: \(reason)")
     }

@@ -41,7 +41,8 @@ package struct LogIn {
         let login = try create(identity, token, caFile: caFile)
         if let previous {
             let isRevoked = previous.user.id == login.user.id && (try? identity.revoke(previous, as: token)) != nil
-            if !isRevoked { log.step("The previous login is replaced. \(previous.revocationAdvice)") }
+            let outcome = isRevoked ? "Links that were shared with it no longer work." : previous.revocationAdvice
+            log.step("The previous login is replaced. \(outcome)")
         }
         if login.s3 == nil { log.step("The cloud gave \(name) no S3 key pair, so the object commands need other keys") }
         return login.summary

@@ -168,7 +168,7 @@ package struct RestorePointClient {
     }
 
     /// Newest first. A backup outlives its server, so a name also stands for the servers that once had it.
-    private func documents(of server: String?) throws -> [JSONValue] {
+    func documents(of server: String?) throws -> [JSONValue] {
         guard let server else { return try pages(where: "all_tenants", is: "false") }
         guard kind == .backup, !UUIDText.isOne(server) else {
             return try pages(where: "server_id", is: session.serverID(server))

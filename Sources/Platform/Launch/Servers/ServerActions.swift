@@ -45,8 +45,11 @@ package struct ServerActions {
         for server in servers {
             let doomed = server.volumes.filter(\.deleteOnTermination).map(\.id)
             let volumes = try session.drives(of: server).filter { doomed.contains($0.id) }
-            let losses =
+            // Other clouds have no such snapshots.
+            let snapshots = (try? RestorePointClient(session, .snapshot).documents(of: server.id)) ?? []
+            var losses =
                 (server.view.bootsFromVolume ? [] : ["its root disk"]) + volumes.map { "the volume \($0.name)" }
+            losses += snapshots.map { "the snapshot \($0["name"]?.string ?? "")" }
             log.step("To be deleted: " + (["\(server.name) (\(server.id))"] + losses).joined(separator: ", "))
         }
         if asking, Prompt.isInteractive { try Prompt.confirm("This cannot be undone. Delete?") }
