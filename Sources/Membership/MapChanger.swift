@@ -295,7 +295,7 @@ final class Replies: Sendable {
     /// Asks; with `then`, asks that next and only its answer is heard.
     func ask(_ node: (any PeerLink)?, _ id: String, _ request: StorageRequest, then next: StorageRequest? = nil) {
         guard let node else { return add(id, .failed(StorageFailure(.unreachable, "not connected"))) }
-        service.ask(node, request, on: service.group.next(), timeout: timeout) { [self] reply in
+        service.ask(node, request, on: service.eventLoop, timeout: timeout) { [self] reply in
             if let next { ask(node, id, next) } else { add(id, reply) }
         }
     }

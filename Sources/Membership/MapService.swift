@@ -57,6 +57,8 @@ package final class MapService: Sendable {
 
     package let nodeID: String
     package let group: any EventLoopGroup
+    /// For all messages that carry no objects, because each event loop keeps its own connection to each node.
+    package let eventLoop: any EventLoop
     let logger: Logger
     let surroundings: Surroundings
     let checks: ChangeChecks
@@ -92,6 +94,7 @@ package final class MapService: Sendable {
         self.checks = checks
         self.surroundings = surroundings
         group = surroundings.group
+        eventLoop = group.next()
         logger = surroundings.logger
         disk = surroundings.threads.makeWorker(waitsForPeers: false)
         changes = surroundings.threads.makeWorker(waitsForPeers: true)
@@ -175,7 +178,7 @@ package final class MapService: Sendable {
     /// - Parameter classes: of this node's open devices, by id. The map gets those that it lacks.
     package func start(at address: Address, classes: @escaping @Sendable () -> [Int: DeviceClass] = { [:] }) {
         state.withLock { $0.address = address }
-        let eventLoop = group.next()
+        let eventLoop = eventLoop
         eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.spreadInterval) { [weak self] _ in
             self?.correct(address, classes)
         }
@@ -495,7 +498,7 @@ package final class MapService: Sendable {
 
     private func tell(_ peers: some Sequence<Peer>, _ known: MapAcceptor) {
         let message = DecidedMap(version: known.version, value: message(for: known.value))
-        for peer in peers { ask(peer.remote, .learnMap(message), on: group.next()) { _ in } }
+        for peer in peers { ask(peer.remote, .learnMap(message), on: eventLoop) { _ in } }
     }
 
     /// Tells all other nodes of the newest map.

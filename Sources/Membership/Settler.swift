@@ -32,7 +32,7 @@ package final class Settler: Sendable {
     package init(_ map: MapService, ownStatus: @escaping @Sendable () -> NodeStatus) {
         self.map = map
         self.ownStatus = ownStatus
-        eventLoop = map.group.next()
+        eventLoop = map.eventLoop
     }
 
     package func start() {

@@ -58,7 +58,7 @@ package final class UserService: Sendable {
         self.map = map
         logger = map.logger
         disk = map.surroundings.threads.makeWorker(waitsForPeers: false)
-        eventLoop = map.group.next()
+        eventLoop = map.eventLoop
         do {
             let version = try store.fileVersion()
             state = Mutex(State(users: try store.load(knowing: nil), version: version))

@@ -82,6 +82,9 @@ def main() -> None:
         cloud.setUp()
         run(cloud, options.hosts, options.seconds)
     finally:
+        # Those that are left would keep trying to reach those that have stopped.
+        for node in getattr(cloud, "nodes", [])[3:]:
+            node.kill()
         cloud.doCleanups()
 
 

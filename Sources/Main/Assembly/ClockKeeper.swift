@@ -92,7 +92,7 @@ final class ClockKeeper: Sendable {
     /// A node that was off for days need not wait if another has kept the time meanwhile.
     private func askWitnesses(_ map: MapService) {
         for peer in map.peers.values.shuffled().prefix(Self.witnesses) {
-            map.ask(peer.remote, .clock(confirms: false), on: map.group.next()) { [self] reply in
+            map.ask(peer.remote, .clock(confirms: false), on: map.eventLoop) { [self] reply in
                 guard case .clock(let theirs) = reply, theirs.jump == 0 else { return }
                 let own = clock.status
                 if own.jump != 0, abs(own.believed + own.jump - theirs.believed) <= Self.witnessTolerance { confirm() }

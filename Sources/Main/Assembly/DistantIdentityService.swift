@@ -84,7 +84,7 @@ final class DistantIdentityService: DistantIdentityProvider {
     private func ask(_ question: IdentityQuestion, _ peers: [String: MapService.Peer], _ now: UInt64) {
         guard let sealed = try? envelope.seal(question), !peers.isEmpty else { return end(question, now, peers, []) }
         let replies = Mutex<[String: Reply]>([:])
-        let eventLoop = map.group.next()
+        let eventLoop = map.eventLoop
         for (id, peer) in peers {
             map.ask(peer.remote, .identity(ByteBuffer(bytes: sealed)), on: eventLoop, timeout: Self.patience) {
                 [self, envelope] reply in

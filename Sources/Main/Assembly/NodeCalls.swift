@@ -59,7 +59,7 @@ final class NodeCalls: Sendable {
         _ request: CallRequest, to node: String, timeout: Duration, then: @escaping @Sendable (CallResponse?) -> Void
     ) {
         guard let peer = map.peers[node], let sealed = try? envelope.seal(request) else { return then(nil) }
-        map.ask(peer.remote, .nodeCall(ByteBuffer(bytes: sealed)), on: map.group.next(), timeout: TimeAmount(timeout)) {
+        map.ask(peer.remote, .nodeCall(ByteBuffer(bytes: sealed)), on: map.eventLoop, timeout: TimeAmount(timeout)) {
             [envelope] reply in
             switch reply {
             case .nodeCall(let sealed): then(envelope.open(Array(sealed.readableBytesView)))
@@ -80,7 +80,7 @@ final class NodeCalls: Sendable {
     /// Blocks.
     func response(of node: String, to request: CallRequest, timeout: Duration) -> CallResponse {
         guard node != map.nodeID else { return own.response(to: request) }
-        let response = map.group.next().makePromise(of: CallResponse?.self)
+        let response = map.eventLoop.makePromise(of: CallResponse?.self)
         send(request, to: node, timeout: timeout) { response.succeed($0) }
         return (try? response.futureResult.wait())
             ?? CallResponse(outage: "\(map.map?.node(node)?.name ?? node) does not respond")

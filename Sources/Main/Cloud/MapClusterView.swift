@@ -32,7 +32,7 @@ struct MapClusterView: ClusterView {
     func contains(_ node: String) -> Bool { service.map?.node(node) != nil }
 
     func silentNodes(among nodes: [String]) -> Set<String> {
-        let loop = service.group.next()
+        let loop = service.eventLoop
         let probes = nodes.filter { $0 != service.nodeID }.map { ($0, isSilent($0, on: loop)) }
         return Set(probes.filter { (try? $0.1.wait()) == true }.map(\.0))
     }
@@ -68,7 +68,7 @@ struct MapClusterView: ClusterView {
     /// Asks the nodes at once, and returns the responses that arrive.
     private func ask(_ nodes: [String], _ call: NodeCall<[String], [String]>, _ request: [String]) -> [[String]] {
         let responses = nodes.map { node in
-            let response = service.group.next().makePromise(of: CallResponse?.self)
+            let response = service.eventLoop.makePromise(of: CallResponse?.self)
             member.calls.send(call.message(request), to: node, timeout: call.timeout) { response.succeed($0) }
             return response.futureResult
         }
