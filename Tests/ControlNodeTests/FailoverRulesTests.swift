@@ -110,7 +110,7 @@ struct FailoverRulesTests {
             stepDown.note(keys, others: ["b", "c"], isPrimaryWithoutStandby: true, now: start + .seconds(second))
             return stepDown.isActive
         }
-        #expect(active == (bothRun ? Array(20..<65) : []))
+        #expect(active == (bothRun ? Array(15..<60) : []))
     }
 
     @Test mutating func aPrimaryStopsBeforeItsKeyExpires() {

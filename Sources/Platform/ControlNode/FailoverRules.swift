@@ -92,7 +92,7 @@ struct FailoverRules {
 /// Makes a primary give up when all standbys run but none follows it, because it can commit nothing. It does no I/O.
 struct StepDown {
     /// Longer than the standbys need to follow a new primary.
-    private static let delay = Duration.seconds(20)
+    private static let delay = Duration.seconds(15)
     /// If no standby has taken over by then, it tries again itself.
     private static let maxWait = Duration.seconds(45)
 

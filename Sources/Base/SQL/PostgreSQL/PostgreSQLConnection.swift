@@ -51,8 +51,10 @@ final class PostgreSQLConnection: SQLEngineConnection {
     static let lockedTable = "ringfort_migration"
     static let beginSnapshot = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY"
 
-    /// - Parameter seconds: how long the server may take for an answer.
-    init(_ address: PostgreSQLAddress, seconds: Int) throws(SQLFailure) {
+    /// - Parameters:
+    ///   - seconds: how long the server may take for an answer.
+    ///   - isUrgent: whether an event loop waits for it.
+    init(_ address: PostgreSQLAddress, seconds: Int, isUrgent: Bool = false) throws(SQLFailure) {
         hosts = address.hosts
         schema = address.schema
         patience = UInt64(seconds) * 1_000_000_000
@@ -63,7 +65,8 @@ final class PostgreSQLConnection: SQLEngineConnection {
             // Sending has no other end.
             ("tcp_user_timeout", "\(seconds * 1000)"), ("dbname", address.uri), ("client_encoding", "UTF8"),
         ]
-        let texts = (options + address.hosts.overrides).map { (strdup($0.0), strdup($0.1)) }
+        let slowStart = isUrgent ? [] : hosts.slowStartOverrides
+        let texts = (options + address.hosts.overrides + slowStart).map { (strdup($0.0), strdup($0.1)) }
         defer {
             for text in texts {
                 free(text.0)
@@ -79,6 +82,10 @@ final class PostgreSQLConnection: SQLEngineConnection {
         self.handle = handle
         postgresql_be_quiet(handle)
         guard PQstatus(handle) == CONNECTION_OK else { throw lost() }
+        if !slowStart.isEmpty {
+            var milliseconds = UInt32(seconds * 1000)
+            setsockopt(PQsocket(handle), Int32(IPPROTO_TCP), TCP_USER_TIMEOUT, &milliseconds, 4)
+        }
         endpoint = (String(cString: PQhost(handle)), String(cString: PQport(handle)))
         hosts.noteConnected(host: endpoint.host, port: endpoint.port)
         // Somebody who went away in the middle of a change doesn't keep others from theirs.

@@ -43,6 +43,13 @@ final class PostgreSQLHosts: Sendable {
         return [("host", order.map(\.host).joined(separator: ",")), ("port", order.map(\.port).joined(separator: ","))]
     }
 
+    /// Further overrides for a known primary, where there is no other host to try. A silent machine still fails in two
+    /// seconds, but a busy server gets longer: after a failover all connections are made at once, and those that are
+    /// given up only add to its load.
+    var slowStartOverrides: [(String, String)] {
+        primary.withLock { $0 == nil } ? [] : [("connect_timeout", "8"), ("tcp_user_timeout", "2000")]
+    }
+
     func allows(_ endpoint: Endpoint) -> Bool { primary.withLock { $0.map { $0 == endpoint } ?? true } }
 
     func follow(_ endpoint: Endpoint?) { primary.withLock { $0 = endpoint } }

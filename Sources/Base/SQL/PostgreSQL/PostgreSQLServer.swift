@@ -29,7 +29,7 @@ final class PostgreSQLServer: SQLEngine {
     func close() { news.end() }
 
     func connect(isUrgent: Bool) throws(SQLFailure) -> any SQLEngineConnection {
-        try PostgreSQLConnection(address, seconds: isUrgent ? Self.urgentPatience : Self.patience)
+        try PostgreSQLConnection(address, seconds: isUrgent ? Self.urgentPatience : Self.patience, isUrgent: isUrgent)
     }
 
     /// A connection for migrations.
