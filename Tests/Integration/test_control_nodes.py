@@ -61,16 +61,19 @@ class ControlTests(ControlTestCase):
             ("promote", "two", "--force"): "one is the primary",
             ("move", "four", "five"): "only one of three control nodes",
             ("move", "two", "five"): "in fewer zones",
+            ("move", "one", "two"): "two is a control node already",
             ("move", "two", "six"): "there is no node six",
         }.items():
             self.assertIn(reason, ringfort("control", *words, "--data", four.data, check=False).stderr)
         with socket.create_server(("127.0.0.1", 6232)):
-            refused = ringfort("control", "move", "two", "four", "--data", four.data, check=False)
+            refused = ringfort("control", "move", "one", "four", "--data", four.data, check=False)
         self.assertIn("port 6232 of four is in use", refused.stderr)
+        self.assertEqual(self.roles()["one"], "primary")
         self.assertIn("already runs on the newest", ringfort("control", "upgrade", "--data", four.data).stderr)
         self.assertEqual(self.roles("switch", "three")["three"], "primary")
         self.assertEqual(set(self.roles("move", "three", "four")), {"one", "two", "four"})
         three = self.nodes[2]
+        self.assertIn('primary has changed" node=three', self.nodes[0].log.read_text())
         eventually(lambda: database_url(four) and not database_url(three), "the two exchange their parts")
         self.assertFalse((three.data / "control/postgresql/data").exists())
         eventually(lambda: all(node.status()["cloud"]["ready"] for node in self.nodes), "all nodes serve")
@@ -86,3 +89,4 @@ class ControlTests(ControlTestCase):
         starts = ("On three: No control node serves", "On five: No control node serves")
         eventually(lambda: any(text.startswith(starts) for text in findings()), "it is reported")
         eventually(lambda: five.status()["cloud"].get("check") == "control-unavailable", "the hypervisor knows")
+        self.assertNotEqual(self.roles()["one"], "down")

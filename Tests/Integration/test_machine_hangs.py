@@ -51,6 +51,13 @@ class HangTests(SickCloudTestCase):
                     self.doctor_says(machine, "control-plane-degraded|database-unavailable|daemon-restarted")
                     restarted()
 
+    def test_the_receiver_of_a_standby_hangs(self):
+        machine = self.others(self.primary())[0]
+        with self.clients():
+            restarted = self.hang(machine, "walreceiver")
+            self.doctor_says(machine, "control-plane-degraded")
+            restarted()
+
     def test_keepalived_hangs(self):
         for machine in (*self.cloud.holders_of_virtual_ip(), *self.each_machine()[1:]):
             with self.clients():

@@ -67,6 +67,11 @@ class LinkTests(SickCloudTestCase):
                 is_over.set()
                 flapping.join()
 
+    def test_a_firewall_closes_the_port_of_the_apis(self):
+        (holder,) = self.cloud.holders_of_virtual_ip()
+        with self.dropping((holder, "iif != lo tcp dport 5000")):
+            self.doctor_says(holder, "virtual-ip-blocked")
+
     def test_a_firewall_drops_vrrp(self):
         with self.clients(), self.dropping(*((machine, "ip protocol 112") for machine in self.cloud.machines)):
             self.doctor_says(self.primary(), "vrrp-blocked")

@@ -45,12 +45,12 @@ class LossTests(SickCloudTestCase):
         shutil.rmtree(wiped.data / "control/postgresql/data")
         wiped.power_on()
         self.doctor_says(stale, "no-primary")
-        self.assertFalse(
-            next(one for one in stale.control()["members"] if one["name"] == stale.name)["may_be_promoted"]
-        )
+        safe = [one["name"] for one in stale.control()["members"] if one["may_be_promoted"]]
+        self.assertEqual(safe, [primary.name])
         with self.assertRaisesRegex(AssertionError, "nothing was changed. Changes that .* has not received are lost"):
             stale.control("promote", stale.name)
         stale.control("promote", stale.name, "--force")
+        self.assertIn("An operator has forced", (stale.folder / "log").read_text())
         earlier = primary.data / "control/postgresql/abandoned/earlier"
         earlier.mkdir(parents=True)
         with self.clients():

@@ -64,6 +64,7 @@ final class CloudRun: Sendable {
         }
         do {
             try startTasks(host.isHypervisor ? [isolationChore(member)] : [], health, logger)
+            try health.add([address.portCheck(cloudPort: options.port)])
             let cloud = try CloudStart(
                 waits: options.isDatabaseKnown || control?.isInUse == true, health: health, logger: logger,
                 standIn: standIn, usesControlPlane: { control?.isInUse == true }

@@ -9,6 +9,8 @@ import Synchronization
 enum ControlCalls {
     struct Move: StoredValue {
         let from, to: String
+        /// Only checks the move, as if `from` had handed the primary over.
+        var isTrial = false
     }
 
     private static let timeout = Duration.seconds(30)
@@ -89,8 +91,12 @@ enum ControlCalls {
             return node
         }
         let (from, to) = (try node(move.from), try node(move.to))
+        guard from.controlRole == .member else {
+            throw Fault.conflict("only one of three control nodes can give its role up")
+        }
+        guard to.controlRole != .member else { throw Fault.conflict("\(to.name) is a control node already") }
         let staying = report.members.filter { $0.name != from.name }
-        guard staying.contains(where: { $0.role == .primary }), !report.isUpgrading,
+        guard move.isTrial || staying.contains(where: { $0.role == .primary }), !report.isUpgrading,
             staying.allSatisfy(\.isCurrent)
         else { throw Fault.conflict("the other two control nodes must be up, and one of them the primary") }
         if to.controlRole == .client, let version = report.postgresql {
@@ -114,6 +120,7 @@ enum ControlCalls {
                 throw Fault.conflict("the control nodes would be in fewer zones than now")
             }
         }
+        guard !move.isTrial else { return }
         do { _ = try MapChanger(member.map).change(.moveControlRole(from: from.id, to: to.id)) } catch {
             throw Fault.conflict("\(error)")
         }

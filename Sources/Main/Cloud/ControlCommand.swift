@@ -52,6 +52,7 @@ struct ControlCommand: ParsableCommand {
                 if report.primary?.name == from, session.map.controlCandidates.contains(where: { $0.name == to }),
                     let next = report.members.first(where: { $0.role == .synchronous })
                 {
+                    _ = try session.ask(ControlCalls.move, .init(from: from, to: to, isTrial: true))
                     try session.switchPrimary(to: next.name)
                 }
                 _ = try session.ask(ControlCalls.move, .init(from: from, to: to))
@@ -110,7 +111,9 @@ struct ControlCommand: ParsableCommand {
                     // Until then, a node may not have read that it has begun.
                     sleep(3)
                 }
-                let report = try session.wait(for: "the conversion", seconds: 4000) { !$0.isUpgrading && $0.isComplete }
+                let report = try session.wait(for: "the conversion", seconds: 4000) {
+                    $0.upgradeProblem != nil || !$0.isUpgrading && $0.isComplete
+                }
                 if let problem = report.upgradeProblem {
                     throw CommandError("the database stays on PostgreSQL \(report.postgresql ?? 0): \(problem)")
                 }
@@ -149,8 +152,9 @@ struct ControlCommand: ParsableCommand {
             }
             let best =
                 reports.first { $0.1.primary?.name == $0.0 } ?? reports.first { $0.1.hasMajority } ?? reports.first
-            guard let best else { throw CommandError("no control node responds") }
-            return best.1
+            guard var best = best?.1 else { throw CommandError("no control node responds") }
+            for (name, own) in reports { best.noteRunning(name, hasCopy: own.postgresql != nil) }
+            return best
         }
 
         /// The primary is asked first, because it knows best.
@@ -189,7 +193,8 @@ struct ControlCommand: ParsableCommand {
                 let node = map.nodes.first { $0.name == member.name }
                 return [
                     member.name, node.map { "\($0.region)/\($0.zone)" } ?? "", member.role.rawValue,
-                    member.lagBytes.map { Terminal.size(Int64($0)) } ?? "-", member.mayBePromoted ? "yes" : "no",
+                    member.lagBytes.map { $0 == 0 ? "0 B" : Terminal.size(Int64($0)) } ?? "-",
+                    !report.hasMajority ? "unknown" : member.mayBePromoted ? "yes" : "no",
                 ]
             }
             let table = [["NODE", "ZONE", "ROLE", "BEHIND", "MAY BE PROMOTED"]] + rows

@@ -86,6 +86,23 @@ final class VirtualIPAssembly: Sendable {
         }
     }
 
+    /// Whether connections to the address get through to its holder.
+    func portCheck(cloudPort: Int) -> HealthCheck {
+        HealthCheck("virtual-ip-ports", grace: .seconds(10)) { [self] outcome in
+            let holders = reports.withLock { $0.own.holders }
+            guard let address = proxy.cloudVirtualIP, holders.count == 1, let holder = member.map.map?.node(holders[0]),
+                let port = [holder.apiPort, cloudPort].first(where: {
+                    $0 != 0 && PortProbe(address, port: $0, seconds: 2) != .accepted
+                })
+            else { return }
+            outcome.findings = [
+                .problem(
+                    "virtual-ip-blocked", "Connections to port \(port) of the virtual IP \(address) fail.",
+                    fix: "Check the firewall of \(holder.name), which has the address. All nodes need the same ports.")
+            ]
+        }
+    }
+
     func close() { state.withLock { $0.keepalived.stop() } }
 
     var healthCheck: HealthCheck {

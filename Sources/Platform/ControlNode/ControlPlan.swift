@@ -26,6 +26,12 @@ package struct ControlMember: Equatable, Sendable {
     /// Whether this machine can connect to the member's PostgreSQL. Blocks for two seconds at most.
     var isDatabaseReachable: Bool { PortProbe(host, port: databasePort, seconds: 2) == .accepted }
 
+    /// Whether it votes in etcd although its Patroni is held back, as without a copy of the database. Blocks alike.
+    var runsOnlyEtcd: Bool {
+        PortProbe(host, port: patroniPort, seconds: 1) == .refused
+            && PortProbe(host, port: etcdPort, seconds: 1) == .accepted
+    }
+
     var etcdURL: String { "https://" + authority(host, etcdPort) }
     var etcdPeerURL: String { "https://" + authority(host, etcdPeerPort) }
     var patroniURL: String { "https://" + authority(host, patroniPort) }

@@ -1,4 +1,5 @@
 import JSON
+import Logging
 import PlatformKit
 import Synchronization
 
@@ -7,22 +8,22 @@ package struct ControlReport: StoredValue {
     package struct Member: StoredValue {
         package enum Role: String, StoredValue {
             case primary, synchronous, standby
-            /// Its Patroni runs, but it gets no changes from a primary.
+            /// It runs, but it gets no changes from a primary.
             case waiting
             case down
         }
 
         package let name: String
-        package let role: Role
+        package var role: Role
         /// Whether it is known to have every acknowledged change.
-        package let mayBePromoted: Bool
+        package var mayBePromoted: Bool
         /// How many bytes of log it lacks of those that the last primary has reported.
         package let lagBytes: Int?
 
         package var isCurrent: Bool { ![.waiting, .down].contains(role) }
     }
 
-    package let members: [Member]
+    package var members: [Member]
     package let hasMajority: Bool
     /// The major version of the primary, or else of this node's copy.
     package let postgresql: Int?
@@ -34,6 +35,13 @@ package struct ControlReport: StoredValue {
     /// Whether every member that should have a copy has a current one.
     package var isComplete: Bool {
         primary != nil && (members.count < ControlPlan.fullSize || members.allSatisfy(\.isCurrent))
+    }
+
+    /// Adds what a member has said itself. The keys say nothing about one whose Patroni is held back.
+    package mutating func noteRunning(_ name: String, hasCopy: Bool) {
+        guard let index = members.firstIndex(where: { $0.name == name && $0.role == .down }) else { return }
+        members[index].role = .waiting
+        if !hasCopy { members[index].mayBePromoted = false }
     }
 }
 
@@ -53,7 +61,8 @@ extension ControlSupervisor {
                         ? .standby : keys?.state(of: name) ?? "stopped" == "stopped" ? .down : .waiting
             let lag = keys?.position(of: name).flatMap { own in keys?.lastOffset.map { max(0, $0 - own.offset) } }
             return ControlReport.Member(
-                name: member.name, role: role, mayBePromoted: safe.contains(name), lagBytes: lag)
+                name: member.name, role: role, mayBePromoted: role == .primary || safe.contains(name),
+                lagBytes: role == .primary ? 0 : lag)
         }
         let upgrade = keys?.upgrade
         return ControlReport(
@@ -79,7 +88,7 @@ extension ControlSupervisor {
     /// Makes this node the primary of a cloud that has none. Returns what may be lost; without `force` it does only that.
     package func promote(force: Bool) throws -> String {
         guard let own, let version = summary.withLock({ $0.version }) else {
-            throw Fault.conflict("this node has no copy of the database")
+            throw Fault.conflict("\(own?.name ?? "this node") has no copy of the database")
         }
         guard let keys = try? databaseGuard.client.read().keys else {
             throw Fault.conflict(
@@ -105,6 +114,7 @@ extension ControlSupervisor {
         }
         let others = plan.members.filter { $0 != own }.map(\.engineName)
         try databaseGuard.promote(own, keys, discarding: others, isForced: true)
+        databaseGuard.logger.warning("An operator has forced this node to be the primary", metadata: ["loss": "\(loss)"])
         return loss
     }
 

@@ -35,7 +35,9 @@ extension ControlSupervisor {
             } else if isOverdue {
                 outcome.findings.append(Self.noPrimary)
             }
-            if let version = known.version, let newest = Self.installedVersions.last, newest > version {
+            if [.preparing, .converted].contains(keys?.upgrade?.stage) {
+                outcome.findings.append(Self.upgrading)
+            } else if let version = known.version, let newest = Self.installedVersions.last, newest > version {
                 outcome.findings.append(Self.outdated(version, newest))
             }
         }
@@ -47,6 +49,10 @@ extension ControlSupervisor {
             "The cluster's own PostgreSQL does not start, so other nodes cannot run the services.",
             fix: "Read patroni.log and etcd.log in \(directory.path), and remove the cause.")
     }
+
+    private static let upgrading = Finding.note(
+        "database-upgrading", "The database is being converted to a newer PostgreSQL, so the APIs return 503.",
+        fix: "Wait for `ringfort control upgrade` to end.")
 
     private static let noPrimary = Finding.problem(
         "no-primary", "No control node has become the database's primary.",

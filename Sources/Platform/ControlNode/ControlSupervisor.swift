@@ -188,6 +188,8 @@ package final class ControlSupervisor: Sendable {
             try databaseGuard.client.write(DatabaseKeys.Name.member(own.engineName), nil)
             return
         }
+        let upgrade = MajorUpgrade(directory: directory, client: databaseGuard.client, own: own)
+        if let keys = databaseGuard.keys { upgrade.removeUnusedCopy(keys) }
         var mayRun = databaseGuard.keys != nil || patroni.process.isRunning
         if let known = databaseGuard.keys,
             known.entries[discard] != nil || known.upgrade.map({ $0.concerns(version: stored) }) == true
@@ -204,7 +206,7 @@ package final class ControlSupervisor: Sendable {
                 try databaseGuard.client.write(discard, nil)
                 return
             }
-            mayRun = try MajorUpgrade(directory: directory, client: databaseGuard.client, own: own).advance(
+            mayRun = try upgrade.advance(
                 keys, &patroni, plan, upgraded: hasPrimary && status?.version == keys.upgrade?.version ? status : nil)
         }
         summary.withLock { [mayRun] in ($0.runsPatroni, $0.version) = (mayRun, stored) }
@@ -244,6 +246,8 @@ package final class ControlSupervisor: Sendable {
             try watch.tend(as: own, plan, voters: known.voters, keys: keys)
             return watch.needsNewCopy(own)
         }
-        if needsNewCopy { try engines.withLock { try $0.patroni.setDataAside() } }
+        guard needsNewCopy else { return }
+        databaseGuard.logger.warning("This standby cannot follow the primary; taking a new copy of the database")
+        try engines.withLock { try $0.patroni.setDataAside() }
     }
 }

@@ -27,7 +27,7 @@ final class DatabaseGuard: Sendable {
     private let directory: ControlDirectory
     private let server: PostgreSQLProcesses
     private let etcd, patroni: EngineProcess
-    private let logger: Logger
+    let logger: Logger
     private let state = Mutex(State())
 
     init(_ directory: ControlDirectory, client: KeyClient, etcd: EngineProcess, patroni: EngineProcess, logger: Logger)
@@ -57,6 +57,7 @@ final class DatabaseGuard: Sendable {
         let etcdResponds = read?.from == own || client.responds(own)
         let (rules, isEtcdHung, isPatroniHung) = state.withLock { state in
             if let keys = read?.keys {
+                if let last = state.latest?.keys { logChanges(from: last, to: keys, plan) }
                 state.latest = (keys, now)
                 state.rules.note(keys, now: now)
                 state.lease.note(keys, own: own.engineName, now: now)
@@ -149,6 +150,16 @@ final class DatabaseGuard: Sendable {
             return true
         }
         if isHung { restart("PostgreSQL", server.kill) }
+    }
+
+    private func logChanges(from old: DatabaseKeys, to new: DatabaseKeys, _ plan: ControlPlan) {
+        if old.leader != new.leader {
+            logger.notice("The database's primary has changed", metadata: ["node": "\(plan.member(new.leader)?.name ?? "none")"])
+        }
+        guard let upgrade = new.upgrade, upgrade.stage != old.upgrade?.stage else { return }
+        var details: Logger.Metadata = ["version": "\(upgrade.version)", "stage": "\(upgrade.stage)"]
+        details["reason"] = upgrade.problem.map { "\($0)" }
+        logger.notice("The upgrade of PostgreSQL has reached another stage", metadata: details)
     }
 
     private func restart(_ name: String, _ kill: () -> Void) {

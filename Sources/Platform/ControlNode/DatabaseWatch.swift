@@ -59,7 +59,7 @@ struct DatabaseWatch: Sendable {
         let asked = keys.map { keys in members.filter { $0.engineName == keys.leader } } ?? members
         for member in asked.filter({ $0 == last }) + asked.filter({ $0 != last }) {
             guard let report = try? send("GET", "/patroni", to: member) else {
-                if keys == nil { found.unresponsive.append(member) }
+                if keys == nil, !member.runsOnlyEtcd { found.unresponsive.append(member) }
                 continue
             }
             guard ["master", "primary"].contains(report["role"]?.string), report["state"] == "running" else { continue }
@@ -106,10 +106,11 @@ struct DatabaseWatch: Sendable {
         try? send("GET", "/patroni", to: member)["xlog"]?["replayed_timestamp"]?.string
     }
 
-    /// Whether this standby cannot follow a primary that it reaches. Halfway there, its server is restarted.
+    /// Whether this standby cannot follow a primary that it reaches. Before that, its server is restarted.
     mutating func needsNewCopy(_ own: ControlMember) -> Bool {
         guard let primary = status.primary, primary != own, !status.standbys.contains(own),
-            ["running", "starting", "start failed"].contains(try? send("GET", "/patroni", to: own)["state"]?.string),
+            let state = try? send("GET", "/patroni", to: own)["state"]?.string,
+            ["running", "starting", "start failed"].contains(state),
             primary.isDatabaseReachable
         else {
             staleSince = nil
@@ -118,7 +119,7 @@ struct DatabaseWatch: Sendable {
         let since = staleSince ?? .now
         staleSince = since
         // One of its processes may hang.
-        if since.duration(to: .now) > Self.staleTime / 2, killedAt != since {
+        if since.duration(to: .now) > (state == "running" ? .seconds(20) : Self.staleTime / 2), killedAt != since {
             killedAt = since
             server.kill()
         }

@@ -33,7 +33,8 @@ struct MajorUpgrade {
             guard others.allSatisfy({ keys.state(of: $0.engineName) ?? "stopped" == "stopped" }) else { return true }
             patroni.stop()
             do { try convert(from: stored, to: upgrade.version) } catch {
-                _ = try? ChildProcess.run(["rm", "-rf", "\(folder)/converted"], seconds: 600)
+                // Now, because on a full disk etcd could not record the failure.
+                removeConvertedCopy()
                 upgrade.problem = "\(error)"
             }
             try record(upgrade.problem == nil ? .converted : .failed)
@@ -58,6 +59,14 @@ struct MajorUpgrade {
         }
         return false
     }
+
+    /// After the others have given this node's conversion up.
+    func removeUnusedCopy(_ keys: DatabaseKeys) {
+        guard directory.exists("postgresql/converted"), let upgrade = keys.upgrade else { return }
+        if upgrade.stage == .failed || upgrade.node != own.engineName { removeConvertedCopy() }
+    }
+
+    private func removeConvertedCopy() { _ = try? ChildProcess.run(["rm", "-rf", "\(folder)/converted"], seconds: 600) }
 
     private func convert(from old: Int?, to new: Int) throws {
         guard let old, !directory.exists("postgresql/data/standby.signal") else {

@@ -60,8 +60,9 @@ package final class PeriodicTask: Sendable {
                 return since == nil
             }
             guard isFirst else { return }
-            logger.error(
-                "A background task failed and will be retried",
+            // An outage of the database fails every task, and its health check logs it once.
+            logger.log(
+                level: HealthCheck.isDatabaseOutage(error) ? .debug : .error, "A background task failed and will be retried",
                 metadata: ["task": "\(control.name)", "reason": "\(error)"])
         }
     }

@@ -33,6 +33,7 @@ extension HealthCheck {
                 let finding = Finding.problem(
                     "database-unwritable", "The \(service) service cannot write to its database",
                     fix: "Free space on the database's disk, or end the process that holds its lock. "
+                        + "With control nodes, `ringfort control` must show a synchronous standby. "
                         + "The service recovers by itself.")
                 outcome.findings.append(finding.because(Finding.reason(error)))
             }
