@@ -539,6 +539,26 @@ class ProxyTests(Balancing, HostTestCase):
         eventually(lambda: self.states(53)[self.a.address] == "ERROR", "the failure is noticed")
         self.assertEqual({name for name, _ in seen()}, {self.b.name})
 
+    def assert_ovn_refuses(self, listener):
+        body = {"loadbalancer": {"vip_subnet_id": self.subnet["id"], "provider": "ovn", "listeners": [listener]}}
+        response = self.api.send("POST", path_of("loadbalancer"), body)
+        self.assertEqual(response.status, 400)
+        self.assertIn(b"OVN", response.body)
+
+    def test_a_udp_monitor_under_the_provider_amphora_checks_the_monitor_port(self):
+        """Kubernetes sets that port before it replaces the monitor, when a Service's traffic policy becomes Local."""
+        for guest, port in (self.a, 5353), (self.b, 5353), (self.b, 5354):
+            self.addCleanup(guest.serve(port, udp=True))
+        members = [{"address": guest.address, "protocol_port": 5353} for guest in (self.a, self.b)]
+        pool = pool_of(*members, protocol="UDP", healthmonitor={"type": "UDP-CONNECT", **QUICK})
+        self.balance(listener_of(pool, 53, protocol="UDP"), provider="amphora")
+        changed = {"members": [member | {"monitor_port": 5354} for member in members]}
+        self.api("PUT", f"{path_of('pool')}/{self.listeners[53]['default_pool_id']}/members", changed)
+        expected = {self.a.address: "ERROR", self.b.address: "ONLINE"}
+        eventually(lambda: self.states(53) == expected, "the monitor port is checked")
+        self.assertEqual({self.client.reach(self.vip, 53, udp=True)[0] for _ in range(6)}, {self.b.name})
+        self.assert_ovn_refuses(listener_of(pool | changed, 53, protocol="UDP"))
+
 
 if __name__ == "__main__":
     unittest.main()

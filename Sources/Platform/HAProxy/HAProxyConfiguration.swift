@@ -250,7 +250,11 @@ package struct HAProxyConfiguration: Sendable {
             let target = "\(member.monitorAddress?.description ?? "") \(member.monitorPort ?? 0)"
             let mark = String(Self.fingerprint(pool.monitor.map { "\($0.probe.rawValue) \(target)" } ?? ""), radix: 16)
             if pool.monitor != nil, checker != name { probe = " track \(checker)/\(member.id).\(mark)" }
-            var line = "server \(member.id).\(mark) ipv\(member.address.version)@\(member.address):\(member.port)"
+            // An external check is told only the server's own address and port. A UDP pool's servers get no traffic.
+            let isOnlyProbed = pool.transport == .udp && pool.monitor?.probe == .udpConnect
+            let address = isOnlyProbed ? member.monitorAddress ?? member.address : member.address
+            let port = isOnlyProbed ? member.monitorPort ?? member.port : member.port
+            var line = "server \(member.id).\(mark) ipv\(address.version)@\(address):\(port)"
             line += " weight \(member.weight)\(member.isBackup ? " backup" : "")"
             if isHTTP, pool.persistence == .ownCookie { line += " cookie \(member.id)" }
             lines.append(line + shared + probe)

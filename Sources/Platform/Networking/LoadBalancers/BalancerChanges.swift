@@ -28,11 +28,12 @@ final class BalancerChanges {
     }
 
     private static func check(_ tree: BalancerTree) throws {
-        for pool in tree.pools where tree.monitors[pool.id]?.text("type") == "UDP-CONNECT" {
+        let servedByOVN = tree.listeners.filter { !$0.flag("is_proxied") && !tree.needsProxy($0) }
+        for pool in servedByOVN.flatMap(tree.pools(of:)) where tree.monitors[pool.id]?.text("type") == "UDP-CONNECT" {
             guard tree.members(of: pool).contains(where: Members.hasOwnProbeTarget) else { continue }
             throw Fault.invalid(
-                "A UDP-CONNECT monitor cannot use a member's monitor_address or monitor_port. Use a TCP or HTTP monitor."
-            )
+                "OVN's UDP-CONNECT monitor cannot use a member's monitor_address or monitor_port. "
+                    + "Use a TCP or HTTP monitor.")
         }
         let routed = tree.listeners.filter { !tree.policies(of: $0).isEmpty }.flatMap(tree.pools(of:))
         guard routed.reduce(0, { $0 + tree.members(of: $1).count }) <= SizeLimits.maxBackends else {
