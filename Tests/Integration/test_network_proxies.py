@@ -559,6 +559,27 @@ class ProxyTests(Balancing, HostTestCase):
         self.assertEqual({self.client.reach(self.vip, 53, udp=True)[0] for _ in range(6)}, {self.b.name})
         self.assert_ovn_refuses(listener_of(pool | changed, 53, protocol="UDP"))
 
+    def test_udp_under_the_provider_amphora_admits_only_allowed_clients(self):
+        self.addCleanup(self.a.serve(5353, udp=True))
+        pool = pool_of({"address": self.a.address, "protocol_port": 5353}, protocol="UDP")
+        overlapping = ["192.0.2.0/24", "192.0.2.0/25"]
+        limited = listener_of(pool, 53, protocol="UDP", allowed_cidrs=[f"{self.client.address}/32", *overlapping])
+        self.balance(limited, listener_of(pool, 54, protocol="UDP"), provider="amphora")
+        self.client.reach(self.vip, 53, udp=True)
+        self.b.reach(self.vip, 54, udp=True)
+        self.assertIsNone(self.b.ask(self.vip, 53, udp=True))
+
+        flow = self.enterContext(self.client.socket(self.vip, udp=True))
+        flow.settimeout(20)
+        flow.sendto(b"?", (self.vip, 53))
+        self.assertTrue(flow.recv(100))
+        self.api.change("listener", self.listeners[53], allowed_cidrs=[f"{self.b.address}/32"])
+        self.b.reach(self.vip, 53, udp=True)
+        flow.settimeout(1)
+        flow.sendto(b"?", (self.vip, 53))
+        self.assertRaises(TimeoutError, flow.recv, 100)
+        self.assert_ovn_refuses(limited)
+
 
 if __name__ == "__main__":
     unittest.main()

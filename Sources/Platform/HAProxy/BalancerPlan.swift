@@ -201,7 +201,7 @@ package struct BalancerPlan: Equatable, Sendable, Codable {
     /// Changes with the load balancer.
     package let serial: Int
     package let virtualAddress: IPAddress
-    /// UDP listeners, of which only the port and the pool count; see `DatagramRules`.
+    /// UDP listeners, of which only the port, the pool and the allowed clients count; see `DatagramRules`.
     package var datagramListeners: [Listener] = []
     /// Clients come through this one.
     package let front: Interface

@@ -20,8 +20,17 @@ package enum DatagramRules {
             else { return nil }
             return "\(family) daddr \(plan.front.address) udp dport \(listener.port) dnat \(family) to \(choice)"
         }
+        // A filter also ends the flows of a client that is no longer allowed. Translation sees only their first packet.
+        let refusals = plan.datagramListeners.filter { !$0.allowedClients.isEmpty }.map { listener -> String in
+            let allowed = listener.allowedClients.map { "\($0)" }.joined(separator: ", ")
+            return "ct direction original udp dport \(listener.port) \(family) saddr != { \(allowed) } drop"
+        }
         return reset + """
             table \(family) balancer {
+                chain clients {
+                    type filter hook prerouting priority mangle;
+                    \(refusals.joined(separator: "\n        "))
+                }
                 chain requests {
                     type nat hook prerouting priority dstnat;
                     \(translations.joined(separator: "\n        "))

@@ -29,6 +29,11 @@ final class BalancerChanges {
 
     private static func check(_ tree: BalancerTree) throws {
         let servedByOVN = tree.listeners.filter { !$0.flag("is_proxied") && !tree.needsProxy($0) }
+        guard servedByOVN.allSatisfy({ Listeners.allowedClients(of: $0).isEmpty }) else {
+            throw Fault.invalid(
+                "A UDP listener that OVN serves has no allowed_cidrs. Its members see the clients' addresses, "
+                    + "so their security groups can do that.")
+        }
         for pool in servedByOVN.flatMap(tree.pools(of:)) where tree.monitors[pool.id]?.text("type") == "UDP-CONNECT" {
             guard tree.members(of: pool).contains(where: Members.hasOwnProbeTarget) else { continue }
             throw Fault.invalid(

@@ -144,12 +144,8 @@ enum Listeners: LoadBalancerPart {
         guard listener.texts("allowed_cidrs").allSatisfy({ IPPrefix($0)?.version == version }) else {
             throw Fault.invalid("allowed_cidrs must have the IP version of the load balancer's address.")
         }
-        if listener["protocol"] == "UDP",
-            listener.number("connection_limit") > 0 || !allowedClients(of: listener).isEmpty
-        {
-            throw Fault.invalid(
-                "A UDP listener has no connection_limit and no allowed_cidrs. Its members see the clients' addresses, "
-                    + "so their security groups can do that.")
+        if listener["protocol"] == "UDP", listener.number("connection_limit") > 0 {
+            throw Fault.invalid("A UDP listener has no connection_limit.")
         }
         let values = listener["insert_headers"].members ?? []
         guard values.allSatisfy({ $0.value.string.flatMap(ValueDecoder.boolean) != nil }) else {
