@@ -164,6 +164,9 @@ class KubernetesTests(ServerStackTestCase):
         # Older releases of Gophercloud name the service as the catalog does.
         self.ask("POST", f"{path}/action", {"os-extend": {"new_size": 2}}, version="volumev3 3.42")
         self.wait(path, status="in-use", size=2)
+        unforced = json.dumps({"snapshot": {"volume_id": volume}})
+        headers = {"X-Auth-Token": self.token, "Content-Type": "application/json"}
+        self.assertIn(b"without force", call(self.api.port, "POST", f"{base}/snapshots", unforced, headers).body)
         snapshot = {"volume_id": volume, "name": "snapshot-1", "force": True, "metadata": metadata}
         snapshot = self.ask("POST", f"{base}/snapshots", {"snapshot": snapshot})["snapshot"]["id"]
         self.wait(f"{base}/snapshots/{snapshot}", status="available")

@@ -52,7 +52,8 @@ struct SnapshotHandlers: Sendable {
         let allowsAttached = request.force ?? call.speaks(65)
         return try context.start { change in
             let volume = try call.find(Volume.self, request.volumeID.string ?? "None", in: change)
-            try volume.require(.available, allowsAttached ? .inUse : .available, to: "take a snapshot of it")
+            try volume.require(.available, .inUse, to: "take a snapshot of it")
+            if !allowsAttached { try volume.require(.available, to: "take a snapshot of it without force") }
             let disk = try volume.diskToCopy(in: change.rows)
             var snapshot = Snapshot(
                 id: try call.newID(request.id, change), projectID: volume.projectID, userID: call.userID,
