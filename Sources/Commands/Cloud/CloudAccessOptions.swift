@@ -27,7 +27,9 @@ struct CloudAccessOptions: ParsableArguments {
 
     /// A variable that is set, and takes precedence over the saved login.
     static var variableBeforeLogin: String? {
-        ["OS_AUTH_URL", "RINGFORT_DATA", "OS_CLOUD", "AWS_PROFILE", "AWS_ACCESS_KEY_ID", "AWS_ENDPOINT_URL"].first { variable($0) != nil }
+        ["OS_AUTH_URL", "RINGFORT_DATA", "OS_CLOUD", "AWS_PROFILE", "AWS_ACCESS_KEY_ID", "AWS_ENDPOINT_URL"].first {
+            variable($0) != nil
+        }
     }
 
     func signIn() throws -> CloudSession { try Self.signIn(data: data, cloud: osCloud) }

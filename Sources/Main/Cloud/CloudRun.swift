@@ -137,7 +137,9 @@ final class CloudRun: Sendable {
         -> CloudStart.Opened
     {
         do {
-            let checks = [agent.healthCheck, agent.host.proxy.cloudStores.healthCheck(of: agent.host.member.map.nodeID)]
+            let checks = [
+                agent.healthCheck, agent.host.proxy.cloudStores.healthCheck(of: agent.host.member.map.nodeID),
+            ]
             let tasks = try agent.chores.start(logger: logger)
             health.watch(tasks)
             try health.add(checks)

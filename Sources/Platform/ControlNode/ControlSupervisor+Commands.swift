@@ -114,7 +114,8 @@ extension ControlSupervisor {
         }
         let others = plan.members.filter { $0 != own }.map(\.engineName)
         try databaseGuard.promote(own, keys, discarding: others, isForced: true)
-        databaseGuard.logger.warning("An operator has forced this node to be the primary", metadata: ["loss": "\(loss)"])
+        databaseGuard.logger.warning(
+            "An operator has forced this node to be the primary", metadata: ["loss": "\(loss)"])
         return loss
     }
 

@@ -116,7 +116,9 @@ final class DatabaseGuard: Sendable {
     /// - Parameter discarding: members whose log may have gone another way under the number of the new timeline. Patroni
     ///   would not notice that, so they set their copies aside.
     func promote(_ member: ControlMember, _ keys: DatabaseKeys, discarding: [String], isForced: Bool) throws {
-        for name in discarding { try client.write(DatabaseKeys.Name.discard(name), isForced ? DatabaseKeys.forced : "") }
+        for name in discarding {
+            try client.write(DatabaseKeys.Name.discard(name), isForced ? DatabaseKeys.forced : "")
+        }
         try client.write(DatabaseKeys.Name.discard(member.engineName), nil)
         let name = DatabaseKeys.Name.sync
         guard
@@ -154,7 +156,8 @@ final class DatabaseGuard: Sendable {
 
     private func logChanges(from old: DatabaseKeys, to new: DatabaseKeys, _ plan: ControlPlan) {
         if old.leader != new.leader {
-            logger.notice("The database's primary has changed", metadata: ["node": "\(plan.member(new.leader)?.name ?? "none")"])
+            logger.notice(
+                "The database's primary has changed", metadata: ["node": "\(plan.member(new.leader)?.name ?? "none")"])
         }
         guard let upgrade = new.upgrade, upgrade.stage != old.upgrade?.stage else { return }
         var details: Logger.Metadata = ["version": "\(upgrade.version)", "stage": "\(upgrade.stage)"]

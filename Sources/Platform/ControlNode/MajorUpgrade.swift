@@ -66,7 +66,9 @@ struct MajorUpgrade {
         if upgrade.stage == .failed || upgrade.node != own.engineName { removeConvertedCopy() }
     }
 
-    private func removeConvertedCopy() { _ = try? ChildProcess.run(["rm", "-rf", "\(folder)/converted"], seconds: 600) }
+    private func removeConvertedCopy() {
+        _ = try? ChildProcess.run(["rm", "-rf", "\(folder)/converted"], seconds: 600)
+    }
 
     private func convert(from old: Int?, to new: Int) throws {
         guard let old, !directory.exists("postgresql/data/standby.signal") else {

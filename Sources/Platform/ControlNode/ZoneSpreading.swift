@@ -20,7 +20,9 @@ package struct ZoneSpreading: Sendable {
     ) {
         completeSince = report.isComplete ? completeSince ?? now : nil
         // An older move is from before another node was the primary, and may have succeeded meanwhile.
-        if let (from, to, at) = last, now - at < Self.maxCopyTime * 2, report.members.contains(where: { $0.name == to && !$0.isCurrent }) {
+        if let (from, to, at) = last, now - at < Self.maxCopyTime * 2,
+            report.members.contains(where: { $0.name == to && !$0.isCurrent })
+        {
             guard now - at >= Self.maxCopyTime, (try? move(to, from)) != nil else { return }
             unsuitable.insert(to)
         }

@@ -62,7 +62,8 @@ package final class PeriodicTask: Sendable {
             guard isFirst else { return }
             // An outage of the database fails every task, and its health check logs it once.
             logger.log(
-                level: HealthCheck.isDatabaseOutage(error) ? .debug : .error, "A background task failed and will be retried",
+                level: HealthCheck.isDatabaseOutage(error) ? .debug : .error,
+                "A background task failed and will be retried",
                 metadata: ["task": "\(control.name)", "reason": "\(error)"])
         }
     }

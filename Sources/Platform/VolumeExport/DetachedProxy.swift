@@ -98,7 +98,9 @@ package final class DetachedProxy: Sendable {
     /// Other nodes are asked only while the own one does not respond, because a large cloud has thousands of exports.
     private func fetchMap(newerThan version: UInt64) throws -> ClusterMap? {
         // The connections also show the nodes that vote on lost hosts that this machine still has guests.
-        let (own, voter, other) = state.withLock { ($0.own, $0.voters.randomElement(), $0.remotes.randomElement()?.value) }
+        let (own, voter, other) = state.withLock {
+            ($0.own, $0.voters.randomElement(), $0.remotes.randomElement()?.value)
+        }
         for case let remote? in [own, voter, other] {
             let reply = try eventLoop.flatSubmit { [eventLoop] in
                 remote.ask(.readMap(newerThan: version), within: MapService.answerTimeout, on: eventLoop)

@@ -66,14 +66,17 @@ package struct Bucket {
 
     /// Whether the bucket's policy or an ACL of it allows anything to everyone; `nil` if the policy cannot be read.
     package func isPublic() throws -> Bool? {
-        try S3Failure.ignoring(403, 501) { try policy().statements.contains(where: Self.isPublic) || publicACL() != nil }
+        try S3Failure.ignoring(403, 501) {
+            try policy().statements.contains(where: Self.isPublic) || publicACL() != nil
+        }
     }
 
     /// Names an ACL that grants something to everyone, among those that these credentials can read.
     private func publicACL() throws -> String? {
         let acl = try S3Failure.ignoring(400, 403, 405, 501) { try client.send(request("GET", "acl")) }
         if acl?.body.text.contains("/groups/global/AllUsers<") == true { return "its S3 ACL" }
-        return try BucketQuota(of: self)?.usage()?.isPublic == true ? "its Swift ACL, which the dashboard can change" : nil
+        return try BucketQuota(of: self)?.usage()?.isPublic == true
+            ? "its Swift ACL, which the dashboard can change" : nil
     }
 
     /// Lets everyone download objects, but not list them, or takes that back.
@@ -92,7 +95,9 @@ package struct Bucket {
         try client.send(statements.isEmpty ? request("DELETE", "policy") : request("PUT", "policy").with(body: body))
         guard !isPublic else { return }
         let other = statements.contains(where: Self.isPublic) ? "a policy statement that this command did not add" : nil
-        if let cause = try other ?? publicACL() { throw CommandError("the bucket \(name) is still public, by \(cause)") }
+        if let cause = try other ?? publicACL() {
+            throw CommandError("the bucket \(name) is still public, by \(cause)")
+        }
     }
 
     private static func isPublic(_ statement: JSONValue) -> Bool {

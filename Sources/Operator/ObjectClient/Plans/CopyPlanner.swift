@@ -41,7 +41,9 @@ package struct CopyPlanner {
     package consuming func sync(_ source: Place, deleting: Bool, trustingTimes: Bool) throws -> Plan {
         try requireApart(source)
         // An object that was overwritten without a new version would seem not to have existed.
-        if deleting, time != nil, let location = source.location, try Bucket(location, context.client).versioning() != .on {
+        if deleting, time != nil, let location = source.location,
+            try Bucket(location, context.client).versioning() != .on
+        {
             throw CommandError("--delete with --at needs a bucket whose versioning is on")
         }
         guard let rows = try listSource(source) else {
