@@ -199,6 +199,15 @@ class PeerTests(unittest.TestCase):
         a.begin()
         a.says("the only replica")
 
+    def test_the_health_check_of_compose_logs_nothing(self) -> None:
+        node = self.nodes[0]
+        node.begin(peers="")
+        node.says("ready http")
+        ringfort("status", "--data", node.data)
+        node.stop()
+        self.assertNotIn("Rejected a peer", node.log.read_text())
+        self.assertEqual(ringfort("status", "--data", node.data, check=False).returncode, 1)
+
     def test_an_empty_majority_waits_for_the_operator(self) -> None:
         a, b, c = self.form()
         a.wipe()

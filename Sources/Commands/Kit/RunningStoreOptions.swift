@@ -20,7 +20,9 @@ package struct RunningStoreOptions: ParsableArguments {
         let directory = ClusterDirectory(data)
         let identity = try directory.open()
         let node = try NodeFile.read(from: directory)
-        let client = ClusterClient(client: try NodeClient(identity: identity), node: node)
+        // Every node would log a first attempt in the clear as a rejected peer.
+        let encryption = LinkEncryption(isOn: (try? directory.storedMap())?.encryptsLinks == true)
+        let client = ClusterClient(client: try NodeClient(identity: identity, encryption: encryption), node: node)
         defer { client.client.close() }
         return try body(client)
     }
