@@ -33,7 +33,7 @@ package final class DetachedProxy: Sendable {
     private let group: MultiThreadedEventLoopGroup
     private let workers = WorkerPool(named: "digest", threads: 2, idleSeconds: nil)
     private let mapPath: String
-    private let nodeID: String?
+    private let directory: ClusterDirectory
     private let credentials: WireCredentials
     private let nodes: NodeTable
     private let state: Mutex<State>
@@ -43,7 +43,7 @@ package final class DetachedProxy: Sendable {
     package init(directory: ClusterDirectory, logger: Logger) throws {
         let identity = try directory.open()
         mapPath = directory.file("cluster.map")
-        nodeID = try MemberFile.open(directory)?.node
+        self.directory = directory
         credentials = try identity.wireCredentials()
         self.logger = logger
         guard let map = try Self.storedMap(mapPath, newerThan: 0) else {
@@ -117,20 +117,24 @@ package final class DetachedProxy: Sendable {
         var previous = state.withLock { $0.remotes }
         var remotes: [String: RemoteNode] = [:]
         var devices: [UInt16: any StorageNode] = [:]
-        for node in map.nodes {
-            let address = "\(node.host):\(node.storagePort)"
+        func link(to host: String, _ port: Int) -> RemoteNode {
+            let address = "\(host):\(port)"
             let remote =
                 previous.removeValue(forKey: address) ?? remotes[address]
                 ?? RemoteNode(
-                    host: node.host, port: node.storagePort, group: group, credentials: credentials,
-                    encryption: encryption, logger: logger)
+                    host: host, port: port, group: group, credentials: credentials, encryption: encryption,
+                    logger: logger)
             remote.use(encryption)
             remotes[address] = remote
+            return remote
+        }
+        for node in map.nodes {
+            let remote = link(to: node.host, node.storagePort)
             for device in map.devices(of: node.id) { devices[UInt16(truncatingIfNeeded: device.id)] = remote }
         }
         nodes.set(devices)
         let voters = map.cloudVoters.compactMap { remotes["\($0.host):\($0.storagePort)"] }
-        let own = nodeID.flatMap { map.node($0) }.flatMap { remotes["\($0.host):\($0.storagePort)"] }
+        let own = (try? NodeFile.read(from: directory)).map { link(to: $0.host, $0.storagePort) }
         state.withLock { ($0.remotes, $0.voters, $0.own) = (remotes, voters, own) }
         for remote in previous.values { _ = remote.close() }
     }
