@@ -5,7 +5,6 @@ The tests run in order, on one cloud.
 
 import json
 import shutil
-import signal
 import time
 import unittest
 
@@ -93,9 +92,9 @@ class MachineTests(unittest.TestCase):
 
         wait_until(has_copies, "the host has copies")
 
-        def signal_database(number):
+        def firewall(command):
             for machine in cloud.machines:
-                machine.run("pkill", f"-{number}", "-x", "patroni|postgres")
+                machine.run("nft", command)
 
         def is_down():
             try:
@@ -103,7 +102,9 @@ class MachineTests(unittest.TestCase):
             except Unavailable as error:
                 return "no majority" in str(error)
 
-        signal_database(int(signal.SIGSTOP))
+        # Daemons that only hang would be restarted.
+        rule = "iif != lo tcp dport 6201-6204 drop"
+        firewall(f"table ip fault {{ chain input {{ type filter hook input priority -10; {rule}; }}; }}")
         try:
             wait_until(is_down, "the database is down")
             url = "http://169.254.169.254/openstack/latest/meta_data.json"
@@ -111,7 +112,7 @@ class MachineTests(unittest.TestCase):
             self.assertEqual(json.loads(document)["meta"], {"role": "new"})
             self.assertIn(port["fixed_ips"][0]["ip_address"], guest.shell("nslookup never-asked-for || true"))
         finally:
-            signal_database(int(signal.SIGCONT))
+            firewall("delete table ip fault")
         cloud.wait_until_healthy()
         self.assert_guest_is_untouched()
 
