@@ -86,7 +86,9 @@ class GuestTests(SickCloudTestCase):
 
     def test_a_firewall_drops_the_tunnels(self):
         # On the switch, because the userspace datapath takes the packets before a machine's own firewall does.
-        run("nft", "table bridge fault { chain forward { type filter hook forward priority 0; udp dport 6081 drop; }; }")
+        run(
+            "nft", "table bridge fault { chain forward { type filter hook forward priority 0; udp dport 6081 drop; }; }"
+        )
         try:
             self.doctor_says(self.primary(), "tunnel-down")
         finally:

@@ -229,6 +229,7 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
     def test_quotas(self):
         change = ("bucket", "set", self.name, "--data", self.store.data)
         self.refused("S3 has no quotas", "bucket", "set", self.name, "--quota", "1KiB", "--versioning", "on")
+        self.refused("no such bucket", "bucket", "set", "nope", "--data", self.store.data, "--quota", "1KiB")
         shown = self.json(*change, "--quota", "1KiB", "--max-objects", "5")
         self.assertEqual((shown["quota"], shown["max_objects"], shown["versioning"]), (1024, 5, "off"))
         self.write({"file": bytes(2000)})

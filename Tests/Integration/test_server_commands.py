@@ -134,8 +134,9 @@ class MemberTests(ServerTestCase):
         server = self.user.boot(admin.public_image(ISO, name="installer", disk_format="iso"), name="web")
         (self.home / "tools.iso").write_bytes(ISO)
         for _ in range(2):
-            volume = self.server("attach", "web", "--volume", "data", "--size", "1")
             copy = self.server("attach", "web", "--cd", "tools.iso")
+            volume = self.server("attach", "web", "--volume", "data", "--size", "1")
+        self.assertEqual(volume["device"], "/dev/vdb")
         drives = {drive["name"]: drive["kind"] for drive in self.server("show", "web")["drives"]}
         self.assertEqual(drives, {"data": "volume", "tools": "iso", "installer": "cdrom"})
         self.assertEqual((len(self.user.volumes()), self.user.volume(copy["id"])["metadata"]["readonly"]), (2, "True"))
@@ -146,7 +147,7 @@ class MemberTests(ServerTestCase):
         self.assertIn("not an ISO image", self.refuse("server", "attach", "web", "--cd", "tiny"))
         self.assertIn("with 1 GiB", self.refuse("server", "attach", "web", "--volume", "data", "--size", "2"))
         self.assertIn("has no CD data", self.refuse("server", "detach", "web", "--cd", "data"))
-        for option in ("--cd=tools.iso", "--cd=installer", f"--volume={volume['device']}"):
+        for option in ("--cd=./tools.iso", "--cd=installer", f"--volume={volume['device']}"):
             self.server("detach", "web", option)
         self.assertEqual(self.server("show", "web")["drives"], [])
         self.assertEqual([one["name"] for one in self.user.volumes() if one["status"] != "deleting"], ["data"])

@@ -273,7 +273,7 @@ class ProtectionTests(ComputeTestCase):
         server = self.user.boot("", block_device_mapping_v2=[root])
         self.user.do(server, "rescue", "RESCUE")
         self.user.do(server, "unrescue")
-        self.command("server", "grow", server, "--size", 3)
+        self.command("server", "grow", server, "--size", "3GiB")
         self.assertEqual([volume["size"] for volume in self.user.volumes()], [3])
 
     def test_the_image_of_a_server_shares_its_disk_and_downloads_as_qcow2(self):

@@ -53,7 +53,8 @@ struct ServerCommand: ParsableCommand {
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @OptionGroup var cloud: CloudAccessOptions
-        @Option(help: "The new size in GiB.") var size: Int
+        @Option(help: "The new size. A bare number is in GiB.", transform: { try Int($0) ?? SizeOptions.gibibytes($0) })
+        var size: Int
 
         func run() throws { try cloud.run { try $0.growRootDisk(of: server, to: size) } }
     }

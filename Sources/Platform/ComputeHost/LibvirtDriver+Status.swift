@@ -71,7 +71,8 @@ extension LibvirtDriver {
             // A device that is just being attached or detached has no counters.
             all.disks = record.disks.filter { !$0.isFirmware }.map { disk in
                 var one = GuestStatistics.Disk(volumeID: disk.volumeID)
-                for prefix in ["vd", "sd", "hd"] {
+                // A CD's drive is not always named after it.
+                for prefix in disk.isCDROM ? [] : ["vd", "sd", "hd"] {
                     guard let n = try? domain.diskCounters(prefix + disk.targetLetters) else { continue }
                     (one.readRequests, one.readBytes, one.writeRequests) = (n[0], n[1], n[2])
                     (one.writeBytes, one.errors) = (n[3], n[4])

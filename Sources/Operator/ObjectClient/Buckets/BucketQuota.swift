@@ -56,7 +56,8 @@ package struct BucketQuota {
 
     /// Sets a quota, or removes it for `nil`.
     package func set(_ measure: Measure, to limit: Int64?) throws {
-        _ = try send("POST", [(measure.header, limit.map { String($0) } ?? "")])
+        let response = try S3Failure.ignoring(404) { try send("POST", [(measure.header, limit.map { "\($0)" } ?? "")]) }
+        guard response != nil else { throw CommandError("this account has no such bucket") }
     }
 
     private func send(_ method: String, _ headers: [(name: String, value: String)]) throws -> HTTPClientResponse {

@@ -96,7 +96,7 @@ struct DeviceHandlers: Sendable {
         try context.start(call) { server, header, change in
             try server.require(states, to: "attach_volume", call)
             try Server.requireUnused(id, column: "disks", in: server.projectID, change.rows)
-            disk.device = try DiskPlan.freeDevice(among: server.disks)
+            disk.device = try DiskPlan.freeDevice(among: server.disks, isCD: role == .cdrom)
             disk.bus = role == .cdrom ? Self.busOfNewCD(in: server) : Self.busOfNewVolume(in: server)
             return AttachVolume(header: header, staged: server.stage([disk], change))
         }

@@ -18,9 +18,10 @@ struct DiskPlan {
     let context: Context
     let call: Call
 
-    /// The first device that no disk has.
-    static func freeDevice(among disks: some Sequence<ServerDisk>) throws -> String {
-        guard let device = devices.first(where: { name in !disks.contains { $0.device == name } }) else {
+    /// The first device that no disk has. A CD gets the last, because it uses up none of these names in the guest.
+    static func freeDevice(among disks: some Sequence<ServerDisk>, isCD: Bool = false) throws -> String {
+        let free = devices.filter { name in !disks.contains { $0.device == name } }
+        guard let device = isCD ? free.last : free.first else {
             throw Fault(403, "A server can have at most \(maxDisks) disks.")
         }
         return device

@@ -20,7 +20,10 @@ struct Drive: StoredValue, CustomStringConvertible {
     let device, imageID: String?
     let sizeGib: Int?
 
-    var description: String { name + (sizeGib.map { " (\($0) GiB)" } ?? "") + (device.map { " at \($0)" } ?? "") }
+    /// The guest has another name for a CD's device.
+    var description: String {
+        kind == .volume ? name + (sizeGib.map { " (\($0) GiB)" } ?? "") + (device.map { " at \($0)" } ?? "") : name
+    }
 
     func isCalled(_ wanted: String) -> Bool {
         [id, name, device, imageID].contains(wanted) || device == "/dev/\(wanted)"

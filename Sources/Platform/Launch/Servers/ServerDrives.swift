@@ -59,7 +59,8 @@ package struct ServerDrives {
     /// - Parameter wanted: a name, an id or a device.
     package func detach(_ wanted: String, isCD: Bool) throws -> CommandResult {
         let candidates = try session.drives(of: server).filter { ($0.kind != .volume) == isCD }
-        let found = candidates.filter { $0.isCalled(wanted) || isCD && wanted == $0.name + ".iso" }
+        let file = wanted.split(separator: "/").last.map(String.init)
+        let found = candidates.filter { $0.isCalled(wanted) || isCD && file == $0.name + ".iso" }
         guard let drive = found.first, found.count == 1 else {
             let all = candidates.isEmpty ? "none" : candidates.map(\.description).joined(separator: ", ")
             let amount = found.isEmpty ? "no" : "more than one"

@@ -59,7 +59,7 @@ package struct ServerResize {
     }
 
     private func resize(to flavor: FlavorChoice.Flavor) throws -> CommandResult {
-        log.step("Resizing \(server.name) to the flavor \(flavor.name)")
+        log.step("Resizing \(server.name)")
         try session.perform("POST", "action", on: server, ["resize": ["flavorRef": flavor.id.stored]])
         return try finish(keeping: true)
     }
