@@ -189,7 +189,12 @@ class MachineTests(unittest.TestCase):
         lost = next(machine for machine in cloud.machines if machine not in (further, self.guest.host()))
         cloud.drop(lost)
         further.ringfort("node", "remove", lost.name, "--force")
-        wait_until(lambda: further.name in further.status()["cloud_facts"]["database_standbys"], "it has a copy")
+
+        def standbys():
+            # It knows none between closing its link to the control nodes and starting its own engines.
+            return further.status()["cloud_facts"].get("database_standbys", "")
+
+        wait_until(lambda: further.name in standbys(), "it has a copy")
         self.guest.check_that_networks_can_change()
 
     def test_8_the_last_control_node_goes_on_when_the_others_are_forgotten(self):
