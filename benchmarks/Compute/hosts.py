@@ -73,7 +73,7 @@ def run(cloud: Any, sizes: list[int], seconds: int) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--hosts", type=int, nargs="+", default=[20, 100], help="the sizes at which to measure")
+    parser.add_argument("--hosts", type=int, nargs="+", default=[20], help="the sizes; 100 need over two cores")
     parser.add_argument("--seconds", type=int, default=60, help="of each measurement")
     options = parser.parse_args()
     isolation.enter()
