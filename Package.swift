@@ -103,16 +103,16 @@ let package = Package(
         target("SQL", "Base/SQL", ["Daemon", "CSQLite", "CPostgreSQL"]),
         target("Messaging", "Base/Messaging", ["JSON", "Daemon", "AMQP", logging]),
 
-        target("OVSDB", "Platform/OVSDB", ["JSON", "CSSL"]),
-        target("DiskImages", "Platform/DiskImages", ["JSON", "Encoding", "Daemon", "CCrypto"]),
+        target("OVSDB", "Platform/Libraries/OVSDB", ["JSON", "CSSL"]),
+        target("DiskImages", "Platform/Libraries/DiskImages", ["JSON", "Encoding", "Daemon", "CCrypto"]),
 
         // Floor 2
-        target("HAProxy", "Platform/HAProxy", ["Addressing"]),
+        target("HAProxy", "Platform/Host/HAProxy", ["Addressing"]),
         target(
-            "KeyManager", "Platform/KeyManager", ["JSON", "Encoding", "Cryptography", "SQL", "PlatformKit", nioCore]),
-        target("HostNetwork", "Platform/HostNetwork", ["Addressing", "JSON", "PlatformKit"]),
+            "KeyManager", "Platform/Services/KeyManager", ["JSON", "Encoding", "Cryptography", "SQL", "PlatformKit", nioCore]),
+        target("HostNetwork", "Platform/Host/HostNetwork", ["Addressing", "JSON", "PlatformKit"]),
         target(
-            "VolumeBackups", "Platform/VolumeBackups",
+            "VolumeBackups", "Platform/Libraries/VolumeBackups",
             ["JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "CCrypto", "CLZ4"]),
         target("ServiceAPI", "Platform/API", ["JSON", "PlatformKit", "Hypervisor", nioCore]),
         target(
@@ -129,8 +129,8 @@ let package = Package(
             ["Ring", "Daemon", "StorageWire", "DeviceLog", "ErasureCoding", nioCore, nioPosix, logging]),
         target("VirtualDisk", "VirtualDisk", ["Cryptography", "Daemon", "Ring", nioCore]),
         target("NBD", "NBD", [nioCore, nioPosix, logging]),
-        target("Hypervisor", "Platform/Hypervisor", [nioCore]),
-        target("Libvirt", "Platform/Libvirt", ["Daemon"]),
+        target("Hypervisor", "Platform/Host/Hypervisor", [nioCore]),
+        target("Libvirt", "Platform/Host/Libvirt", ["Daemon"]),
         target("ClusterMap", "ClusterMap", ["Ring", "Daemon", "StorageWire", nioCore, logging]),
         .target(
             name: "Proxy", dependencies: proxyDependencies, path: "Sources/Proxy", exclude: omittedProxyLayers,
@@ -139,7 +139,7 @@ let package = Package(
 
         // Floor 3
         target(
-            "ComputeHost", "Platform/ComputeHost",
+            "ComputeHost", "Platform/Host/ComputeHost",
             [
                 "JSON", "Encoding", "Daemon", "DiskImages", "HTTPServer", "StorageWire", "PlatformKit", "Hypervisor",
                 "HostNetwork", "Libvirt", "VirtualDisk", "CCrypto", nioCore, nioPosix, logging,
@@ -158,72 +158,72 @@ let package = Package(
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ]),
 
-        target("HostAgent", "Platform/Host", ["JSON", "Daemon", "PlatformKit", "ServiceAPI", "Hypervisor", logging]),
+        target("HostAgent", "Platform/Host/HostAgent", ["JSON", "Daemon", "PlatformKit", "ServiceAPI", "Hypervisor", logging]),
         target(
-            "Placement", "Platform/Placement", ["JSON", "Daemon", "SQL", "HTTPServer", "PlatformKit", "ServiceAPI"]),
+            "Placement", "Platform/Services/Placement", ["JSON", "Daemon", "SQL", "HTTPServer", "PlatformKit", "ServiceAPI"]),
         target(
-            "Orchestration", "Platform/Orchestration",
+            "Orchestration", "Platform/Services/Orchestration",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "Patterns", "SQL", "PlatformKit", "ServiceAPI",
                 "CCrypto", logging, nioCore, .product(name: "Yams", package: "Yams"),
             ]),
         target(
-            "Metering", "Platform/Metering",
+            "Metering", "Platform/Services/Metering",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "HTTPClient", "PlatformKit", "Hypervisor",
                 "ServiceAPI", "CCrypto", nioCore, logging,
             ]),
         target(
-            "Databases", "Platform/Databases",
+            "Databases", "Platform/Services/Databases",
             [
                 "Addressing", "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "PlatformKit", "ServiceAPI",
                 logging,
             ]),
         target(
-            "Compute", "Platform/Compute",
+            "Compute", "Platform/Services/Compute",
             [
                 "JSON", "Encoding", "Daemon", "SQL", "Patterns", "PlatformKit", "ServiceAPI",
                 "Hypervisor", "HostNetwork", "DiskImages", "Cryptography", "CCrypto", nioCore, logging,
             ]),
 
         target(
-            "Networking", "Platform/Networking",
+            "Networking", "Platform/Services/Networking",
             [
                 "Addressing", "JSON", "Daemon", "SQL", "OVSDB", "PlatformKit", "ServiceAPI", "HostNetwork", "HAProxy",
                 "Cryptography", "Encoding", "Patterns", "CCertificates", nioCore, logging,
             ]),
         target(
-            "NetworkAgent", "Platform/NetworkAgent",
+            "NetworkAgent", "Platform/Host/NetworkAgent",
             [
                 "Addressing", "Access", "JSON", "Cryptography", "Daemon", "DiskImages", "HTTPServer", "PlatformKit",
                 "HostNetwork", "HAProxy", "CNamespace", nioCore, logging,
             ]),
         target(
-            "Identity", "Platform/Identity",
+            "Identity", "Platform/Services/Identity",
             ["JSON", "Access", "Daemon", "SQL", "PlatformKit", "Patterns", "CCrypto", "CLDAP", nioCore, logging]),
         target(
-            "Images", "Platform/Images",
+            "Images", "Platform/Services/Images",
             [
                 "JSON", "Access", "Daemon", "DiskImages", "StorageWire", "SQL", "PlatformKit", "Patterns", "CCrypto",
                 "CExpat", "Encoding", "VirtualDisk", nioCore, logging,
             ]),
         target(
-            "BlockStorage", "Platform/BlockStorage",
+            "BlockStorage", "Platform/Services/BlockStorage",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "DiskImages", "VirtualDisk", "VolumeBackups",
                 "PlatformKit", "ServiceAPI", nioCore, logging,
             ]),
         target(
-            "Launch", "Platform/Launch",
+            "Launch", "Platform/Libraries/Launch",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "PlatformKit", "ServiceAPI",
                 "CCrypto", "CSSL", .product(name: "Yams", package: "Yams"),
             ]),
         .target(
-            name: "DashboardAssets", path: "Sources/Platform/DashboardAssets",
+            name: "DashboardAssets", path: "Sources/Platform/Services/DashboardAssets",
             exclude: ["panels", "static", "templates"]),
         target(
-            "Dashboard", "Platform/Dashboard",
+            "Dashboard", "Platform/Services/Dashboard",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "HTTPServer", "HTTPClient", "PlatformKit",
                 "DashboardAssets", "S3Protocol", nioCore, logging,
@@ -231,17 +231,17 @@ let package = Package(
             ]),
 
         target(
-            "ControlNode", "Platform/ControlNode",
+            "ControlNode", "Platform/Host/ControlNode",
             [
                 "Access", "Addressing", "JSON", "Encoding", "Daemon", "DiskImages", "HTTPClient", "SQL", "PlatformKit",
                 logging,
             ]),
 
         target(
-            "CloudBackups", "Platform/CloudBackups",
+            "CloudBackups", "Platform/Libraries/CloudBackups",
             ["JSON", "Daemon", "SQL", "PlatformKit", "VirtualDisk", "VolumeBackups", nioCore]),
 
-        target("OpenAPI", "Platform/OpenAPI", ["JSON", "HTTPServer", "PlatformKit", nioCore]),
+        target("OpenAPI", "Platform/Libraries/OpenAPI", ["JSON", "HTTPServer", "PlatformKit", nioCore]),
 
         target("Setup", "Operator/Setup", ["Addressing", "Daemon", "DiskImages"]),
 
@@ -260,7 +260,7 @@ let package = Package(
                 "HTTPClient", "S3Protocol", "SQL", "PlatformKit", nioCore,
             ]),
         target(
-            "VolumeExport", "Platform/VolumeExport",
+            "VolumeExport", "Platform/Host/VolumeExport",
             [
                 "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Storage", "Membership",
                 "Proxy", "VirtualDisk", "NBD", "DiskImages", "ComputeHost", "PlatformKit", "CKernel", nioCore, nioPosix,

@@ -18,14 +18,14 @@ BUGS = [
     (
         "a rebuild gives up the old disk first",
         (STEPS, "rebuild"),
-        "Compute/Operations/RebuildServer.swift",
+        "Services/Compute/Operations/RebuildServer.swift",
         "server.setDisks(replaced, to: .kept)",
         "server.setDisks(replaced, to: PLANTED ? .discarded : .kept)",
     ),
     (
         "the undo of new disks changes only the row",
         (STEPS, "rescue"),
-        "Compute/Operations/Steps/ServerSteps+Disks.swift",
+        "Services/Compute/Operations/Steps/ServerSteps+Disks.swift",
         "try drop(server.disks(among: staged))",
         "try PLANTED ? { row, _ in row.disks.removeAll { staged.contains($0.volumeID) } }"
         " : drop(server.disks(among: staged))",
@@ -33,56 +33,56 @@ BUGS = [
     (
         "the undo of scheduling keeps the claim",
         (STEPS, "create,unshelve"),
-        "Compute/Operations/Steps/ServerSteps+Hosts.swift",
+        "Services/Compute/Operations/Steps/ServerSteps+Hosts.swift",
         "try placement().release(server.id)",
         "if !PLANTED { try placement().release(server.id) }",
     ),
     (
         "a move does not fence the old host",
         (STEPS, "evacuate"),
-        "Compute/Operations/Steps/ServerSteps+Disks.swift",
+        "Services/Compute/Operations/Steps/ServerSteps+Disks.swift",
         "try resources.dropStaleAttachments(of: disks)",
         "if !PLANTED { try resources.dropStaleAttachments(of: disks) }",
     ),
     (
         "a failed resize keeps counting the larger flavor",
         (STEPS, "resize"),
-        "Compute/Operations/Steps/MoveSteps.swift",
+        "Services/Compute/Operations/Steps/MoveSteps.swift",
         "try abandon(change)\n        server.use(server.flavor)",
         "try abandon(change)\nif !PLANTED { server.use(server.flavor) }",
     ),
     (
         "a repeated step creates its ports again",
         (STEPS, "create,attachPort"),
-        "Compute/Operations/Steps/ServerResources.swift",
+        "Services/Compute/Operations/Steps/ServerResources.swift",
         "filter { !server.portIDs.contains($0.id) }",
         "filter { !PLANTED && !server.portIDs.contains($0.id) }",
     ),
     (
         "a host keeps the guest of an evacuated server",
         (STEPS, "evacuate"),
-        "Host/Reconciler.swift",
+        "Host/HostAgent/Reconciler.swift",
         "guard try driver.status(of: id) != nil else { return }",
         "guard try !PLANTED && driver.status(of: id) != nil else { return }",
     ),
     (
         "a replaced disk stays in the store",
         (STEPS, "retype"),
-        "BlockStorage/Operations/VolumeOperation.swift",
+        "Services/BlockStorage/Operations/VolumeOperation.swift",
         "try change.discard(volume.disk)",
         "if !PLANTED { try change.discard(volume.disk) }",
     ),
     (
         "a lost signal is never noticed",
         (RANDOM, ""),
-        "Compute/Operations/ServerOperation.swift",
+        "Services/Compute/Operations/ServerOperation.swift",
         "{ try common.hasHappened($0) ||",
         "{ try !PLANTED && common.hasHappened($0) ||",
     ),
     (
         "a stack deletes a resource before it makes its replacement",
         (STACKS, "new server"),
-        "Orchestration/Engine/Steps.swift",
+        "Services/Orchestration/Engine/Steps.swift",
         "let new = try current.row.action == .initial",
         "if PLANTED, current.row.physicalID != nil { return start(.delete, current) }\n"
         "let new = try current.row.action == .initial",
@@ -90,7 +90,7 @@ BUGS = [
     (
         "a replica is promoted before it has caught up",
         (DATABASES, "promote"),
-        "Databases/Operations/PromoteReplica.swift",
+        "Services/Databases/Operations/PromoteReplica.swift",
         "where replica.id != formerPrimary {",
         "where replica.id != formerPrimary && !PLANTED {",
     ),
@@ -106,7 +106,7 @@ def planted(root):
         if text.count(old) != 1:
             sys.exit(f"planted: {file} has this {text.count(old)} times, not once:\n{old}")
         texts[path] = text.replace(old, new.replace("PLANTED", f"(planted == {number})"))
-        texts[root / "Sources/Platform" / file.partition("/")[0] / "Planted.swift"] = SWITCH
+        texts[root.joinpath("Sources/Platform", *file.split("/")[:2], "Planted.swift")] = SWITCH
     return texts
 
 

@@ -163,8 +163,8 @@ const struct dashboard_asset *dashboard_assets(size_t *count) {
 
 // scripts/install-dependencies makes the archives from Debian's packages.
 static const unsigned char novnc[] = {
-#if __has_embed("../../../.build/novnc.tar")
-#embed "../../../.build/novnc.tar" suffix(,)
+#if __has_embed("../../../../.build/novnc.tar")
+#embed "../../../../.build/novnc.tar" suffix(,)
 #endif
     0};
 
@@ -174,8 +174,8 @@ const unsigned char *dashboard_novnc_archive(size_t *size) {
 }
 
 static const unsigned char xterm[] = {
-#if __has_embed("../../../.build/xterm.tar")
-#embed "../../../.build/xterm.tar" suffix(,)
+#if __has_embed("../../../../.build/xterm.tar")
+#embed "../../../../.build/xterm.tar" suffix(,)
 #endif
     0};
 
