@@ -460,7 +460,9 @@ if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
     for target in package.targets where target.swiftSettings != nil {
         let isOptimized = dataPaths.contains(target.name) || !unoptimized.contains { target.path?.hasPrefix($0) == true }
         target.swiftSettings = settings + [.unsafeFlags(["-enable-testing", isOptimized ? "-O" : "-Onone"])]
-        if target.name == "Identity" { target.swiftSettings?.append(.define("RINGFORT_DEVELOPMENT_BUILD")) }
+        if ["Identity", "Main"].contains(target.name) {
+            target.swiftSettings?.append(.define("RINGFORT_DEVELOPMENT_BUILD"))
+        }
     }
     // The packages need the Swift runtime linked in, but --static-swift-stdlib would hide the Testing module.
     // The libraries are those that a static Foundation needs.

@@ -156,7 +156,7 @@ final class CloudAssembly: Sendable {
             [service, imagesService] + started.flatMap(\.services), isEncrypted: member.certificates != nil,
             workers: workers, movers: movers,
             logger: logger, recorder: proxy.frontend.recorder, publicURL: places.frontend.cloudOrigin,
-            tell: events.tell)
+            responseLog: APIExport.responseLog, tell: events.tell)
         var opened: Dashboard?
         var startedSync: PeriodicTask?
         do {

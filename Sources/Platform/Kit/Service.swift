@@ -58,6 +58,7 @@ package final class ServiceApplication: HTTPApplication {
     private let logger: Logger
     private let tell: @Sendable (Event, _ service: String) -> Void
     let recorder: RequestRecorder?
+    private let responseLog: ResponseLog?
     private let publicURL: String?
     /// By service. Requests that need no token or have no route wait apart, so that they cannot crowd out the others.
     private let queues: [String: (signedIn: RequestQueue, open: RequestQueue)]
@@ -77,10 +78,12 @@ package final class ServiceApplication: HTTPApplication {
     package init(
         _ services: [Service], isEncrypted: Bool, workers: WorkerPool, movers: WorkerPool, logger: Logger,
         recorder: RequestRecorder? = nil, publicURL: String? = nil, clock: MonotonicClock = .system,
+        responseLog: ResponseLog? = nil,
         tell: @escaping @Sendable (Event, _ service: String) -> Void = { _, _ in }
     ) {
         self.tell = tell
         self.recorder = recorder
+        self.responseLog = responseLog
         self.publicURL = publicURL
         self.movers = movers
         self.isEncrypted = isEncrypted
@@ -138,6 +141,10 @@ package final class ServiceApplication: HTTPApplication {
         let target = RequestTarget(head)
         guard let name = target.path.first, let (service, router) = services[name], let queue = queues[name] else {
             return then(Response(Fault(404, "The resource could not be found."), nil))
+        }
+        let then: @Sendable (Response) -> Void = { [responseLog, then] response in
+            if let route { responseLog?.append(response, to: head, by: route, of: service) }
+            then(response)
         }
         let refuse: @Sendable (any Error) -> Void = { [self] in then(refusal($0, head, target, service)) }
         // Where no token is needed passwords are proved, which takes long: few threads do that, and the others go on.
