@@ -29,7 +29,8 @@ func systemLibrary(_ name: String, _ pkgConfig: String?, _ debian: String) -> Ta
 
 let proxyDependencies: [Target.Dependency] = [
     "JSON", "Ring", "Access", "Daemon", "AMQP", "StorageWire", "HTTPServer", "S3Protocol", "CCrypto", "CDigest",
-    "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", "ErasureCoding", nioCore, nioPosix, logging,
+    "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", "ErasureCoding", "Tar", nioCore, nioPosix,
+    logging,
 ]
 
 // `make layers` compiles Proxy without some of its folders, to prove that the others do not need them.
@@ -88,22 +89,26 @@ let package = Package(
         target("Access", "Base/Access", ["JSON", "Encoding", "Cryptography", "CCrypto", "CDigest"]),
         target("Addressing", "Base/Addressing", []),
         target("Patterns", "Base/Patterns", ["CPCRE2"]),
-        target("Daemon", "Base/Daemon", ["CKernel", logging]),
+        target("Tar", "Base/Tar", [nioCore]),
+        target("XML", "Base/XML", ["CExpat"]),
+        target("TLS", "Base/TLS", ["CSSL"]),
+        target("Daemon", "Base/Daemon", ["Encoding", "CKernel", logging]),
         target("AMQP", "Base/AMQP", ["CRabbitMQ", "CSSL"]),
 
         // Floor 1
         target(
-            "StorageWire", "StorageWire", ["Ring", "Daemon", "CCrypto", "CSSL", "CISAL", nioCore, nioPosix, logging]),
+            "StorageWire", "StorageWire",
+            ["Ring", "Daemon", "TLS", "CCrypto", "CSSL", "CISAL", nioCore, nioPosix, logging]),
         target("DeviceLog", "DeviceLog", ["Ring", "Daemon", "CISAL", "CKernel", "CLZ4", nioCore, logging]),
-        target("HTTPServer", "HTTPServer", [nioCore, nioPosix, logging]),
+        target("HTTPServer", "HTTPServer", ["Encoding", nioCore, nioPosix, logging]),
         target("HTTPClient", "Base/HTTPClient", ["Access", "Daemon", "CCurl"]),
-        target("S3Protocol", "S3Protocol", ["Access", "CCrypto", "CDigest", "CISAL", "CExpat", "CZlib", nioCore]),
+        target("S3Protocol", "S3Protocol", ["Access", "CCrypto", "CDigest", "CISAL", "XML", "CZlib", nioCore]),
 
         target("ErasureCoding", "ErasureCoding", ["Ring", "StorageWire", "CISAL", nioCore]),
         target("SQL", "Base/SQL", ["Daemon", "CSQLite", "CPostgreSQL"]),
         target("Messaging", "Base/Messaging", ["JSON", "Daemon", "AMQP", logging]),
 
-        target("OVSDB", "Platform/Libraries/OVSDB", ["JSON", "CSSL"]),
+        target("OVSDB", "Platform/Libraries/OVSDB", ["JSON", "TLS", "CSSL"]),
         target("DiskImages", "Platform/Libraries/DiskImages", ["JSON", "Encoding", "Daemon", "CCrypto"]),
 
         // Floor 2
@@ -205,7 +210,7 @@ let package = Package(
             "Images", "Platform/Services/Images",
             [
                 "JSON", "Access", "Daemon", "DiskImages", "StorageWire", "SQL", "PlatformKit", "Patterns", "CCrypto",
-                "CExpat", "Encoding", "VirtualDisk", nioCore, logging,
+                "Tar", "XML", "Encoding", "VirtualDisk", nioCore, logging,
             ]),
         target(
             "BlockStorage", "Platform/Services/BlockStorage",
@@ -217,7 +222,7 @@ let package = Package(
             "Launch", "Platform/Libraries/Launch",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "PlatformKit", "ServiceAPI",
-                "CCrypto", "CSSL", .product(name: "Yams", package: "Yams"),
+                "TLS", "CCrypto", "CSSL", .product(name: "Yams", package: "Yams"),
             ]),
         .target(
             name: "DashboardAssets", path: "Sources/Platform/Services/DashboardAssets",
@@ -226,7 +231,7 @@ let package = Package(
             "Dashboard", "Platform/Services/Dashboard",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "HTTPServer", "HTTPClient", "PlatformKit",
-                "DashboardAssets", "S3Protocol", nioCore, logging,
+                "DashboardAssets", "S3Protocol", "Tar", nioCore, logging,
                 .product(name: "Mustache", package: "swift-mustache"),
             ]),
 
@@ -257,7 +262,7 @@ let package = Package(
             "OperatorTools", "Operator/Tools",
             [
                 "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Membership",
-                "HTTPClient", "S3Protocol", "SQL", "PlatformKit", nioCore,
+                "HTTPClient", "S3Protocol", "SQL", "PlatformKit", "Tar", nioCore,
             ]),
         target(
             "VolumeExport", "Platform/Host/VolumeExport",
@@ -360,7 +365,7 @@ let package = Package(
         tests(
             "ComputeHostTests",
             [
-                "ComputeHost", "Hypervisor", "CExpat", "TestWorld", nioCore,
+                "ComputeHost", "Hypervisor", "XML", "TestWorld", nioCore,
                 .product(name: "NIOEmbedded", package: "swift-nio"),
             ]),
         tests(
@@ -369,6 +374,8 @@ let package = Package(
         tests("ControlNodeTests", ["ControlNode"]),
         tests("CloudBackupsTests", ["CloudBackups", "PlatformKit", "SQL", "VirtualDisk", "Daemon", "TestDatabases", nioCore]),
         tests("PatternsTests", ["Patterns"]),
+        tests("FormatTests", ["Encoding", "Tar", "XML", nioCore]),
+        tests("TLSTests", ["TLS", "CSSL"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),
         .target(name: "TestDatabases", dependencies: ["SQL"], path: "Tests/Support", swiftSettings: settings),
@@ -419,7 +426,7 @@ let package = Package(
             ]),
         tests("DeviceLogTests", ["DeviceLog", "Daemon", "Ring", nioCore, logging]),
         tests("HTTPClientTests", ["HTTPClient", "Daemon"]),
-        tests("S3ProtocolTests", ["S3Protocol", "Access", nioCore]),
+        tests("S3ProtocolTests", ["S3Protocol", "Access", "XML", nioCore]),
         tests("HTTPServerTests", ["HTTPServer", nioCore, nioPosix, logging]),
         tests(
             "ObjectServerTests",
@@ -442,7 +449,7 @@ let package = Package(
             "ProxyTests",
             [
                 "Proxy", "AMQP", "Access", "Daemon", "StorageWire", "DeviceLog", "ObjectServer", "ContainerServer",
-                "HTTPServer", "S3Protocol",
+                "HTTPServer", "S3Protocol", "Tar",
                 "Ring", nioCore, nioPosix, logging,
             ]),
     ],

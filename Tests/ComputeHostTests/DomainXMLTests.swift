@@ -2,6 +2,7 @@ import Hypervisor
 import TestRun
 import TestWorld
 import Testing
+import XML
 
 @testable import ComputeHost
 
@@ -27,14 +28,15 @@ struct DomainXMLTests {
     private func domain(_ guest: GuestSpecification, _ type: HostConfiguration.VirtType = .kvm) throws -> XMLElement {
         let xml = try DomainXML(guest, virtType: type)
         let interfaces = guest.interfaces.map { xml.deviceDefaults.interface($0, tap: "tap0", hasOffloads: true) }
-        return try XMLElement.parse(xml.text(interfaces: interfaces))
+        return try XMLElement(parsing: Array(xml.text(interfaces: interfaces).utf8), maxElements: .max)
     }
 
     private func pick<Value>(_ values: [Value]) -> Value { values[source.random(below: values.count)] }
 
     @Test func aPlainGuestHasWhatItWasGiven() throws {
         let domain = try domain(guest())
-        #expect(["uuid", "title", "vcpu", "memory"].flatMap { domain[$0] }.map(\.text) == [id(0), "web", "2", "512"])
+        #expect(
+            ["uuid", "title", "vcpu", "memory"].flatMap { domain[$0] }.map(\.string) == [id(0), "web", "2", "512"])
         #expect(domain.values("devices/disk/target", "dev") == ["vda"])
         #expect(domain.values("devices/disk/boot", "order") == ["1"])
         #expect(domain.values("devices/interface/mac", "address") == ["fa:16:3e:00:00:01"])
@@ -73,7 +75,7 @@ struct DomainXMLTests {
             let chosen = (0...source.random(below: 8)).map { _ in pick(pieces) }
             let found = try domain(with: chosen.map(\.0).joined())
             let expected = Array(chosen.map(\.1).joined().utf8)
-            let texts = (found["title"] + found["os/cmdline"]).map { Array($0.text.utf8) }
+            let texts = (found["title"] + found["os/cmdline"]).map(\.text)
             try #require(texts == [expected, expected], "seed \(TestRun.seed)")
             try #require(found.outline == outline, "seed \(TestRun.seed)")
         }

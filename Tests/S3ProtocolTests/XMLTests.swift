@@ -2,6 +2,7 @@ import NIOCore
 import Testing
 
 @testable import S3Protocol
+@testable import XML
 
 @Suite struct XMLTests {
     private func parse(_ text: String) throws -> XMLElement { try XMLElement.parse(Array(text.utf8)) }

@@ -1,3 +1,4 @@
+import Encoding
 import Logging
 
 /// How a line looks.
@@ -134,27 +135,13 @@ struct LogLine {
 
     /// RFC 3339 in UTC with the clock's five decimals.
     static func time(_ ticks: UInt64) -> String {
-        let seconds = Int64(ticks / WallClock.ticksPerSecond)
-        let (year, month, day) = civil(day: seconds / 86_400)
-        let second = seconds % 86_400
-        func padded(_ value: Int64, _ width: Int) -> String {
+        let date = CivilDate(epochSeconds: Int64(ticks / WallClock.ticksPerSecond))
+        func padded(_ value: Int, _ width: Int) -> String {
             let digits = String(value)
             return String(repeating: "0", count: max(0, width - digits.count)) + digits
         }
-        return "\(padded(year, 4))-\(padded(month, 2))-\(padded(day, 2))T\(padded(second / 3600, 2))"
-            + ":\(padded(second / 60 % 60, 2)):\(padded(second % 60, 2))"
-            + ".\(padded(Int64(ticks % WallClock.ticksPerSecond), 5))Z"
-    }
-
-    /// Days since 1970 as a date of the Gregorian calendar, counted in eras of 400 years that begin on the first of March.
-    private static func civil(day: Int64) -> (year: Int64, month: Int64, day: Int64) {
-        let shifted = day + 719_468
-        let era = shifted / 146_097
-        let dayOfEra = shifted % 146_097
-        let yearOfEra = (dayOfEra - dayOfEra / 1460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-        let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-        let marchMonth = (5 * dayOfYear + 2) / 153
-        let month = marchMonth < 10 ? marchMonth + 3 : marchMonth - 9
-        return (yearOfEra + era * 400 + (month <= 2 ? 1 : 0), month, dayOfYear - (153 * marchMonth + 2) / 5 + 1)
+        return "\(padded(date.year, 4))-\(padded(date.month, 2))-\(padded(date.day, 2))T\(padded(date.hour, 2))"
+            + ":\(padded(date.minute, 2)):\(padded(date.second, 2))"
+            + ".\(padded(Int(ticks % WallClock.ticksPerSecond), 5))Z"
     }
 }

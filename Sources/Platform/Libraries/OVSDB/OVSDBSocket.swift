@@ -1,5 +1,6 @@
 import CSSL
 import Glibc
+import TLS
 
 /// Why a database could not be reached or used.
 package struct OVSDBError: Error, CustomStringConvertible {
@@ -68,14 +69,11 @@ final class OVSDBSocket {
 
     /// As in OVN's own programs, a server is trusted for its issuer and not for its name.
     private func startTLS(_ directory: String) throws(OVSDBError) {
-        guard let context = SSL_CTX_new(TLS_client_method()) else { throw OVSDBError("cannot set up TLS") }
-        defer { SSL_CTX_free(context) }
-        guard SSL_CTX_load_verify_locations(context, directory + "/ca.pem", nil) == 1,
-            SSL_CTX_use_certificate_chain_file(context, directory + "/cert.pem") == 1,
-            SSL_CTX_use_PrivateKey_file(context, directory + "/key.pem", SSL_FILETYPE_PEM) == 1
-        else { throw OVSDBError("cannot load ca.pem, cert.pem and key.pem from \(directory)") }
-        SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nil)
-        tls = SSL_new(context)
+        do {
+            tls = try TLSConfiguration.mutualClient(directory: directory).makeConnection()
+        } catch {
+            throw OVSDBError(error.description)
+        }
         guard let tls, SSL_set_fd(tls, descriptor) == 1, SSL_connect(tls) == 1 else {
             throw OVSDBError("the TLS handshake failed")
         }

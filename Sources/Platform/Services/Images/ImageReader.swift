@@ -43,7 +43,7 @@ final class ImageReader {
         size += Int64(length)
         guard size <= format.most else { throw Fault(413, "The image may have \(format.most) bytes, and has more.") }
         part.withUnsafeReadableBytes { sha512.update($0) }
-        try readOVA { ova in try part.withUnsafeReadableBytes { try ova.add($0) } }
+        try readOVA { try $0.add(part) }
         inspection.add(part.readableBytesView)
         // Nobody has to send the rest of what can't be used.
         if !isChecked, inspection.isDone {

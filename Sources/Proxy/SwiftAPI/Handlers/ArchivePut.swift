@@ -3,6 +3,7 @@ import Daemon
 import HTTPServer
 import NIOCore
 import StorageWire
+import Tar
 
 /// PUT with `extract-archive`: each file in a tar archive becomes an object below the path.
 ///
@@ -21,7 +22,7 @@ final class ArchivePut: GatewayRequest {
     /// Bytes behind the end of the tar data that are unpacked to reach the checksum; tar pads to its record size.
     private static let maximumPadding = 64 << 20
 
-    private var reader = TarReader()
+    private var reader = TarReader(naming: ArchiveMetadata.headerName)
     private var decompressor: Decompressor?
     /// Has come, and is to be decompressed.
     private var packed: [ByteBuffer] = []

@@ -1,5 +1,6 @@
 internal import CSSL
 import NIOCore
+import TLS
 
 /// One end of a TLS connection, without I/O: bytes of the network in and out on one side, what they say on the other. After an error it is of
 /// no more use, but what it has for the peer should still be sent.
@@ -38,7 +39,9 @@ final class TLSEngine {
     init(
         _ context: TLSContext, role: Handshake.Role, host: String? = nil, recordsPerKey: Int = TLSEngine.recordsPerKey
     ) {
-        guard let ssl = SSL_new(context.pointer), let input = ssl_memory_bio(), let output = ssl_memory_bio() else {
+        guard let ssl = context.configuration.makeConnection(), let input = ssl_memory_bio(),
+            let output = ssl_memory_bio()
+        else {
             preconditionFailure("no memory for a TLS connection")
         }
         self.context = context
@@ -96,13 +99,10 @@ final class TLSEngine {
         case .server where context.isOfCluster && !isOfCluster && reason == SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM:
             return .refused("peer shows no key of this cluster (TLS)")
         case .client where context.isOfCluster && reason > SSL_AD_REASON_OFFSET:
-            return .refused("the other node does not accept the cluster's key of this one (TLS: \(Self.text(code)))")
-        case .client, .server: return .malformed("no TLS with the peer: \(Self.text(code))")
+            return .refused(
+                "the other node does not accept the cluster's key of this one (TLS: \(TLSError.reason(code)))")
+        case .client, .server: return .malformed("no TLS with the peer: \(TLSError.reason(code))")
         }
-    }
-
-    static func text(_ code: UInt) -> String {
-        ERR_reason_error_string(code).map { String(cString: $0) } ?? "error \(code)"
     }
 
     // MARK: Receiving
@@ -134,7 +134,7 @@ final class TLSEngine {
             switch SSL_get_error(ssl, 0) {
             case SSL_ERROR_WANT_READ: return plaintext.readableBytes > 0 ? plaintext : nil
             case SSL_ERROR_ZERO_RETURN: isEnded = true
-            default: throw .malformed("TLS: \(Self.text(ERR_peek_last_error()))")
+            default: throw .malformed("TLS: \(TLSError.reason(ERR_peek_last_error()))")
             }
         }
         return plaintext.readableBytes > 0 ? plaintext : nil
@@ -158,7 +158,7 @@ final class TLSEngine {
                 var count = 0
                 return SSL_write_ex(ssl, bytes.baseAddress, bytes.count, &count) == 1 && count == bytes.count
             }
-            guard isWritten else { throw .malformed("TLS: \(Self.text(ERR_peek_last_error()))") }
+            guard isWritten else { throw .malformed("TLS: \(TLSError.reason(ERR_peek_last_error()))") }
             takeOutput(into: &ciphertext)
         }
         return ciphertext

@@ -1,5 +1,6 @@
 import Access
 import NIOCore
+import Tar
 import Testing
 
 @testable import Proxy

@@ -1,6 +1,7 @@
 import CSSL
 import Glibc
 import HTTPClient
+import TLS
 
 /// A blocking TCP or TLS connection, for what `HTTPClient` does not offer: a peer's certificates, and a WebSocket.
 final class StreamConnection {
@@ -49,14 +50,11 @@ final class StreamConnection {
         self.url = url
         descriptor = try Self.connectedSocket(url)
         guard url.isTLS else { return }
-        guard let context = SSL_CTX_new(TLS_client_method()) else { throw LaunchError("libssl cannot be set up") }
-        defer { SSL_CTX_free(context) }
-        guard caFile.map({ SSL_CTX_load_verify_file(context, $0) }) ?? ssl_context_trust_system(context) == 1 else {
-            throw LaunchError("cannot load the certificates of \(caFile ?? "the system")")
+        do {
+            tls = try TLSConfiguration.inspectingClient(caFile: caFile).makeConnection()
+        } catch {
+            throw LaunchError(error.description)
         }
-        // As in libcurl, a trusted certificate need not be a root.
-        X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), UInt(X509_V_FLAG_PARTIAL_CHAIN))
-        tls = SSL_new(context)
         guard tls != nil, ssl_expect_host(tls, url.host) == 1, SSL_set_fd(tls, descriptor) == 1, SSL_connect(tls) == 1
         else { throw LaunchError("the TLS handshake with \(url.authority) has failed. Does it serve http instead?") }
         // A record without data, such as a session ticket, must not make a read wait for the next one.

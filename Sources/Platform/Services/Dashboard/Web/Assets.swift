@@ -3,13 +3,13 @@ import Daemon
 import DashboardAssets
 import Mustache
 import PlatformKit
+import Tar
 
 /// The templates, panel definitions and browser files inside the program.
 struct Assets: Sendable {
     private(set) var panelFiles: [(path: String, text: String)] = []
     private var templates = MustacheLibrary()
-    private var files = Self.unpack(dashboard_novnc_archive, into: "novnc/")
-        .merging(Self.unpack(dashboard_xterm_archive, into: "xterm/")) { first, _ in first }
+    private var files: [String: [UInt8]] = [:]
     /// Changes with the browser files. Addresses that carry it are cached for good.
     private let version: String
 
@@ -25,6 +25,8 @@ struct Assets: Sendable {
         }
         let digest = KeyedDigest.sha256.code(of: all.flatMap { $0.text.utf8 }, key: [0])
         version = String(hex: Array(digest.prefix(6)))
+        try unpack(dashboard_novnc_archive, into: "novnc/")
+        try unpack(dashboard_xterm_archive, into: "xterm/")
         for (path, text) in all {
             if path.hasPrefix("templates/") {
                 // Mustache would repeat the indentation inside users' text. `View` does the escaping.
@@ -54,21 +56,14 @@ struct Assets: Sendable {
         return WebResponse(type: "\(type); charset=utf-8", body: bytes, caching: caching, operation: "GET file")
     }
 
-    /// The regular files of an embedded ustar archive.
-    private static func unpack(_ archive: (UnsafeMutablePointer<Int>) -> UnsafePointer<UInt8>, into folder: String)
-        -> [String: [UInt8]]
+    /// Adds the regular files of an embedded tar archive.
+    private mutating func unpack(_ archive: (UnsafeMutablePointer<Int>) -> UnsafePointer<UInt8>, into folder: String)
+        throws
     {
         var size = 0
         let start = archive(&size)
-        var rest = Array(UnsafeBufferPointer(start: start, count: size))[...]
-        var files: [String: [UInt8]] = [:]
-        func field(_ offset: Int, _ length: Int) -> String {
-            String(decoding: rest.dropFirst(offset).prefix(length).prefix { $0 != 0 }, as: UTF8.self)
+        for (name, bytes) in try TarReader.files(in: UnsafeBufferPointer(start: start, count: size)) {
+            files[folder + name] = bytes
         }
-        while let length = Int(field(124, 11), radix: 8), length >= 0 {
-            if field(156, 1) == "0" { files[folder + field(0, 100)] = Array(rest.dropFirst(512).prefix(length)) }
-            rest = rest.dropFirst(512 + (length + 511) / 512 * 512)
-        }
-        return files
     }
 }

@@ -2,12 +2,16 @@ import Access
 internal import CCrypto
 import DiskImages
 import Encoding
+import NIOCore
 import PlatformKit
+import Tar
 
 /// Checks an OVA while it is uploaded, and finds its machine. The files may come in any order. Used by one thread.
 final class OVAReader {
     private struct File {
-        let member: TarStream.Member
+        let name: String
+        /// Of its contents in the archive.
+        let offset, size: Int64
         var inspection = FormatInspection()
         /// By the algorithm's name in a manifest.
         let digests: [String: Digest]
@@ -21,29 +25,24 @@ final class OVAReader {
 
     private static let maxTextBytes: Int64 = 4 << 20
     private static let maxFiles = 64
+    private static let maxHeaders = 1000
 
-    private var tar = TarStream()
+    private var tar = TarReader(maxHeaders: OVAReader.maxHeaders, maxExtensionBytes: 64 << 10)
     private var current: File?
     private var files: [String: File] = [:]
     private var descriptor: OVFDescriptor?
     private var manifest: [ManifestEntry]?
 
-    func add(_ bytes: UnsafeRawBufferPointer) throws {
-        var tar = tar
-        defer { self.tar = tar }
-        try tar.add(bytes) { event in
-            switch event {
-            case .begin(let member): try begin(member)
-            case .contents(let piece): take(piece)
-            case .end: try end()
-            }
-        }
+    func add(_ bytes: ByteBuffer) throws {
+        tar.feed(bytes)
+        try readEvents()
     }
 
     /// Call it after the last byte.
     func finish() throws -> Appliance {
-        guard tar.hasBegun else { throw Fault.invalidOVA("it is not an uncompressed tar archive") }
-        guard tar.isAtBoundary else { throw Fault.damagedOVA("it is cut short") }
+        guard tar.headerCount > 0 else { throw fault(for: .header) }
+        tar.finish()
+        try readEvents()
         guard let descriptor else { throw Fault.invalidOVA("it has no .ovf descriptor") }
         for entry in manifest ?? [] {
             guard try file(entry.name).digests[entry.algorithm]?.hex == entry.digest else {
@@ -57,13 +56,36 @@ final class OVAReader {
 
     // MARK: Files
 
+    private func readEvents() throws {
+        while let event = tar.next() {
+            switch event {
+            case .file(let member): if member.isPlain { try begin(member) }
+            case .bytes(let piece): piece.withUnsafeReadableBytes(take)
+            case .fileEnd: try end()
+            case .end: break
+            case .failure(let problem): throw fault(for: problem)
+            }
+        }
+    }
+
+    private func fault(for problem: TarProblem) -> Fault {
+        guard tar.headerCount > 0 else { return .invalidOVA("it is not an uncompressed tar archive") }
+        return switch problem {
+        case .truncated: .damagedOVA("it is cut short")
+        case .tooManyHeaders: .invalidOVA("it has more than \(Self.maxHeaders) files")
+        case .extensionTooLong: .invalidOVA("a tar header is larger than 64 KiB")
+        case .header, .checksum, .attributes, .compression, .damaged, .trailingData:
+            .damagedOVA("its tar archive is damaged")
+        }
+    }
+
     /// Without its folder, which a descriptor and a manifest leave out.
     private static func baseName(_ path: String) -> String { path.split(separator: "/").last.map(String.init) ?? path }
 
     private static func isText(_ name: String) -> Bool { [".ovf", ".mf"].contains { name.lowercased().hasSuffix($0) } }
 
-    private func begin(_ member: TarStream.Member) throws {
-        let name = Self.baseName(member.name)
+    private func begin(_ member: TarReader.File) throws {
+        let name = Self.baseName(String(decoding: member.name, as: UTF8.self))
         // The tar of macOS adds these for extended attributes.
         guard !name.hasPrefix("._") else { return }
         guard files[name] == nil else { throw Fault.invalidOVA("it has \(name.prefix(100)) twice") }
@@ -74,18 +96,18 @@ final class OVAReader {
         // A manifest that comes last can name any algorithm.
         let wanted = manifest?.filter { $0.name == name }.map(\.algorithm) ?? Digest.algorithms
         let digests = Dictionary(uniqueKeysWithValues: Set(wanted).map { ($0, Digest($0)) })
-        current = File(member: TarStream.Member(name: name, offset: member.offset, size: member.size), digests: digests)
+        current = File(name: name, offset: tar.offset, size: member.size, digests: digests)
     }
 
     private func take(_ piece: UnsafeRawBufferPointer) {
-        guard let name = current?.member.name, let digests = current?.digests else { return }
+        guard let name = current?.name, let digests = current?.digests else { return }
         for digest in digests.values { digest.update(piece) }
         if Self.isText(name) { current?.text += piece } else { current?.inspection.add(piece) }
     }
 
     private func end() throws {
         guard var file = current.take() else { return }
-        let name = file.member.name
+        let name = file.name
         if name.lowercased().hasSuffix(".ovf") {
             guard descriptor == nil else { throw Fault.invalidOVA("it has more than one .ovf descriptor") }
             descriptor = try OVFDescriptor(file.text)
@@ -128,16 +150,16 @@ final class OVAReader {
         case .blank(let bytes): return Appliance.Disk(size: bytes, file: nil)
         case .file(let reference, let size, let isVMDK):
             let file = try file(reference)
-            let (member, name) = (file.member, reference.prefix(100))
-            guard member.size > 0, size == nil || size == member.size else {
+            let name = reference.prefix(100)
+            guard file.size > 0, size == nil || size == file.size else {
                 throw Fault.damagedOVA("\(name) is empty, or does not have the size in the descriptor")
             }
             let format = isVMDK ? "vmdk" : file.inspection.format ?? "raw"
             if let refusal = file.inspection.refusal(of: format, in: "bare") {
                 throw Fault(415, "The OVA's file \(name) was refused. \(refusal)")
             }
-            let place = Appliance.Disk.File(format: format, offset: member.offset, length: member.size)
-            return Appliance.Disk(size: file.inspection.virtualSize ?? member.size, file: place)
+            let place = Appliance.Disk.File(format: format, offset: file.offset, length: file.size)
+            return Appliance.Disk(size: file.inspection.virtualSize ?? file.size, file: place)
         }
     }
 }

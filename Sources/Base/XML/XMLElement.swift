@@ -12,7 +12,7 @@ package struct XMLElement: Equatable, Sendable {
     /// Without prefix.
     package var attributes: [Attribute] = []
     /// The line of the start tag; 0 for an element that was not parsed.
-    var line = 0
+    package var line = 0
 
     package struct Attribute: Equatable, Sendable {
         package var name: [UInt8]
@@ -20,15 +20,14 @@ package struct XMLElement: Equatable, Sendable {
     }
 
     private static let maximumDepth = 32
-    private static let maximumElements = 100_000
 
     package init(_ name: [UInt8]) { self.name = name }
 
-    /// - Throws: `MalformedXML`.
-    package static func parse(_ document: [UInt8]) throws(S3Error) -> XMLElement {
-        guard let parser = XML_ParserCreate(nil) else { throw S3Error(.internalError) }
+    /// Reads the root element of a document.
+    package init(parsing document: [UInt8], maxElements: Int) throws(XMLError) {
+        guard let parser = XML_ParserCreate(nil) else { throw .outOfMemory }
         defer { XML_ParserFree(parser) }
-        let reader = Reader(parser)
+        let reader = Reader(parser, maxElements: maxElements)
         XML_SetUserData(parser, Unmanaged.passUnretained(reader).toOpaque())
         XML_SetElementHandler(
             parser, { Reader.of($0)?.begin($1, $2) },
@@ -41,8 +40,8 @@ package struct XMLElement: Equatable, Sendable {
                     parser, bytes.baseAddress?.assumingMemoryBound(to: CChar.self), Int32(clamping: bytes.count), 1)
             }
         }
-        guard status == XML_STATUS_OK, let root = reader.root else { throw S3Error(.malformedXML, reader.problem) }
-        return root
+        guard status == XML_STATUS_OK, let root = reader.root else { throw .malformed(reader.problem) }
+        self = root
     }
 
     /// The first child of this name.
@@ -53,7 +52,7 @@ package struct XMLElement: Equatable, Sendable {
     /// The text of the first child of this name.
     package func value(of name: StaticString) -> [UInt8]? { child(name)?.text }
 
-    package func has(_ name: StaticString) -> Bool { self.name.matches(name) }
+    package func has(_ name: StaticString) -> Bool { name.withUTF8Buffer { self.name.elementsEqual($0) } }
 
     /// The text without white space around it.
     package var trimmedText: [UInt8] {
@@ -66,12 +65,16 @@ package struct XMLElement: Equatable, Sendable {
     /// Hears of the elements one by one. Lives as long as the parser.
     private final class Reader {
         private let parser: XML_Parser
+        private let maxElements: Int
         private var open: [XMLElement] = []
         private var count = 0
         private var refusal: String?
         private(set) var root: XMLElement?
 
-        init(_ parser: XML_Parser) { self.parser = parser }
+        init(_ parser: XML_Parser, maxElements: Int) {
+            self.parser = parser
+            self.maxElements = maxElements
+        }
 
         static func of(_ data: UnsafeMutableRawPointer?) -> Reader? {
             data.map { Unmanaged<Reader>.fromOpaque($0).takeUnretainedValue() }
@@ -83,21 +86,19 @@ package struct XMLElement: Equatable, Sendable {
         }
 
         /// Where parsing stopped, and why.
-        var problem: String {
+        var problem: XMLError.Problem {
             let code = XML_GetErrorCode(parser)
-            var cause = refusal ?? XML_ErrorString(code).map { String(cString: $0) } ?? "unknown error"
-            if code == XML_ERROR_INVALID_TOKEN || code == XML_ERROR_UNDEFINED_ENTITY {
-                cause += "; text must be UTF-8, with & written as &amp; and < as &lt;"
-            }
-            let inside = open.last.map { " in <\(String(decoding: $0.name.prefix(100), as: UTF8.self))>" } ?? ""
-            let (line, column) = (XML_GetCurrentLineNumber(parser), XML_GetCurrentColumnNumber(parser) + 1)
-            return "Invalid XML at line \(line), column \(column)\(inside): \(cause)"
+            return XMLError.Problem(
+                cause: refusal ?? XML_ErrorString(code).map { String(cString: $0) } ?? "unknown error",
+                line: Int(clamping: XML_GetCurrentLineNumber(parser)),
+                column: Int(clamping: XML_GetCurrentColumnNumber(parser) + 1), element: open.last?.name,
+                isInvalidText: code == XML_ERROR_INVALID_TOKEN || code == XML_ERROR_UNDEFINED_ENTITY)
         }
 
         func begin(_ name: UnsafePointer<CChar>?, _ attributes: UnsafeMutablePointer<UnsafePointer<CChar>?>?) {
             count += 1
-            guard open.count < XMLElement.maximumDepth, count <= XMLElement.maximumElements else {
-                return refuse("more than \(XMLElement.maximumDepth) levels or \(XMLElement.maximumElements) elements")
+            guard open.count < XMLElement.maximumDepth, count <= maxElements else {
+                return refuse("more than \(XMLElement.maximumDepth) levels or \(maxElements) elements")
             }
             var element = XMLElement(Self.local(name))
             element.line = Int(clamping: XML_GetCurrentLineNumber(parser))
@@ -127,12 +128,5 @@ package struct XMLElement: Equatable, Sendable {
             let name = bytes(name)
             return name.lastIndex(of: UInt8(ascii: ":")).map { Array(name[($0 + 1)...]) } ?? name
         }
-    }
-}
-
-extension [UInt8] {
-    func matches(_ text: StaticString) -> Bool {
-        count == text.utf8CodeUnitCount
-            && withUnsafeBytes { $0.elementsEqual(UnsafeRawBufferPointer(start: text.utf8Start, count: $0.count)) }
     }
 }

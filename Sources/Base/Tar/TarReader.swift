@@ -1,4 +1,4 @@
-import NIOCore
+package import NIOCore
 
 /// Takes a tar archive apart, however it is cut into pieces.
 ///
@@ -7,8 +7,8 @@ import NIOCore
 ///     while let event = reader.next() { ... }      // file, bytes..., fileEnd; at last end, or a failure
 ///
 /// Only files and hard links are reported. Keeps what was fed and not asked for yet, and the attributes of the next file.
-struct TarReader {
-    enum Event: Equatable {
+package struct TarReader {
+    package enum Event: Equatable {
         case file(File)
         /// Some of what is in it, never empty.
         case bytes(ByteBuffer)
@@ -18,17 +18,24 @@ struct TarReader {
         case failure(TarProblem)
     }
 
-    struct File: Equatable {
+    package struct File: Equatable {
         /// As it is in the archive.
-        var name: [UInt8]
-        var size: Int64
+        package var name: [UInt8]
+        package var size: Int64
         /// Holes are left out of what follows.
-        var isSparse = false
-        /// Extended attributes, as headers.
-        var headers: [MetadataItem] = []
+        package var isSparse = false
+        package var attributes: [ExtendedAttribute] = []
         /// Of a hard link: the name of the earlier file whose content it has. Its own size is 0.
-        var linkTarget: [UInt8]?
+        package var linkTarget: [UInt8]?
     }
+
+    /// An extended attribute of a file, under the name that `AttributeNaming` gave it.
+    package struct ExtendedAttribute: Equatable {
+        package var name, value: [UInt8]
+    }
+
+    /// Returns the name under which to keep an extended attribute such as `user.mime_type`, or `nil` to ignore it.
+    package typealias AttributeNaming = (Substring) -> [UInt8]?
 
     private enum State: Equatable {
         /// Before a header.
@@ -45,6 +52,13 @@ struct TarReader {
     /// The names and attributes of a file take that much at most.
     static let longestExtension = 1 << 20
 
+    /// The valid headers read so far, of all kinds.
+    package private(set) var headerCount = 0
+
+    private let maxHeaders: Int
+    private let maxExtensionBytes: Int
+    private let naming: AttributeNaming
+    private var bytesFed: Int64 = 0
     private var state = State.between
     /// Bytes that fill the last block of what is being read.
     private var padding: Int64 = 0
@@ -58,16 +72,30 @@ struct TarReader {
     private var bytesOfExtensions = 0
     private var bytesForAll = 0
 
-    mutating func feed(_ bytes: ByteBuffer) {
+    /// `maxExtensionBytes` limits each long name and each pax header. Those of one file never exceed 1 MiB together.
+    package init(
+        maxHeaders: Int = .max, maxExtensionBytes: Int = .max, naming: @escaping AttributeNaming = { _ in nil }
+    ) {
+        self.maxHeaders = maxHeaders
+        self.maxExtensionBytes = maxExtensionBytes
+        self.naming = naming
+    }
+
+    /// The position in the archive. After the event `file`, it is where the file's content starts.
+    package var offset: Int64 { bytesFed - Int64(input.readableBytes) }
+
+    /// Takes the next bytes of the archive.
+    package mutating func feed(_ bytes: ByteBuffer) {
         guard state != .complete else { return }
+        bytesFed += Int64(bytes.readableBytes)
         if input.readableBytes == 0 { input = bytes } else { input.writeImmutableBuffer(bytes) }
     }
 
     /// Nothing more is fed.
-    mutating func finish() { isInputWhole = true }
+    package mutating func finish() { isInputWhole = true }
 
     /// What comes next, or `nil` when more bytes are needed.
-    mutating func next() -> Event? {
+    package mutating func next() -> Event? {
         do throws(TarProblem) {
             while true {
                 let before = (state, input.readableBytes)
@@ -132,8 +160,11 @@ struct TarReader {
         }
         guard let header = try result.get() else { return end() }
         input.moveReaderIndex(forwardBy: TarHeader.length)
+        guard headerCount < maxHeaders else { throw .tooManyHeaders }
+        headerCount += 1
         switch header.kind {
         case .longName, .longLinkName, .attributes:
+            guard header.size <= maxExtensionBytes else { throw .extensionTooLong }
             let isForAll = header.kind == .attributes(forAll: true)
             guard header.size < Self.longestExtension - bytesOfExtensions - (isForAll ? bytesForAll : 0) else {
                 throw .extensionTooLong
@@ -141,23 +172,21 @@ struct TarReader {
             // Also those without a body, so that an archive can't go on with them for ever.
             bytesOfExtensions += Int(header.size) + 1
             if isForAll { bytesForAll += Int(header.size) + 1 }
-            padding = Self.padding(header.size)
+            padding = TarHeader.padding(after: header.size)
             state = .reading(header.kind, length: Int(header.size))
             return nil
         case .file, .sparseFile, .node, .other, .hardLink: return begin(header)
         }
     }
 
-    private static func padding(_ size: Int64) -> Int64 { -size & Int64(TarHeader.length - 1) }
-
     private mutating func take(_ body: [UInt8], _ kind: TarHeader.Kind) throws(TarProblem) {
         switch kind {
         case .longName: longName = Array(body.prefix { $0 != 0 })
         case .longLinkName: longLinkName = Array(body.prefix { $0 != 0 })
-        case .attributes(forAll: true): try attributesOfAll.read(body)
+        case .attributes(forAll: true): try attributesOfAll.read(body, naming: naming)
         case .attributes(forAll: false):
             var own = attributes ?? attributesOfAll
-            try own.read(body)
+            try own.read(body, naming: naming)
             attributes = own
         case .file, .sparseFile, .node, .other, .hardLink: break
         }
@@ -173,8 +202,8 @@ struct TarReader {
         longName = nil
         bytesOfExtensions = 0
         let size = header.kind == .node || header.kind == .hardLink ? 0 : attributes.size ?? header.size
-        padding = Self.padding(size)
-        var file = File(name: name, size: size, isSparse: attributes.isSparse, headers: attributes.headers)
+        padding = TarHeader.padding(after: size)
+        var file = File(name: name, size: size, isSparse: attributes.isSparse, attributes: attributes.extended)
         switch header.kind {
         case .file: return open(file)
         case .hardLink:

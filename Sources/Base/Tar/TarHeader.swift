@@ -1,6 +1,6 @@
 /// One block of a tar archive that tells what follows it: `ustar` of POSIX, GNU's, or the format before them.
-struct TarHeader: Equatable {
-    enum Kind: Equatable {
+package struct TarHeader: Equatable {
+    package enum Kind: Equatable {
         case file
         /// GNU tar leaves out what is empty of these.
         case sparseFile
@@ -18,23 +18,26 @@ struct TarHeader: Equatable {
         case other
     }
 
-    static let length = 512
+    package static let length = 512
 
-    let kind: Kind
-    let name: [UInt8]
+    package let kind: Kind
+    package let name: [UInt8]
     /// The target of a link.
     let linkName: [UInt8]
-    let size: Int64
+    package let size: Int64
     /// Whether blocks follow that tell more of where the parts of a sparse file belong.
     let isMapContinued: Bool
+    /// Whether it has the format of POSIX.
+    package let isUstar: Bool
 
     /// - Parameter block: `length` bytes, not all of them zero.
-    init(_ block: UnsafeRawBufferPointer) throws(TarProblem) {
+    package init(_ block: UnsafeRawBufferPointer) throws(TarProblem) {
         guard Self.number(block[148..<156]) == Self.checksum(block) else { throw .checksum }
         guard let size = Self.number(block[124..<136]), size >= 0 else { throw .header }
         var name = Self.text(block[0..<100])
+        isUstar = block[257..<263].elementsEqual("ustar\0".utf8)
         // GNU's headers have other things where POSIX has the folder.
-        if block[257..<263].elementsEqual(Array("ustar\0".utf8)), block[345] != 0 {
+        if isUstar, block[345] != 0 {
             name = Self.text(block[345..<500]) + [UInt8(ascii: "/")] + name
         }
         self.name = name
@@ -57,6 +60,9 @@ struct TarHeader: Equatable {
             }
     }
 
+    /// The number of bytes that fill the last block of a body.
+    package static func padding(after size: Int64) -> Int64 { -size & Int64(length - 1) }
+
     static func isMapContinued(at index: Int, in block: some RandomAccessCollection<UInt8>) -> Bool {
         block.dropFirst(index).first != 0
     }
@@ -78,7 +84,10 @@ struct TarHeader: Equatable {
             return value
         }
         var value: Int64 = 0
-        for byte in field.prefix(while: { $0 != 0 }).trimmed {
+        let isBlank = { (byte: UInt8) in byte == 32 || 9...13 ~= byte }
+        var digits = field.prefix { $0 != 0 }.drop(while: isBlank)
+        while let last = digits.last, isBlank(last) { digits.removeLast() }
+        for byte in digits {
             guard byte & 0xF8 == UInt8(ascii: "0") else { return nil }
             value = value << 3 | Int64(byte & 7)
         }
@@ -86,7 +95,7 @@ struct TarHeader: Equatable {
     }
 
     /// The sum of all bytes, where the checksum itself counts as blanks.
-    private static func checksum(_ block: UnsafeRawBufferPointer) -> Int64 {
+    static func checksum(_ block: UnsafeRawBufferPointer) -> Int64 {
         var sum: UInt32 = 0
         for byte in block { sum &+= UInt32(byte) }
         for byte in block[148..<156] { sum &-= UInt32(byte) }
@@ -95,10 +104,11 @@ struct TarHeader: Equatable {
 }
 
 /// Why an archive can't be read.
-enum TarProblem: String, Error {
+package enum TarProblem: String, Error {
     case header = "invalid header"
     case checksum = "bad checksum"
     case extensionTooLong = "a name or the attributes of a file are too long"
+    case tooManyHeaders = "too many headers"
     case attributes = "invalid attributes"
     case truncated = "unexpected end of data"
     case compression = "it can't be decompressed"

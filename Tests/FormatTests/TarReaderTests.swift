@@ -1,7 +1,7 @@
 import NIOCore
 import Testing
 
-@testable import Proxy
+@testable import Tar
 
 @Suite struct TarReaderTests {
     private static let pieces = [1, 100, 512, 1000, 1 << 20]
@@ -36,15 +36,15 @@ import Testing
     }
 
     /// What comes of an archive that is fed in pieces of this size.
-    private func transcript(_ archive: [UInt8], piece: Int = 1000) -> [String] {
-        var reader = TarReader()
+    private func transcript(_ archive: [UInt8], piece: Int = 1000, reader: TarReader? = nil) -> [String] {
+        var reader = reader ?? TarReader { $0 == "user.other" ? nil : Array($0.utf8) }
         var transcript: [String] = []
         var content: [UInt8] = []
         func read() {
             while let event = reader.next() {
                 switch event {
                 case .file(let file):
-                    let headers = file.headers.map { String(decoding: $0.name + [61] + $0.value, as: UTF8.self) }
+                    let headers = file.attributes.map { String(decoding: $0.name + [61] + $0.value, as: UTF8.self) }
                     transcript.append(
                         ([String(decoding: file.name, as: UTF8.self), String(file.size)] + headers).joined(
                             separator: " ") + (file.isSparse ? " sparse" : ""))
@@ -92,8 +92,8 @@ import Testing
             + entry("x", own, type: "x") + entry("short", "22", size: "0") + entry("next", "3")
         #expect(
             transcript(archive, piece: piece) == [
-                "\(long) 1", "<1>", "ü\n=x 2 X-Object-Meta-Lunch=fish Content-Type=a/b", "<22>",
-                "next 1 X-Object-Meta-Lunch=soup", "<3>", "end",
+                "\(long) 1", "<1>", "ü\n=x 2 user.meta.lunch=fish user.mime_type=a/b", "<22>",
+                "next 1 user.meta.lunch=soup", "<3>", "end",
             ])
     }
 
@@ -121,6 +121,27 @@ import Testing
         #expect(size(Array("-0000000001\0".utf8)) == "invalid header")
     }
 
+    @Test func limitsOfTheCaller() {
+        let archive = entry("folder/", type: "5") + entry("L", "long", type: "L") + entry("a")
+        #expect(transcript(archive, reader: TarReader(maxHeaders: 3, maxExtensionBytes: 4)) == ["long 0", "<>", "end"])
+        #expect(transcript(archive, reader: TarReader(maxHeaders: 2)) == ["too many headers"])
+        #expect(transcript(archive, reader: TarReader(maxExtensionBytes: 3)) == [TarProblem.extensionTooLong.rawValue])
+    }
+
+    @Test(arguments: pieces)
+    func offsets(_ piece: Int) {
+        let archive = entry("a", "1") + entry("L", "long", type: "L") + entry("b", "2")
+        var reader = TarReader()
+        var offsets: [Int64] = []
+        for start in stride(from: 0, to: archive.count, by: piece) {
+            reader.feed(ByteBuffer(bytes: archive[start...].prefix(piece)))
+            while let event = reader.next() {
+                if case .file = event { offsets.append(reader.offset) }
+            }
+        }
+        #expect(offsets == [512, 2560])
+    }
+
     @Test func hostile() {
         var wrong = entry("a", "1")
         wrong[3] = 1
@@ -146,7 +167,7 @@ import Testing
         }
         let many = (0..<300).map { record("SCHILY.xattr.user.meta.\($0)", "") }.joined()
         #expect(transcript(entry("x", many, type: "x")) == ["invalid attributes"])
-        let long = record("SCHILY.xattr.user.meta.a", String(repeating: "x", count: TarAttributes.longestHeaders + 1))
+        let long = record("SCHILY.xattr.user.meta.a", String(repeating: "x", count: TarAttributes.maxExtendedBytes + 1))
         #expect(transcript(entry("x", long, type: "x")) == ["invalid attributes"])
         let largest = entry("x", record("size", String(Int64.max)), type: "x")
         #expect(transcript(largest + entry("d", type: "V")) == ["unexpected end of data"])
