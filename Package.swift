@@ -442,7 +442,7 @@ let package = Package(
             ["Storage", "StorageWire", "Ring", nioCore, .product(name: "NIOEmbedded", package: "swift-nio")]),
         tests("VirtualDiskTests", ["VirtualDisk", "Daemon", "Ring", nioCore]),
         tests("SetupTests", ["Setup"]),
-        tests("CommandTests", ["CommandKit", "ClusterCommands", "CloudCommands", arguments]),
+        tests("CommandTests", ["CommandKit", "LocalNode", "ClusterCommands", "CloudCommands", arguments]),
         tests("NBDTests", ["NBD", nioCore, .product(name: "NIOEmbedded", package: "swift-nio"), logging]),
         tests("ClusterMapTests", ["ClusterMap", "Ring", "Daemon", "StorageWire", nioCore]),
         tests(

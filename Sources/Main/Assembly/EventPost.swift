@@ -13,7 +13,12 @@ final class EventPost: Sendable {
     private let broker: @Sendable () -> BrokerAddress?
     private let local: LocalBus
     private let distant: BrokerBus
-    private let relay = Mutex<EventRelay?>(nil)
+    private let route = Mutex(Route())
+
+    /// Weak, because the relay refers to the services, and they refer to this.
+    private struct Route {
+        weak var relay: EventRelay?
+    }
 
     /// Follows the proxy's settings, which may change.
     init(host: String, world: World, logger: Logger, settingsOf proxy: ProxyAssembly) throws {
@@ -58,17 +63,17 @@ final class EventPost: Sendable {
     }
 
     /// Sends notifications through a relay from now on.
-    func use(_ relay: EventRelay) { self.relay.withLock { $0 = relay } }
+    func use(_ relay: EventRelay) { route.withLock { $0.relay = relay } }
 
     func tell(_ event: Event, of service: String) {
         let notification = event.notification(from: "\(service).\(host)", in: world)
-        _ = relay.withLock { $0 }?.offer(notification, to: [.metering])
+        _ = route.withLock { $0.relay }?.offer(notification, to: [.metering])
         bus.notify(notification)
     }
 
     /// Blocks until metering and the broker have the notification, or it is stored for them. False if it is not.
     func publish(_ notification: JSONValue) -> Bool {
-        relay.withLock { $0 }?.offer(notification, to: [.metering, .bus]) ?? send(notification)
+        route.withLock { $0.relay }?.offer(notification, to: [.metering, .bus]) ?? send(notification)
     }
 
     /// Blocks until the broker has confirmed the notification. False if it has not.

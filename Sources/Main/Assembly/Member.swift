@@ -8,6 +8,7 @@ import Logging
 import Membership
 import NIOCore
 import NIOPosix
+import OperatorTools
 import Ring
 import Storage
 import StorageWire
@@ -32,6 +33,10 @@ final class Member: Sendable {
     private let writtenRings = Mutex<[String: Int]>([:])
     private let eventLoop: any EventLoop
     private let logger: Logger
+    /// The place of the devices: they open once there is a map, and close when nothing can reach or change them.
+    private let afterMap: Parts
+    /// The place of the users, which other nodes ask for until the listener has closed.
+    private let afterListener: Parts
 
     private struct Running {
         var rings: CurrentRings
@@ -44,7 +49,7 @@ final class Member: Sendable {
     /// Listens for other nodes. They can ask about the map already; devices come with `serve`.
     init(
         directory: ClusterDirectory, identity: ClusterIdentity, nodeID: String, places: MemberOptions.Places,
-        process: ServerProcess
+        process: ServerProcess, parts: Parts
     ) throws {
         self.directory = directory
         self.identity = identity
@@ -52,9 +57,16 @@ final class Member: Sendable {
         eventLoop = process.group.next()
         frontend = try Frontend(places.frontend, process: process)
         let credentials = try identity.wireCredentials()
-        map = try MapService(
-            path: directory.file("cluster.map"), nodeID: nodeID, clusterID: identity.clusterID, checks: .system,
-            surroundings: .system(group: process.group, credentials: credentials, logger: process.logger))
+        try parts.onStop("status files") {
+            unlink(directory.file("node.json"))
+            HealthFile(directory).remove()
+        }
+        afterMap = parts.reserve()
+        map = try parts.start("map") {
+            try MapService(
+                path: directory.file("cluster.map"), nodeID: nodeID, clusterID: identity.clusterID, checks: .system,
+                surroundings: .system(group: process.group, credentials: credentials, logger: process.logger))
+        } stop: { $0.close() }
         certificates = try ClientCertificates(
             places.encryption, directory: directory, identity: identity, listen: places.listen,
             names: { [map] in
@@ -64,7 +76,9 @@ final class Member: Sendable {
                     + (relays ?? []).flatMap { [$0.host, $0.name] }
             },
             eventLoop: eventLoop, logger: logger)
+        afterListener = parts.reserve()
         calls = NodeCalls(map: map, clusterKey: identity.accessKey)
+        try parts.onStop("node calls", calls.close)
         let door = MemberDoor(map: map, calls: calls)
         self.door = door
         let requiresEncryption = map.map?.encryptsLinks ?? false
@@ -74,14 +88,20 @@ final class Member: Sendable {
                 requiresEncryption: requiresEncryption, logger: process.logger
             ).wait()
         }
-        do {
-            listener = try listen(port: places.storagePort)
-        } catch  where places.mayTakeAnyStoragePort && places.storagePort != 0 {
-            listener = try listen(port: 0)
-        } catch {
-            throw CommandError(
-                "can't listen on \(places.listen):\(places.storagePort) for other nodes: \(error). Is another server there? "
-                    + "Try --storage-port.")
+        listener = try parts.start("node listener") {
+            do {
+                return try listen(port: places.storagePort)
+            } catch  where places.mayTakeAnyStoragePort && places.storagePort != 0 {
+                return try listen(port: 0)
+            } catch {
+                throw CommandError(
+                    "can't listen on \(places.listen):\(places.storagePort) for other nodes: \(error). "
+                        + "Is another server there? Try --storage-port.")
+            }
+        } stop: { listener in
+            try? listener.close(within: .seconds(1)).wait()
+            // Releases the identity service, and with it its database.
+            door.open(nil)
         }
     }
 
@@ -119,7 +139,8 @@ final class Member: Sendable {
     ///
     /// - Parameter isFounding: whether this start has made the cluster.
     func serve(
-        _ places: MemberOptions.Places, replication: ReplicationTimes, isFounding: Bool, process: ServerProcess
+        _ places: MemberOptions.Places, replication: ReplicationTimes, isFounding: Bool, process: ServerProcess,
+        parts: Parts
     ) throws {
         map.hearNewestMap()
         try process.clock.start(map: map)
@@ -131,23 +152,27 @@ final class Member: Sendable {
         let last = lastRings() ?? rings.now.before
         let devices = localDevices(map)
         let start = try RandomBytes.makeUInt64()
-        let storage = try StorageAssembly(
-            devices: devices, directory: directory, clusterID: identity.clusterID, rings: rings, nodes: nodes,
-            group: process.group, workers: process.workers, clock: process.clock, replication: replication,
-            tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: true, start: start),
-            objectKeys: ObjectKeys(clusterKey: identity.accessKey),
-            isFounding: isFounding && devices.allSatisfy(\.isEmpty), before: last,
-            logger: process.logger
-        ) { [service = self.map, listener] in
-            // A guest's export may be older than every node.
-            $0.makeSucceededFuture(service.map?.isUpgraded == true && listener.oldestPeerVersion >= .version11)
-        }
+        let storage = try afterMap.start("devices") {
+            try StorageAssembly(
+                devices: devices, directory: directory, clusterID: identity.clusterID, rings: rings, nodes: nodes,
+                group: process.group, workers: process.workers, clock: process.clock, replication: replication,
+                tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: true, start: start),
+                objectKeys: ObjectKeys(clusterKey: identity.accessKey),
+                isFounding: isFounding && devices.allSatisfy(\.isEmpty), before: last,
+                logger: process.logger
+            ) { [service = self.map, listener] in
+                // A guest's export may be older than every node.
+                $0.makeSucceededFuture(service.map?.isUpgraded == true && listener.oldestPeerVersion >= .version11)
+            }
+        } stop: { $0.close() }
         storage.use(map.proxySettings, identity: identity)
         let local = LocalNode(handler: storage.handler)
         nodes.set(self.map.nodes(local: local))
-        let users = try UserService(store: directory.users(identity), map: self.map)
+        let users = try afterListener.start("users") {
+            try UserService(store: directory.users(identity), map: self.map)
+        } stop: { $0.close() }
         door.open(storage.handler, users: users)
-        try storage.start().wait()
+        try afterMap.start("workers") { try storage.start().wait() }
         let metrics = DeviceMetrics()
         try metrics.register(storage.handler, on: process.registry)
         try storage.register(on: process.registry)
@@ -176,17 +201,24 @@ final class Member: Sendable {
         try writeRings(map)
         var proxy: ProxyAssembly?
         if node.role.hasAPI {
-            proxy = try ProxyAssembly(
-                directory: directory, identity: identity, rings: rings.now, nodes: nodes, settings: map.proxySettings,
-                listen: places.listen, port: places.port, certificates: certificates, frontend: frontend,
-                group: process.group, workers: process.workers, buffers: process.buffers, clock: process.clock,
-                registry: process.registry,
-                tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: false, start: start),
-                joins: JoinService(
-                    secrets: directory.joinSecrets(identity, peerKey: places.peerKey), map: self.map,
-                    workers: process.workers),
-                storage: storage, nodesLacking: { [service = self.map] in service.nodes(lacking: $0, on: $1) },
-                logger: process.logger)
+            proxy = try parts.start("proxy") {
+                try ProxyAssembly(
+                    directory: directory, identity: identity, rings: rings.now, nodes: nodes,
+                    settings: map.proxySettings,
+                    listen: places.listen, port: places.port, certificates: certificates, frontend: frontend,
+                    group: process.group, workers: process.workers, buffers: process.buffers, clock: process.clock,
+                    registry: process.registry,
+                    tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: false, start: start),
+                    joins: JoinService(
+                        secrets: directory.joinSecrets(identity, peerKey: places.peerKey), map: self.map,
+                        workers: process.workers),
+                    storage: storage, nodesLacking: { [service = self.map] in service.nodes(lacking: $0, on: $1) },
+                    logger: process.logger)
+            } stop: { (proxy: ProxyAssembly) in
+                proxy.drain()
+                // Requests have needed the identity service until now.
+                proxy.users.trust(AwaitedIdentity())
+            }
         }
         if let proxy {
             storage.handler.usesProxy { proxy.oldestRings }
@@ -290,18 +322,6 @@ final class Member: Sendable {
             try AtomicFile.write(RingFile.encode(builder.ring()), to: directory.file("\(name).ring.gz"))
             writtenRings.withLock { $0[name] = builder.version }
         }
-    }
-
-    /// Lets running requests end, then closes everything.
-    func close() {
-        let running = running.withLock { $0 }
-        running?.proxy?.drain()
-        try? listener.close(within: .seconds(1)).wait()
-        calls.close()
-        running?.users.close()
-        map.close()
-        running?.storage.close()
-        unlink(directory.file("node.json"))
     }
 }
 

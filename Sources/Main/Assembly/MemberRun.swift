@@ -14,6 +14,7 @@ struct MemberRun {
     let member: Member
     let places: MemberOptions.Places
     let process: ServerProcess
+    let parts: Parts
 
     let replication: ReplicationTimes
     let host: HostStart
@@ -29,27 +30,28 @@ struct MemberRun {
         for name in CommandEnvironment.unknownVariables(for: Ringfort.nodeCommands) {
             process.logger.warning("Ignoring an unknown environment variable", metadata: ["name": "\(name)"])
         }
-        try member.serve(places, replication: replication, isFounding: isFounding, process: process)
-        let linkChecks = places.peerKey == nil ? [] : PeerLinkCheck(member: member, logger: process.logger).start()
+        try member.serve(places, replication: replication, isFounding: isFounding, process: process, parts: parts)
+        try parts.start("link checks") {
+            places.peerKey == nil ? [] : PeerLinkCheck(member: member, logger: process.logger).start()
+        } stop: { for check in $0 { check.cancel() } }
         let health = try startHealthMonitor()
-        defer { HealthFile(member.directory).remove() }
-        let trim = try cloudOptions.map { _ in try IdleTrim.start() }
-        defer { trim?.cancel() }
+        if cloudOptions != nil { try parts.start("idle trim", IdleTrim.start) { $0.cancel() } }
         try NodeFile(
             process: Int(getpid()), host: places.listensEverywhere ? "127.0.0.1" : places.listen,
             storagePort: member.storagePort
         ).write(to: member.directory)
-        var cloud: CloudRun?
         if let proxy = member.proxy {
             let ready = ReadyLine(
                 listen: places.listen, port: proxy.listener.address.port ?? places.port, data: data,
                 encryption: places.encryption, frontend: places.frontend)
             try ready.writeCredentials(to: member.directory, firstKey: firstKey)
-            do { cloud = try openCloud(beside: proxy, health) } catch {
-                health?.close()
+            let cloud: CloudRun?
+            do { cloud = try parts.section("cloud").startAll { try openCloud(beside: proxy, health, $0) } } catch {
                 host.undo()
                 throw error
             }
+            // Services that are stopping are no problem to report.
+            try parts.onStop("health reports") { health?.close() }
             let dashboard = cloud?.dashboardURL.map { DashboardLine(url: $0, data: data, password: firstKey) }
             ready.print(json: json, dashboard: dashboard)
         } else {
@@ -59,20 +61,20 @@ struct MemberRun {
         ServiceManager.notifyReady()
         try process.waitForStop { [frontend = member.frontend] in frontend.reopenAccessLog() }
         process.logger.notice("Stopping", metadata: ["waits_for_seconds": "30"])
-        for check in linkChecks { check.cancel() }
-        health?.close()
-        cloud?.close()
-        member.close()
-        process.end()
+        // The member follows the map while requests drain.
+        withExtendedLifetime(member) { parts.stop() }
     }
 
     /// `nil` on a node that only stores.
     private func startHealthMonitor() throws -> HealthMonitor? {
         let hasCloud = cloudOptions != nil && member.proxy != nil
         guard hasCloud || host.isHypervisor else { return nil }
-        let health = try HealthMonitor(
-            hasCloud: hasCloud, isHypervisor: host.runsServers, logger: process.logger,
-            show: { [member] in member.add($0) }, write: { [file = HealthFile(member.directory)] in try file.write($0) })
+        let health = try parts.start("health monitor") {
+            try HealthMonitor(
+                hasCloud: hasCloud, isHypervisor: host.runsServers, logger: process.logger,
+                show: { [member] in member.add($0) },
+                write: { [file = HealthFile(member.directory)] in try file.write($0) })
+        } stop: { $0.close() }
         try health.register(on: process.registry)
         if !hasCloud {
             let error = CommandError("--hypervisor requires --cloud-port, on a node with an API")
@@ -90,7 +92,7 @@ struct MemberRun {
         trust()
     }
 
-    private func openCloud(beside proxy: ProxyAssembly, _ health: HealthMonitor?) throws -> CloudRun? {
+    private func openCloud(beside proxy: ProxyAssembly, _ health: HealthMonitor?, _ parts: Parts) throws -> CloudRun? {
         guard let cloudOptions, let health else {
             member.share(nil)
             trustOthers(proxy)
@@ -105,6 +107,6 @@ struct MemberRun {
         proxy.users.trust(AwaitedIdentity())
         return try CloudRun(
             cloudOptions, member: member, proxy: proxy, places: places, host: host, password: password, health: health,
-            process: process)
+            process: process, parts: parts)
     }
 }

@@ -13,7 +13,7 @@ import StorageWire
 import Synchronization
 
 /// What every serving process has: event loops, workers, log, metrics, the lock on its directory, and an orderly end.
-final class ServerProcess {
+final class ServerProcess: Sendable {
     let group: MultiThreadedEventLoopGroup
     let workers: WorkerPool
     let registry = MetricsRegistry()

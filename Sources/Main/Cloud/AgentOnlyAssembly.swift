@@ -19,7 +19,6 @@ final class AgentOnlyAssembly: Sendable {
     let clientSettings: ClientSettings
     private let relay: PortRelay
     private let password: String
-    private let subscription: Signals.Subscription
     /// The virtual IP that the clients' files name.
     private let published = Mutex<String??>(nil)
 
@@ -32,32 +31,36 @@ final class AgentOnlyAssembly: Sendable {
 
     init(
         member: Member, proxy: ProxyAssembly, places: MemberOptions.Places, port: Int, hostStart: HostStart,
-        password: [UInt8], health: HealthMonitor, group: any EventLoopGroup, logger: Logger
+        password: [UInt8], health: HealthMonitor, group: any EventLoopGroup, logger: Logger, parts: Parts
     ) throws {
         try Self.forgetDatabase(in: member.directory)
         let world = World.system(clock: proxy.clock.forServices)
         host = try HostAssembly(
             member: member, proxy: proxy, address: places.host, hostStart: hostStart, services: nil, isShared: true,
             health: health, world: world, logger: logger)
-        do { relay = try PortRelay(host: places.listen, port: port, group: group) } catch {
-            throw CommandError("can't listen on \(places.listen):\(port): \(error). Try another --cloud-port.")
+        let afterRelay = parts.reserve()
+        relay = try parts.start("relay") {
+            do { return try PortRelay(host: places.listen, port: port, group: group) } catch {
+                throw CommandError("can't listen on \(places.listen):\(port): \(error). Try another --cloud-port.")
+            }
+        } stop: {
+            $0.close()
         }
         clientSettings = ClientSettings(places: places, proxy: proxy, directory: member.directory, port: relay.port)
         self.password = String(decoding: password, as: UTF8.self)
-        subscription = world.signals.subscribe(to: [.command]) { [link = host.link] in
-            // If this is lost, the operation finds out within seconds.
-            _ = try? link.ask(HostCalls.commandEnded, $0.id)
+        try afterRelay.start("signals") {
+            world.signals.subscribe(to: [.command]) { [link = host.link] in
+                // If this is lost, the operation finds out within seconds.
+                _ = try? link.ask(HostCalls.commandEnded, $0.id)
+            }
+        } stop: {
+            world.signals.cancel($0)
         }
         member.share(nil)
         proxy.users.trust(DistantIdentityService(map: member.map, clusterKey: member.identity.accessKey))
-        do {
-            try publish()
-            _ = try? findControlNode()
-            try host.start()
-        } catch {
-            close()
-            throw error
-        }
+        try publish()
+        _ = try? findControlNode()
+        try host.start(parts: afterRelay)
     }
 
     var chores: [Chore] {
@@ -82,12 +85,6 @@ final class AgentOnlyAssembly: Sendable {
                 Finding.note($0.check, $0.message, fix: $0.fix)
             }
         }
-    }
-
-    func close() {
-        relay.close()
-        host.close()
-        host.world.signals.cancel(subscription)
     }
 
     private func findControlNode() throws -> HealthReport {

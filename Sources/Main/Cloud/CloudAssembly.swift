@@ -23,9 +23,6 @@ final class CloudAssembly: Sendable {
     private let directorySync: PeriodicTask
     private let images: ImagesService
     private let assemblies: [any ServiceAssembly]
-    private let pages: ServicePages
-    /// For imports.
-    private let turns: Turns
     private let events: EventPost
     private let listener: HTTPListener
     private let virtualListener: VirtualListener
@@ -33,9 +30,7 @@ final class CloudAssembly: Sendable {
     private let directory: ClusterDirectory
     /// What the catalog and the clients' files were last written with.
     private let published = Mutex<(password: String, virtualIP: String?)?>(nil)
-    private let dashboard: Dashboard
     private let grants = AccountGrants()
-    private let workers: WorkerPool
     private let movers: WorkerPool
     private let places: MemberOptions.Places
     private let member: Member
@@ -60,136 +55,141 @@ final class CloudAssembly: Sendable {
     ///   - database: the address of a PostgreSQL server; `nil`: the tables are in files.
     init(
         beside proxy: ProxyAssembly, member: Member, places: MemberOptions.Places, port: Int, database: String?,
-        hostStart: HostStart, health: HealthMonitor, group: MultiThreadedEventLoopGroup, logger: Logger
+        hostStart: HostStart, health: HealthMonitor, group: MultiThreadedEventLoopGroup, logger: Logger,
+        parts: Parts
     ) throws {
         let directory = member.directory
         self.directory = directory
         self.proxy = proxy
-        let own = Self.directory(directory)
-        try ClusterDirectory.makeDirectory(own)
-        chmod(own, 0o700)
-        let keys = try FernetKeys(directory: Self.keys(directory))
-        let secrets = try FernetKeys(directory: Self.secrets(directory))
-        let pages = proxy.pages()
-        self.pages = pages
-        let clock = proxy.clock.forServices
-        let identity: IdentityService
-        do {
-            identity = try IdentityService(
-                path: Self.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
-                ask: { [pages] in try pages.ask($0) }, trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
-        } catch {
-            pages.close()
-            throw error
-        }
-        self.identity = identity
-        workers = WorkerPool(
-            named: "cloud", threads: Self.workerThreads, backgroundThreads: Self.hashingThreads)
-        tokens = database == nil ? identity.tokens : AskedTokens(identity.tokens, workers: workers)
-        try workers.start()
         self.logger = logger
         self.group = group
         self.places = places
         self.member = member
         self.database = database
         isOnEveryAddress = places.listensEverywhere && places.advertise == nil
-        movers = WorkerPool(named: "mover", threads: Transfers.most)
-        try movers.start()
-        let service = identity.service
-        let turns = try Turns(named: "import")
-        self.turns = turns
+        let own = Self.directory(directory)
+        try ClusterDirectory.makeDirectory(own)
+        chmod(own, 0o700)
+        let keys = try FernetKeys(directory: Self.keys(directory))
+        let secrets = try FernetKeys(directory: Self.secrets(directory))
+        let clock = proxy.clock.forServices
         var world = World.system(clock: clock)
         world.hasOlderNodes = { [map = member.map] in map.map?.isUpgraded != true }
-        let events = try EventPost(host: places.host, world: world, logger: logger, settingsOf: proxy)
-        self.events = events
-        var imagesService: Service
-        var started: [any ServiceAssembly] = []
-        do {
-            let protections = try Self.protections("\(own)/property-protections.conf", logger: logger)
-            images = try ImagesService(
-                path: Self.database(of: "images", directory, server: database),
-                node: try MemberFile.openOrCreate(directory).node, world: world, stores: proxy.stores(in: "images"),
-                disks: { DiskLibrary(store: proxy.diskStore(container: "volumes", policy: UInt8(clamping: $0))) },
-                pages: pages, work: { turns.submit(for: $0, $1) }, logger: logger,
-                services: { [identity] in try identity.url(of: "image", $1, in: $0) },
-                mirror: { [weak proxy] in proxy?.imageCatalog },
-                cache: ImageCacheConfiguration(
-                    directory: "\(own)/cache", most: { [weak proxy] in proxy?.imageCacheBytes ?? 0 },
-                    report: { image, reason in
-                        logger.error(
-                            "Failed to cache an image", metadata: ["image": "\(image)", "reason": "\(reason)"])
-                    }),
-                protections: protections, limit: { [identity] in try identity.limit($0, of: "image", for: $1) },
-                tell: { events.tell($0, of: "image") },
-                caller: service.caller
-            ) { clock.seconds }
-            imagesService = images.service
-            imagesService.formerCaller = identity.formerCaller
-            let machine = try HostAssembly(
-                member: member, proxy: proxy, address: places.host, hostStart: hostStart, services: calls,
-                isShared: database != nil, health: health, world: world, logger: logger)
-            let context = ServiceContext(
-                machine: machine, calls: calls, server: database, authentication: imagesService,
-                trustToken: { try identity.token(ofTrust: $0) }, group: group, events: events)
-            [service, imagesService].forEach(context.register)
-            for type in serviceAssemblies {
-                let assembly = try type.init(context)
-                started.append(assembly)
-                assembly.services.forEach(context.register)
-            }
-            try APIExport.writeIfRequested([service, imagesService] + started.flatMap(\.services))
-            assemblies = started
-        } catch {
-            for assembly in started.reversed() { assembly.close() }
-            // The database has gone away meanwhile: all of this begins anew.
-            calls.close()
-            identity.close()
-            pages.close()
-            turns.close()
-            events.close()
-            movers.close()
-            workers.close()
-            throw error
+
+        let workers = try parts.start(
+            "requests",
+            pool: WorkerPool(named: "cloud", threads: Self.workerThreads, backgroundThreads: Self.hashingThreads))
+        movers = try parts.start("movers", pool: WorkerPool(named: "mover", threads: Transfers.most))
+        let events = try parts.start("events") {
+            try EventPost(host: places.host, world: world, logger: logger, settingsOf: proxy)
+        } stop: { $0.close() }
+        let turns = try parts.start("imports", turnsNamed: "import")
+        let pages = try parts.start("downloads", proxy.pages) { $0.close() }
+        try parts.onStop("call handlers", calls.close)
+        // The other services may be waiting for one of identity's directories.
+        let afterIdentity = parts.reserve()
+        let identity = try parts.start("identity") {
+            try IdentityService(
+                path: Self.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
+                ask: { [pages] in try pages.ask($0) }, trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
+        } stop: { $0.close() }
+        let service = identity.service
+        images = try afterIdentity.start("images") {
+            try Self.openImages(
+                at: Self.database(of: "images", directory, server: database), in: directory, proxy: proxy,
+                identity: identity, caller: service.caller, pages: pages, turns: turns, events: events, world: world,
+                logger: logger)
         }
-        let configuration = proxy.httpConfiguration
-        let application = ServiceApplication(
-            [service, imagesService] + started.flatMap(\.services), isEncrypted: member.certificates != nil,
-            workers: workers, movers: movers,
+        var imagesService = images.service
+        imagesService.formerCaller = identity.formerCaller
+        let machine = try HostAssembly(
+            member: member, proxy: proxy, address: places.host, hostStart: hostStart, services: calls,
+            isShared: database != nil, health: health, world: world, logger: logger)
+        let context = ServiceContext(
+            machine: machine, calls: calls, server: database, authentication: imagesService,
+            trustToken: { try identity.token(ofTrust: $0) }, group: group, events: events)
+        try afterIdentity.onStop("context", context.close)
+        [service, imagesService].forEach(context.register)
+        assemblies = try serviceAssemblies.map { name, type in
+            let assembly = try type.init(context, parts: afterIdentity.section(name))
+            assembly.services.forEach(context.register)
+            return assembly
+        }
+        let services = [service, imagesService] + assemblies.flatMap(\.services)
+        try APIExport.writeIfRequested(services)
+        directorySync = try parts.start("directory sync") {
+            try identity.startDirectorySync(logger: logger)
+        } stop: { $0.stop() }
+
+        let apis = ServiceApplication(
+            services, isEncrypted: member.certificates != nil, workers: workers, movers: movers,
             logger: logger, recorder: proxy.frontend.recorder, publicURL: places.frontend.cloudOrigin,
             responseLog: APIExport.responseLog, tell: events.tell)
-        var opened: Dashboard?
-        var startedSync: PeriodicTask?
-        do {
-            let application = try HypervisorAssembly.addConsoles(
-                to: HealthEndpoint(before: application, monitor: health), among: started, directory: directory,
-                workers: workers, logger: logger)
-            let dashboard = try Dashboard.open(
+        let application = try HypervisorAssembly.addConsoles(
+            to: HealthEndpoint(before: apis, monitor: health), among: assemblies, directory: directory,
+            workers: workers, logger: logger)
+        let dashboard = try parts.start("dashboard") { [grants] in
+            try Dashboard.open(
                 before: application, beside: proxy, identity: identity,
                 store: StoreAccess(proxy: proxy, grants: grants, caller: service.caller),
-                directory: directory, hasOwnAuthority: places.encryption == .own, http: configuration,
+                directory: directory, hasOwnAuthority: places.encryption == .own, http: proxy.httpConfiguration,
                 group: group, logger: logger)
-            (self.dashboard, opened) = (dashboard, dashboard)
-            let directorySync = try identity.startDirectorySync(logger: logger)
-            (self.directorySync, startedSync) = (directorySync, directorySync)
-            listener = try HTTPListener.bind(
-                host: places.listen, port: port, group: group, application: dashboard, configuration: configuration,
+        } stop: { $0.close() }
+        (listener, virtualListener) = try parts.start("listener") {
+            try Self.listen(on: places.listen, port: port, dashboard, proxy.httpConfiguration, group, logger)
+        } stop: { Self.drain($0, $1) }
+        self.identity = identity
+        self.events = events
+        tokens = database == nil ? identity.tokens : AskedTokens(identity.tokens, workers: workers)
+    }
+
+    private static func openImages(
+        at path: String, in directory: ClusterDirectory, proxy: ProxyAssembly, identity: IdentityService,
+        caller: @escaping @Sendable (String) throws -> Caller?, pages: ServicePages, turns: Turns, events: EventPost,
+        world: World, logger: Logger
+    ) throws -> ImagesService {
+        let own = Self.directory(directory)
+        let clock = proxy.clock.forServices
+        let protections = try Self.protections("\(own)/property-protections.conf", logger: logger)
+        return try ImagesService(
+            path: path,
+            node: try MemberFile.openOrCreate(directory).node, world: world, stores: proxy.stores(in: "images"),
+            disks: { DiskLibrary(store: proxy.diskStore(container: "volumes", policy: UInt8(clamping: $0))) },
+            pages: pages, work: { turns.submit(for: $0, $1) }, logger: logger,
+            services: { [identity] in try identity.url(of: "image", $1, in: $0) },
+            mirror: { [weak proxy] in proxy?.imageCatalog },
+            cache: ImageCacheConfiguration(
+                directory: "\(own)/cache", most: { [weak proxy] in proxy?.imageCacheBytes ?? 0 },
+                report: { image, reason in
+                    logger.error(
+                        "Failed to cache an image", metadata: ["image": "\(image)", "reason": "\(reason)"])
+                }),
+            protections: protections, limit: { [identity] in try identity.limit($0, of: "image", for: $1) },
+            tell: { events.tell($0, of: "image") },
+            caller: caller
+        ) { clock.seconds }
+    }
+
+    private static func listen(
+        on host: String, port: Int, _ application: any HTTPApplication, _ configuration: HTTPConfiguration,
+        _ group: any EventLoopGroup, _ logger: Logger
+    ) throws -> (HTTPListener, VirtualListener) {
+        do {
+            let listener = try HTTPListener.bind(
+                host: host, port: port, group: group, application: application, configuration: configuration,
                 logger: logger
             ).wait()
-            virtualListener = VirtualListener(
-                beside: listener, application: dashboard, configuration: configuration, group: group, logger: logger)
-        } catch {
-            opened?.close()
-            startedSync?.stop()
-            identity.close()
-            for assembly in started.reversed() { assembly.close() }
-            calls.close()
-            pages.close()
-            turns.close()
-            events.close()
-            movers.close()
-            workers.close()
-            throw CommandError("can't listen on \(places.listen):\(port): \(error). Try another --cloud-port.")
-        }
+            let virtual = VirtualListener(
+                beside: listener, application: application, configuration: configuration, group: group, logger: logger)
+            return (listener, virtual)
+        } catch { throw CommandError("can't listen on \(host):\(port): \(error). Try another --cloud-port.") }
+    }
+
+    /// Lets running requests end.
+    private static func drain(_ listener: HTTPListener, _ virtualListener: VirtualListener) {
+        let virtual = virtualListener.drain(within: .seconds(10))
+        try? listener.drain(within: .seconds(10)).wait()
+        try? virtual?.wait()
     }
 
     /// For `ringfort workers`.
@@ -264,13 +264,17 @@ final class CloudAssembly: Sendable {
     /// Makes the first user and the catalog, lets the store accept tokens, and writes down how to sign in.
     ///
     /// - Parameter password: of the first user.
-    func open(password: [UInt8]) throws {
+    func open(password: [UInt8], parts: Parts) throws {
         let (password, virtualIP) = (String(decoding: password, as: UTF8.self), proxy.cloudVirtualIP)
         try publish(password)
         published.withLock { $0 = (password, virtualIP) }
         proxy.users.trust(grants.added(to: tokens))
-        member.calls.use(services: calls)
-        sweep(wasWell: true)
+        try parts.start("host calls") {
+            member.calls.use(services: calls)
+        } stop: { [member] in member.calls.use(services: nil) }
+        try parts.start("image sweep") {
+            sweep(wasWell: true)
+        } stop: { [self] in isClosing.store(true, ordering: .relaxed) }
     }
 
     /// Serves the cloud port on this address too, and names it to clients.
@@ -327,25 +331,5 @@ final class CloudAssembly: Sendable {
             }
             return false
         }
-    }
-
-    /// Lets running requests end.
-    func close() {
-        isClosing.store(true, ordering: .relaxed)
-        member.calls.use(services: nil)
-        let virtual = virtualListener.drain(within: .seconds(10))
-        try? listener.drain(within: .seconds(10)).wait()
-        try? virtual?.wait()
-        dashboard.close()
-        directorySync.stop()
-        identity.close()
-        for assembly in assemblies.reversed() { assembly.close() }
-        calls.close()
-        pages.close()
-        turns.close()
-        events.close()
-        movers.close()
-        workers.close()
-        if let database { Database.closeAll(at: database) }
     }
 }

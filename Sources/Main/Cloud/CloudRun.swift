@@ -1,7 +1,5 @@
-import SQL
 import OperatorTools
 import Addressing
-import CloudBackups
 import ClusterMap
 import ControlNode
 import Daemon
@@ -33,27 +31,38 @@ final class CloudRun: Sendable {
     private let address: VirtualIPAssembly
     private let standIn: CloudStandIn
     private let start = Mutex<CloudStart?>(nil)
-    private let tasks = Mutex<[PeriodicTask]>([])
 
     /// - Parameter password: of the first user.
     init(
         _ options: Options, member: Member, proxy: ProxyAssembly, places: MemberOptions.Places, host: HostStart,
-        password: [UInt8], health: HealthMonitor, process: ServerProcess
+        password: [UInt8], health: HealthMonitor, process: ServerProcess, parts: Parts
     ) throws {
         let (logger, group) = (process.logger, process.group)
         let files = try ControlDirectory(member.directory, node: member.map.nodeID, member.identity)
         let listen = MachineAddresses.resolve(places.listen)?.description ?? places.listen
-        let control =
-            options.database == nil && options.mayGrow
-            ? try ControlPlaneAssembly(member, files: files, listen: listen, health: health, logger: logger) {
+        let control = try parts.start("control plane") { () -> ControlPlaneAssembly? in
+            guard options.database == nil, options.mayGrow else { return nil }
+            return try ControlPlaneAssembly(member, files: files, listen: listen, health: health, logger: logger) {
                 AgentOnlyAssembly.isPossible(member.directory, host)
-            } : nil
+            }
+        } stop: {
+            $0?.close()
+        }
         self.control = control
-        address = VirtualIPAssembly(member, proxy: proxy, files: files, health: health, logger: logger)
-        let standIn = CloudStandIn(
-            listen: places.listen, port: options.port, configuration: proxy.httpConfiguration, health: health,
-            group: group, logger: logger)
-        self.standIn = standIn
+        standIn = try parts.start("stand-in") {
+            CloudStandIn(
+                listen: places.listen, port: options.port, configuration: proxy.httpConfiguration, health: health,
+                group: group, logger: logger)
+        } stop: {
+            $0.close()
+        }
+        // Another node takes the virtual IP over while the services still respond.
+        let afterHandover = parts.reserve()
+        address = try parts.start("virtual IP") {
+            VirtualIPAssembly(member, proxy: proxy, files: files, health: health, logger: logger)
+        } stop: {
+            $0.close()
+        }
         if control == nil, member.map.map?.node(member.map.nodeID)?.controlRole != nil {
             member.map.propose(.setControlPlane(node: member.map.nodeID, joins: false)) { _ in }
         }
@@ -62,62 +71,24 @@ final class CloudRun: Sendable {
         member.calls.own.serve(NodeHealth.call, mayBlock: false) { [self] _ in
             NodeHealth(health.report, cloudPort: opened?.cloud?.port)
         }
-        do {
-            try startTasks(host.isHypervisor ? [isolationChore(member)] : [], health, logger)
-            try health.add([address.portCheck(cloudPort: options.port)])
-            let cloud = try CloudStart(
+        let chores = (host.isHypervisor ? [isolationChore(member)] : []) + chores
+        health.watch(try parts.startTasks { try chores.start(logger: logger) })
+        try parts.startChecks(
+            [address.healthCheck, address.holderCheck, address.portCheck(cloudPort: options.port)], on: health)
+        let attempt = CloudAttempt(
+            options: options, member: member, proxy: proxy, places: places, password: password, control: control,
+            standIn: standIn, health: health, group: group, logger: logger)
+        let cloud = try afterHandover.start("services") {
+            try CloudStart(
                 waits: options.isDatabaseKnown || control?.isInUse == true, health: health, logger: logger,
                 standIn: standIn, usesControlPlane: { control?.isInUse == true }
             ) { isLate in
-                let host = isLate ? host.unattended : host
-                guard control?.leavesServices != true else {
-                    standIn.close()
-                    return try Self.open(
-                        AgentOnlyAssembly(
-                            member: member, proxy: proxy, places: places, port: options.port, hostStart: host,
-                            password: password, health: health, group: group, logger: logger), health, logger)
-                }
-                let server = try control?.database() ?? options.database
-                do {
-                    let tables = CloudTables(directory: member.directory, server: server)
-                    try Self.requireRows(tables, member, proxy)
-                    let membership = CloudMembership(member, server: server, logger: logger)
-                    let database = try membership.join()
-                    standIn.close()
-                    let cloud = try CloudAssembly(
-                        beside: proxy, member: member, places: places, port: options.port, database: server,
-                        hostStart: host, health: health, group: group, logger: logger)
-                    let checks = cloud.healthChecks
-                    let backups: [PeriodicTask]
-                    do {
-                        try cloud.open(password: password)
-                        if let control, let server {
-                            try control.record(server)
-                        } else {
-                            try MemberFile.note(cloudDatabase: server, in: member.directory)
-                        }
-                        health.watch(cloud.tasks)
-                        try health.add(checks)
-                        try membership.start(cloud.identity, on: database)
-                        backups = try Self.startBackups(of: cloud, tables, proxy, logger)
-                        health.watch(backups)
-                    } catch {
-                        membership.close()
-                        cloud.close()
-                        throw error
-                    }
-                    member.share(cloud.tokens)
-                    return CloudStart.Opened(cloud: cloud, membership: membership, tasks: backups, healthChecks: checks)
-                } catch {
-                    if let server { Database.closeAll(at: server) }
-                    throw error
-                }
+                try parts.detached("services").startAll { try attempt.open(isLate ? host.unattended : host, parts: $0) }
             }
-            start.withLock { $0 = cloud }
-        } catch {
-            close()
-            throw error
+        } stop: {
+            $0.close()
         }
+        start.withLock { $0 = cloud }
         let deadline = ContinuousClock.now + Self.joinTime
         while isJoining, dashboardURL == nil || control?.isComplete == false, ContinuousClock.now < deadline,
             !process.isAskedToStop
@@ -133,56 +104,6 @@ final class CloudRun: Sendable {
 
     private var opened: CloudStart.Opened? { start.withLock { $0 }?.opened }
 
-    private static func open(_ agent: AgentOnlyAssembly, _ health: HealthMonitor, _ logger: Logger) throws
-        -> CloudStart.Opened
-    {
-        do {
-            let checks = [
-                agent.healthCheck, agent.host.proxy.cloudStores.healthCheck(of: agent.host.member.map.nodeID),
-            ]
-            let tasks = try agent.chores.start(logger: logger)
-            health.watch(tasks)
-            try health.add(checks)
-            return CloudStart.Opened(agentOnly: agent, tasks: tasks, healthChecks: checks)
-        } catch {
-            agent.close()
-            throw error
-        }
-    }
-
-    /// Hands the virtual IP over first, and the database last.
-    func close() {
-        for task in tasks.withLock({ $0 }) { task.stop() }
-        address.close()
-        start.withLock { $0 }?.close()
-        standIn.close()
-        control?.close()
-    }
-
-    /// On an empty database the services would take every guest off its networks, so they wait for a restore.
-    private static func requireRows(_ tables: CloudTables, _ member: Member, _ proxy: ProxyAssembly) throws {
-        guard try MemberFile.openOrCreate(member.directory).cloudDatabase != nil, proxy.cloudBackupDays != 0,
-            try tables.isEmptyServer()
-        else { return }
-        do { guard try !proxy.cloudStores.archive().names().isEmpty else { return } } catch {
-            throw CloudStart.NotYet(
-                reason: "the database is empty, and its backups cannot be listed: \(error)", waits: true)
-        }
-        throw CloudStart.NotYet(
-            reason: "the database is empty, but the store has backups of it. Run `ringfort cloud restore latest`, or "
-                + "start an empty cloud with `ringfort settings set cloud.backup-days 0`", waits: true)
-    }
-
-    private static func startBackups(
-        of cloud: CloudAssembly, _ tables: CloudTables, _ proxy: ProxyAssembly, _ logger: Logger
-    ) throws -> [PeriodicTask] {
-        let schedule = BackupSchedule(
-            world: .system(clock: proxy.clock.forServices), days: { proxy.cloudBackupDays },
-            changeMark: { try cloud.changeMark() },
-            backups: { try tables.backups(in: proxy.cloudStores, clock: proxy.clock.forServices) })
-        return try [schedule.chore].start(logger: logger)
-    }
-
     /// The compute agent isolates a cut-off host's guests, but it cannot start without the database.
     private func isolationChore(_ member: Member) -> Chore {
         let cluster = MapClusterView(member: member)
@@ -195,21 +116,16 @@ final class CloudRun: Sendable {
         }
     }
 
-    private func startTasks(_ more: [Chore], _ health: HealthMonitor, _ logger: Logger) throws {
-        let chores =
-            more + [
-                Chore("control-plane", everySeconds: 1) { [self] _ in try control?.run(start.withLock { $0 }) },
-                Chore("virtual-ip", everySeconds: 1) { [self] _ in
-                    address.run { address in
-                        try standIn.listen(onVirtualIP: address)
-                        try opened?.cloud?.listen(onVirtualIP: address)
-                    }
-                },
-            ]
-        let started = try chores.start(logger: logger)
-        tasks.withLock { $0 = started }
-        health.watch(started)
-        try health.add([address.healthCheck, address.holderCheck])
+    private var chores: [Chore] {
+        [
+            Chore("control-plane", everySeconds: 1) { [self] _ in try control?.run(start.withLock { $0 }) },
+            Chore("virtual-ip", everySeconds: 1) { [self] _ in
+                address.run { address in
+                    try standIn.listen(onVirtualIP: address)
+                    try opened?.cloud?.listen(onVirtualIP: address)
+                }
+            },
+        ]
     }
 }
 

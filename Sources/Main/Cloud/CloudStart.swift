@@ -19,16 +19,9 @@ final class CloudStart: Sendable {
         /// One of the two is set.
         var cloud: CloudAssembly?
         var agentOnly: AgentOnlyAssembly?
-        var membership: CloudMembership?
-        let tasks: [PeriodicTask]
-        let healthChecks: [HealthCheck]
+        let parts: Parts
 
-        func close() {
-            for task in tasks { task.stop() }
-            membership?.close()
-            cloud?.close()
-            agentOnly?.close()
-        }
+        func close() { withExtendedLifetime(self) { parts.stop() } }
     }
 
     private struct State {
@@ -132,7 +125,6 @@ final class CloudStart: Sendable {
     func whileClosed(_ body: () throws -> Void) throws {
         guard let opened = state.withLock({ $0.opened.take() }) else { return }
         health.setCloud(.starting)
-        health.remove(opened.healthChecks)
         opened.close()
         standIn.open()
         let result = Result(catching: body)
@@ -144,7 +136,7 @@ final class CloudStart: Sendable {
     func close() {
         let opened = state.withLock { state in
             state.isClosed = true
-            return state.opened
+            return state.opened.take()
         }
         bell.change()
         opened?.close()

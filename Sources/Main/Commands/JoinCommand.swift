@@ -58,8 +58,10 @@ struct JoinCommand: ServingCommand {
 
     func run() throws {
         let directory = ClusterDirectory(data)
-        let process = try ServerProcess(
-            directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
+        try Parts.runNode(in: directory, server) { try serve(directory, parts: $0, process: $1) }
+    }
+
+    private func serve(_ directory: ClusterDirectory, parts: Parts, process: ServerProcess) throws {
         var file = try MemberFile.openOrCreate(directory)
         let cloudOptions = try cloud.settle(&file)
         let host = try HostStart(cloud.host, in: directory, hasCloud: file.cloudPort != nil)
@@ -67,7 +69,8 @@ struct JoinCommand: ServingCommand {
         let member: Member
         if let identity = try directory.load() {
             member = try Member(
-                directory: directory, identity: identity, nodeID: file.node, places: places, process: process)
+                directory: directory, identity: identity, nodeID: file.node, places: places, process: process,
+                parts: parts)
             if let map = member.map.map, let node = map.node(file.node),
                 let difference = placement.difference(from: node, devices: map.devices(of: node.id), in: directory)
             {
@@ -81,7 +84,8 @@ struct JoinCommand: ServingCommand {
             let answer = try askIn(token, node: file.node)
             guard let identity = ClusterIdentity(json: answer.identity) else { throw MembershipError.foreignJoinAnswer }
             member = try Member(
-                directory: directory, identity: identity, nodeID: file.node, places: places, process: process)
+                directory: directory, identity: identity, nodeID: file.node, places: places, process: process,
+                parts: parts)
             try becomeMember(member, token, answer, places, devices)
             try AtomicFile.write(answer.users, to: directory.file("users.json"), mode: 0o600)
             if token.claim.role != NodeRole.storage.tokenCode {
@@ -94,7 +98,7 @@ struct JoinCommand: ServingCommand {
         file.storagePort = member.storagePort
         try file.write(to: directory)
         try MemberRun(
-            member: member, places: places, process: process, replication: replication.times, host: host,
+            member: member, places: places, process: process, parts: parts, replication: replication.times, host: host,
             cloudOptions: cloudOptions
         ).run(
             isFounding: false, firstKey: nil, data: data, json: server.json)

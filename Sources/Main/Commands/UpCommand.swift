@@ -106,8 +106,10 @@ struct UpCommand: ServingCommand {
         if access(directory.file("cluster.json"), F_OK) != 0, let address = cloud.virtualIp {
             try VirtualIPAssembly.requireFree(address, port: cloud.cloudPort ?? CloudAssembly.defaultPort)
         }
-        let process = try ServerProcess(
-            directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
+        try Parts.runNode(in: directory, server) { try serve(directory, parts: $0, process: $1) }
+    }
+
+    private func serve(_ directory: ClusterDirectory, parts: Parts, process: ServerProcess) throws {
         if let key = peers.key { try findPeers(key, directory, process) }
         let identity = try directory.openOrCreate()
         var file = try MemberFile.openOrCreate(directory)
@@ -116,7 +118,7 @@ struct UpCommand: ServingCommand {
         var places = try places.settle(&file, listen: server.givenListen)
         places.peerKey = peers.key
         let member = try Member(
-            directory: directory, identity: identity, nodeID: file.node, places: places, process: process)
+            directory: directory, identity: identity, nodeID: file.node, places: places, process: process, parts: parts)
         file.storagePort = member.storagePort
         let isFounding = member.map.map == nil
         if isFounding { try found(member, places) }
@@ -128,7 +130,7 @@ struct UpCommand: ServingCommand {
         }
         try file.write(to: directory)
         try MemberRun(
-            member: member, places: places, process: process, replication: replication.times, host: host,
+            member: member, places: places, process: process, parts: parts, replication: replication.times, host: host,
             cloudOptions: cloudOptions
         ).run(
             isFounding: isFounding, firstKey: firstKey, data: data, json: server.json)

@@ -12,23 +12,18 @@ final class StoreAdministration: ServiceAssembly {
     let tasks: [PeriodicTask] = []
     let context: ServiceContext
     private let traffic: TrafficHistory
-    private let sampler: PeriodicTask
     /// Its own threads, because a node that is down takes seconds to time out.
-    private let requests = WorkerPool(named: "store status", threads: 2)
+    private let requests: WorkerPool
 
-    init(_ context: ServiceContext) throws {
+    init(_ context: ServiceContext, parts: Parts) throws {
         let traffic = TrafficHistory()
         self.context = context
         self.traffic = traffic
-        try requests.start()
-        do {
-            sampler = try PeriodicTask("traffic", everySeconds: TrafficHistory.interval, logger: context.logger) {
-                [registry = context.proxy.registry] _ in traffic.add(metrics: registry.render())
-            }
-        } catch {
-            requests.close()
-            throw error
+        requests = try parts.start("requests", pool: WorkerPool(named: "store status", threads: 2))
+        let sampler = Chore("traffic", everySeconds: TrafficHistory.interval) { [registry = context.proxy.registry] _ in
+            traffic.add(metrics: registry.render())
         }
+        try parts.startTasks { try [sampler].start(logger: context.logger) }
     }
 
     var services: [Service] {
@@ -54,11 +49,6 @@ final class StoreAdministration: ServiceAssembly {
             })
         service.workers = requests
         return [service]
-    }
-
-    func close() {
-        sampler.stop()
-        requests.close()
     }
 
     func ask<Result>(_ body: (ClusterClient, ClusterMap) throws -> Result) throws -> Result {

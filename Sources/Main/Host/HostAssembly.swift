@@ -69,8 +69,9 @@ final class HostAssembly: Sendable {
         state.withLock { $0.network?.databases ?? $0.witness?.databases ?? $0.settings.siteDatabases }
     }
 
-    /// Returns after the hypervisor's first attempt to start. Call `close` even if it throws.
-    func start(use: @escaping AgentUse = { _, _ in }) throws {
+    /// Returns after the hypervisor's first attempt to start.
+    func start(parts: Parts, use: @escaping AgentUse = { _, _ in }) throws {
+        try parts.onStop("host", close)
         listenForExports()
         try hostStart.isHypervisor ? addNetworkSteps() : startWitness()
         guard hostStart.runsServers else { return }
@@ -84,7 +85,7 @@ final class HostAssembly: Sendable {
     }
 
     /// Guests keep running.
-    func close() {
+    private func close() {
         steps.close()
         let (exports, cleanups) = state.withLock { ($0.exports.take(), exchange(&$0.cleanups, with: [])) }
         for cleanup in cleanups.reversed() { cleanup() }

@@ -21,47 +21,37 @@ final class NetworkingAssembly: ServiceAssembly {
     ]
     let tasks: [PeriodicTask]
     let healthChecks: [HealthCheck]
-    /// What to do when it closes, last first.
-    private let cleanups: [@Sendable () -> Void]
 
     private static let firstProject = "admin"
 
-    init(_ context: ServiceContext) throws {
-        var cleanups: [@Sendable () -> Void] = []
-        do {
-            let networking = try NetworkingService(
+    init(_ context: ServiceContext, parts: Parts) throws {
+        let networking = try parts.start("service") {
+            try NetworkingService(
                 database: context.database(Self.database), nodeID: context.nodeID, hostName: context.host.name,
                 world: context.world,
                 keyManager: (context.requireService("key-manager"), context.directory.open().accessKey),
                 logger: context.logger)
-            let requests = WorkerPool(named: "network", threads: 4)
-            cleanups += [networking.close, requests.close]
-            try requests.start()
-            let alive = Self.serveHosts(networking, context)
-            let own = try networking.startTasks(
-                databases: { [machine = context.machine] in machine.databases }, publish: context.events.publish)
-            cleanups.append { for task in own { task.stop() } }
-            let watch = try
-                ([networking.balancerHostsChore(silent: context.cluster.silentNodes)]
-                + (context.isShared ? [alive] : [])).start(
-                    logger: context.logger)
-            cleanups += watch.map { $0.stop }
-            tasks = own + watch
-            healthChecks = networking.healthChecks
-            context.networking = networking
-            services = networking.services(caller: context.caller).map {
-                var service = $0
-                (service.workers, service.formerCaller) = (requests, context.formerCaller)
-                return service
-            }
-        } catch {
-            for cleanup in cleanups.reversed() { cleanup() }
-            throw error
+        } stop: {
+            $0.close()
         }
-        self.cleanups = cleanups
+        let requests = try parts.start("requests", pool: WorkerPool(named: "network", threads: 4))
+        let alive = Self.serveHosts(networking, context)
+        let own = try parts.startTasks {
+            try networking.startTasks(
+                databases: { [machine = context.machine] in machine.databases }, publish: context.events.publish)
+        }
+        let watch =
+            [networking.balancerHostsChore(silent: context.cluster.silentNodes)] + (context.isShared ? [alive] : [])
+        tasks = try own + parts.startTasks("host watch") { try watch.start(logger: context.logger) }
+        healthChecks = networking.healthChecks
+        context.networking = networking
+        services = networking.services(caller: context.caller).map {
+            var service = $0
+            service.workers = requests
+            service.formerCaller = context.formerCaller
+            return service
+        }
     }
-
-    func close() { for cleanup in cleanups.reversed() { cleanup() } }
 
     /// Returns the chore that stores the heartbeats of hosts whose reports have needed no other work.
     private static func serveHosts(_ networking: NetworkingService, _ context: ServiceContext) -> Chore {

@@ -9,17 +9,13 @@ final class KeyManagerAssembly: ServiceAssembly {
     let services: [Service]
     let catalog = [CatalogEntry(type: "key-manager", name: "barbican", path: "/key-manager")]
     let tasks: [PeriodicTask] = []
-    private let requests = WorkerPool(named: "secrets", threads: 2)
 
-    init(_ context: ServiceContext) throws {
+    init(_ context: ServiceContext, parts: Parts) throws {
         var service = try KeyManagerService(
             database: context.database(Self.database), clusterKey: context.directory.open().accessKey,
             world: context.world, caller: context.caller
         ).service
-        try requests.start()
-        service.workers = requests
+        service.workers = try parts.start("requests", pool: WorkerPool(named: "secrets", threads: 2))
         services = [service]
     }
-
-    func close() { requests.close() }
 }

@@ -6,7 +6,7 @@ import SQL
 
 /// Hands the services' notifications to metering and to the message bus. What one of them cannot take waits in a backlog
 /// of its own, in order, so that its outage costs the other nothing.
-struct EventRelay: Sendable {
+final class EventRelay: Sendable {
     enum Consumer: String, CaseIterable { case metering, bus }
 
     private struct BrokerUnreachable: Error, CustomStringConvertible {

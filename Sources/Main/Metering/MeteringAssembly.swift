@@ -22,13 +22,10 @@ final class MeteringAssembly: ServiceAssembly {
         CatalogEntry(type: "alarming", name: "aodh", path: "/alarming"),
     ]
     let tasks: [PeriodicTask]
-    private let metering: MeteringService
+    /// `EventPost` refers to it only weakly.
     private let relay: EventRelay
-    private let storeRequests: AccountTally
-    private let pages: ServicePages
-    private let requests = WorkerPool(named: "metering", threads: 3)
 
-    init(_ context: ServiceContext) throws {
+    init(_ context: ServiceContext, parts: Parts) throws {
         let pages = context.proxy.pages()
         let configuration = MeteringConfiguration(
             database: context.database(Self.database), nodeID: context.nodeID, version: Ringfort.version,
@@ -36,33 +33,34 @@ final class MeteringAssembly: ServiceAssembly {
             caller: context.caller, service: { context.service($0) },
             post: { try pages.post($1, to: $0, requestID: $2) }, storeUsage: { Self.usage(of: $0, context.proxy) },
             world: context.world)
-        let metering = try MeteringService(configuration, logger: context.logger)
-        (self.metering, self.pages, storeRequests) = (metering, pages, context.proxy.accountTally)
-        do { relay = try EventRelay(database: context.database(Self.relayDatabase), metering: metering, context) } catch
-        {
-            metering.close()
-            throw error
+        let metering = try parts.start("service") {
+            try MeteringService(configuration, logger: context.logger)
+        } stop: {
+            $0.close()
         }
+        let relay = try parts.start("relay") {
+            try EventRelay(database: context.database(Self.relayDatabase), metering: metering, context)
+        } stop: {
+            $0.leases.close()
+        }
+        self.relay = relay
+        let storeRequests = context.proxy.accountTally
         let intake = NotificationIntake(
             proxy: context.proxy, metering: metering, leases: relay.leases, logger: context.logger)
         let own = [
-            Chore("metering-backlog", everySeconds: 2) { [relay] in try relay.catchUp(.metering, goesOn: $0) },
-            Chore("broker-backlog", everySeconds: 2) { [relay] in try relay.catchUp(.bus, goesOn: $0) },
+            Chore("metering-backlog", everySeconds: 2) { try relay.catchUp(.metering, goesOn: $0) },
+            Chore("broker-backlog", everySeconds: 2) { try relay.catchUp(.bus, goesOn: $0) },
             Chore("notification-intake", everySeconds: 2) { try intake.run(goesOn: $0) },
-            Chore("store-requests", everySeconds: Self.isTest ? 1 : 10) { [storeRequests] _ in
+            Chore("store-requests", everySeconds: Self.isTest ? 1 : 10) { _ in
                 try Self.record(storeRequests, in: metering)
             },
         ]
-        do {
-            try requests.start()
-            tasks = try (metering.chores + own).start(logger: context.logger)
-        } catch {
-            requests.close()
-            relay.leases.close()
-            metering.close()
-            throw error
-        }
-        services = metering.services.map { [requests] service in
+        let requests = try parts.start("requests", pool: WorkerPool(named: "metering", threads: 3))
+        try parts.onStop("store requests") { try? Self.record(storeRequests, in: metering) }
+        tasks = try parts.startTasks { try (metering.chores + own).start(logger: context.logger) }
+        // A task may be waiting for a webhook.
+        try parts.onStop("webhooks", pages.close)
+        services = metering.services.map { service in
             var service = service
             service.workers = requests
             return service
@@ -73,15 +71,6 @@ final class MeteringAssembly: ServiceAssembly {
         }
         context.events.use(relay)
         storeRequests.start()
-    }
-
-    func close() {
-        pages.close()
-        for task in tasks { task.stop() }
-        try? Self.record(storeRequests, in: metering)
-        requests.close()
-        relay.leases.close()
-        metering.close()
     }
 
     private static func record(_ requests: AccountTally, in metering: MeteringService) throws {

@@ -14,39 +14,31 @@ final class OrchestrationAssembly: ServiceAssembly {
     let catalog = [CatalogEntry(type: "orchestration", name: "heat", path: "/orchestration/v1/%(project_id)s")]
     let tasks: [PeriodicTask]
     private let orchestration: OrchestrationService
-    private let pages: ServicePages
-    private let requests = WorkerPool(named: "orchestration", threads: 4)
 
-    init(_ context: ServiceContext) throws {
-        pages = context.proxy.pages()
+    init(_ context: ServiceContext, parts: Parts) throws {
+        let pages = context.proxy.pages()
         let configuration = OrchestrationConfiguration(
             database: context.database(Self.database), nodeID: context.nodeID, host: context.address,
             version: Ringfort.version,
             clusterKey: try context.directory.open().accessKey, caller: context.caller, trustToken: context.trustToken,
             service: { context.service($0) }, objectStore: { try Self.callStore($0, $1, $2, context) },
             pages: pages, publish: context.events.publish, world: context.world)
-        orchestration = try OrchestrationService(configuration, logger: context.logger)
-        do {
-            try requests.start()
-            tasks = try orchestration.startTasks()
-        } catch {
-            requests.close()
-            orchestration.close()
-            throw error
+        let orchestration = try parts.start("service") {
+            try OrchestrationService(configuration, logger: context.logger)
+        } stop: {
+            $0.close()
         }
+        self.orchestration = orchestration
+        let requests = try parts.start("requests", pool: WorkerPool(named: "orchestration", threads: 4))
+        tasks = try parts.startTasks { try orchestration.startTasks() }
+        // Tasks and requests may be waiting for a download.
+        try parts.onStop("downloads", pages.close)
         var service = orchestration.service
         service.workers = requests
         services = [service]
     }
 
     var healthChecks: [HealthCheck] { orchestration.healthChecks }
-
-    func close() {
-        pages.close()
-        for task in tasks { task.stop() }
-        requests.close()
-        orchestration.close()
-    }
 
     /// Makes one request of this node's Swift API, through a loopback listener that lasts as long as the request.
     /// The public listener would not do, because its certificate need not name an address of this machine.

@@ -9,15 +9,11 @@ final class PlacementAssembly: ServiceAssembly {
     let services: [Service]
     let catalog = [CatalogEntry(type: "placement", name: "placement", path: "/placement")]
     let tasks: [PeriodicTask] = []
-    private let requests = WorkerPool(named: "placement", threads: 3)
 
-    init(_ context: ServiceContext) throws {
+    init(_ context: ServiceContext, parts: Parts) throws {
         let path = context.database(Self.database)
         var service = try PlacementService(database: path, world: context.world, caller: context.caller).service
-        try requests.start()
-        service.workers = requests
+        service.workers = try parts.start("requests", pool: WorkerPool(named: "placement", threads: 3))
         services = [service]
     }
-
-    func close() { requests.close() }
 }

@@ -1,24 +1,24 @@
 import Daemon
 import PlatformKit
 
-/// The services that run beside identity and images. Each may use those before it while it starts; they close in
+/// The services that run beside identity and images. Each may use those before it while it starts; they stop in
 /// reverse order.
-let serviceAssemblies: [any ServiceAssembly.Type] = [
-    MeteringAssembly.self,
-    BlockStorageAssembly.self,
-    KeyManagerAssembly.self,
-    NetworkingAssembly.self,
-    PlacementAssembly.self,
-    ComputeAssembly.self,
-    DatabaseAssembly.self,
-    OrchestrationAssembly.self,
-    StoreAdministration.self,
+let serviceAssemblies: [(name: String, type: any ServiceAssembly.Type)] = [
+    ("metering", MeteringAssembly.self),
+    ("block storage", BlockStorageAssembly.self),
+    ("key manager", KeyManagerAssembly.self),
+    ("networking", NetworkingAssembly.self),
+    ("placement", PlacementAssembly.self),
+    ("compute", ComputeAssembly.self),
+    ("databases", DatabaseAssembly.self),
+    ("orchestration", OrchestrationAssembly.self),
+    ("store", StoreAdministration.self),
 ]
 
 /// One OpenStack service with its threads and background work.
 protocol ServiceAssembly: Sendable {
-    /// Starts the service. Leaves nothing running if it throws.
-    init(_ context: ServiceContext) throws
+    /// Starts the service, and puts all that has to stop on `parts`. No requests arrive once they stop.
+    init(_ context: ServiceContext, parts: Parts) throws
 
     /// Its APIs on the cloud port.
     var services: [Service] { get }
@@ -27,9 +27,6 @@ protocol ServiceAssembly: Sendable {
     var tasks: [PeriodicTask] { get }
     /// For `ringfort doctor`, besides the check that its tasks work.
     var healthChecks: [HealthCheck] { get }
-
-    /// Stops the background work. No requests arrive any more.
-    func close()
 
     /// Changes whenever the rows change that stand for guests or stored data.
     func changeMark() throws -> String

@@ -84,6 +84,9 @@ final class ServiceContext: Sendable {
         return service
     }
 
+    /// Releases the services, which refer to this context. Their files close with the last reference.
+    func close() { _ = state.withLock { exchange(&$0, with: State()) } }
+
     /// Makes a service available to the others.
     func register(_ service: Service) {
         let local = LocalService(service) { [events, name = service.name] in events.tell($0, of: name) }

@@ -21,41 +21,40 @@ final class BlockStorageAssembly: ServiceAssembly {
     ]
     let tasks: [PeriodicTask]
     private let blockStorage: BlockStorageService
-    private let requests = WorkerPool(named: "volume", threads: 6)
-    private let jobs, copies: Turns
 
-    init(_ context: ServiceContext) throws {
+    init(_ context: ServiceContext, parts: Parts) throws {
         let proxy = context.proxy
-        let (jobs, copies) = (try Turns(named: "volume job"), try Turns(named: "volume copy"))
-        (self.jobs, self.copies) = (jobs, copies)
+        let afterJobs = parts.reserve()
+        // Running jobs stop at their next check, and go on after the next start or on another node.
+        let copies = try parts.start("copies", turnsNamed: "volume copy")
+        let jobs = try parts.start("jobs", turnsNamed: "volume job")
         let stores = proxy.stores(in: "volumes")
-        do {
-            var configuration = BlockStorageConfiguration(
-                database: context.database(Self.database), directory: context.cloudDirectory, nodeID: context.nodeID,
-                hostName: context.host.name, clusterKey: try context.directory.open().accessKey,
-                policies: { stores.places },
-                disks: { proxy.diskStore(container: "volumes", policy: UInt8(clamping: $0)) },
-                backups: { proxy.diskStore(container: "volume-backups", policy: UInt8(clamping: $0)) },
-                images: try context.requireService("image"), compute: { context.service("compute") },
-                caller: context.caller, publish: context.events.publish,
-                work: { jobs.submit(for: $0, $1) }, copying: { copies.submit(for: $0, $1) },
-                world: context.world)
-            configuration.freeShare = { try ClusterClient.freeShare(askingNodeIn: context.directory) }
-            blockStorage = try BlockStorageService(configuration, logger: context.logger)
-            try requests.start()
-            tasks = try blockStorage.startTasks()
-        } catch {
-            jobs.close()
-            copies.close()
-            throw error
+        var configuration = BlockStorageConfiguration(
+            database: context.database(Self.database), directory: context.cloudDirectory, nodeID: context.nodeID,
+            hostName: context.host.name, clusterKey: try context.directory.open().accessKey,
+            policies: { stores.places },
+            disks: { proxy.diskStore(container: "volumes", policy: UInt8(clamping: $0)) },
+            backups: { proxy.diskStore(container: "volume-backups", policy: UInt8(clamping: $0)) },
+            images: try context.requireService("image"), compute: { context.service("compute") },
+            caller: context.caller, publish: context.events.publish,
+            work: { jobs.submit(for: $0, $1) }, copying: { copies.submit(for: $0, $1) },
+            world: context.world)
+        configuration.freeShare = { try ClusterClient.freeShare(askingNodeIn: context.directory) }
+        let blockStorage = try afterJobs.start("service") {
+            try BlockStorageService(configuration, logger: context.logger)
+        } stop: {
+            $0.close()
         }
+        self.blockStorage = blockStorage
+        let requests = try parts.start("requests", pool: WorkerPool(named: "volume", threads: 6))
+        tasks = try parts.startTasks { try blockStorage.startTasks() }
         var service = blockStorage.service
-        (service.workers, service.formerCaller) = (requests, context.formerCaller)
+        service.workers = requests
+        service.formerCaller = context.formerCaller
         services = [service]
         context.calls.serve(
-            HostCalls.export, revision: { [blockStorage] in $0.value.action == .check ? blockStorage.revision : nil }
+            HostCalls.export, revision: { $0.value.action == .check ? blockStorage.revision : nil }
         ) {
-            [blockStorage] in
             // Attachments name the machine, which only this node knows of itself.
             let name = $0.host.nodeID == context.nodeID ? MemberOptions.machineName : $0.host.name
             return try blockStorage.exports(nodeID: $0.host.nodeID, hostName: name).respond(to: $0.value)
@@ -65,15 +64,6 @@ final class BlockStorageAssembly: ServiceAssembly {
     var healthChecks: [HealthCheck] { blockStorage.healthChecks }
 
     func changeMark() throws -> String { try blockStorage.changeMark() }
-
-    /// Running jobs stop at their next check, and go on after the next start or on another node.
-    func close() {
-        for task in tasks { task.stop() }
-        requests.close()
-        jobs.close()
-        copies.close()
-        blockStorage.close()
-    }
 }
 
 extension ProxyAssembly {
