@@ -105,7 +105,7 @@ let package = Package(
         target("S3Protocol", "S3Protocol", ["Access", "CCrypto", "CDigest", "CISAL", "XML", "CZlib", nioCore]),
 
         target("ErasureCoding", "ErasureCoding", ["Ring", "StorageWire", "CISAL", nioCore]),
-        target("SQL", "Base/SQL", ["Daemon", "CSQLite", "CPostgreSQL"]),
+        target("SQL", "Base/SQL", ["JSON", "Daemon", "CSQLite", "CPostgreSQL"]),
         target("Messaging", "Base/Messaging", ["JSON", "Daemon", "AMQP", logging]),
 
         target("OVSDB", "Platform/Libraries/OVSDB", ["JSON", "TLS", "CSSL"]),
@@ -114,12 +114,13 @@ let package = Package(
         // Floor 2
         target("HAProxy", "Platform/Host/HAProxy", ["Addressing"]),
         target(
-            "KeyManager", "Platform/Services/KeyManager", ["JSON", "Encoding", "Cryptography", "SQL", "PlatformKit", nioCore]),
+            "KeyManager", "Platform/Services/KeyManager",
+            ["Encoding", "Cryptography", "SQL", "PlatformKit", "ServiceAPI", nioCore]),
         target("HostNetwork", "Platform/Host/HostNetwork", ["Addressing", "JSON", "PlatformKit"]),
         target(
             "VolumeBackups", "Platform/Libraries/VolumeBackups",
             ["JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "CCrypto", "CLZ4"]),
-        target("ServiceAPI", "Platform/API", ["JSON", "PlatformKit", "Hypervisor", nioCore]),
+        target("ServiceAPI", "Platform/API", ["Addressing", "Encoding", "JSON", "PlatformKit", "Hypervisor", nioCore]),
         target(
             "PlatformKit", "Platform/Kit",
             [
@@ -170,7 +171,7 @@ let package = Package(
             "Orchestration", "Platform/Services/Orchestration",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "Patterns", "SQL", "PlatformKit", "ServiceAPI",
-                "CCrypto", logging, nioCore, .product(name: "Yams", package: "Yams"),
+                "Addressing", "CCrypto", logging, nioCore, .product(name: "Yams", package: "Yams"),
             ]),
         target(
             "Metering", "Platform/Services/Metering",
@@ -188,7 +189,7 @@ let package = Package(
             "Compute", "Platform/Services/Compute",
             [
                 "JSON", "Encoding", "Daemon", "SQL", "Patterns", "PlatformKit", "ServiceAPI",
-                "Hypervisor", "HostNetwork", "DiskImages", "Cryptography", "CCrypto", nioCore, logging,
+                "Addressing", "Hypervisor", "HostNetwork", "DiskImages", "Cryptography", "CCrypto", nioCore, logging,
             ]),
 
         target(
@@ -222,7 +223,7 @@ let package = Package(
             "Launch", "Platform/Libraries/Launch",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "PlatformKit", "ServiceAPI",
-                "TLS", "CCrypto", "CSSL", .product(name: "Yams", package: "Yams"),
+                "Addressing", "TLS", "CCrypto", "CSSL", .product(name: "Yams", package: "Yams"),
             ]),
         .target(
             name: "DashboardAssets", path: "Sources/Platform/Services/DashboardAssets",
@@ -285,7 +286,7 @@ let package = Package(
             "ClusterCommands", "Commands/Cluster",
             [
                 "CommandKit", "CloudCommands", "OperatorTools", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap",
-                "Membership", "HTTPClient", "S3Protocol", "PlatformKit", "Launch", nioCore, arguments,
+                "Membership", "HTTPClient", "S3Protocol", "PlatformKit", "ServiceAPI", "Launch", nioCore, arguments,
             ]),
         target(
             "StoreCommands", "Commands/Store",
@@ -359,7 +360,7 @@ let package = Package(
             "NetworkingTests",
             [
                 "Addressing", "NetworkAgent", "Networking", "OVSDB", "PlatformKit", "JSON", "TestDatabases",
-                "TestWorld", "HAProxy", "HostNetwork", logging,
+                "TestWorld", "HAProxy", "HostNetwork", "ServiceAPI", logging,
             ]),
         tests("MeteringTests", ["Metering", "PlatformKit", "JSON", "SQL", "TestDatabases", "TestWorld"]),
         tests(
@@ -396,8 +397,8 @@ let package = Package(
         tests(
             "PlatformKitTests",
             [
-                "PlatformKit", "HTTPServer", "JSON", "Ring", "Daemon", "SQL", "TestDatabases", "TestWorld", nioCore,
-                logging,
+                "PlatformKit", "HTTPServer", "JSON", "Ring", "Daemon", "SQL", "TestDatabases", "TestWorld", "OpenAPI",
+                nioCore, logging,
             ]),
         tests(
             "ImagesTests",
@@ -443,6 +444,7 @@ let package = Package(
         tests("VirtualDiskTests", ["VirtualDisk", "Daemon", "Ring", nioCore]),
         tests("SetupTests", ["Setup"]),
         tests("CommandTests", ["CommandKit", "LocalNode", "ClusterCommands", "CloudCommands", arguments]),
+        tests("LaunchTests", ["Launch", "JSON", "PlatformKit", "ServiceAPI"]),
         tests("NBDTests", ["NBD", nioCore, .product(name: "NIOEmbedded", package: "swift-nio"), logging]),
         tests("ClusterMapTests", ["ClusterMap", "Ring", "Daemon", "StorageWire", nioCore]),
         tests(

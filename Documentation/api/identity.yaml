@@ -1,7 +1,9 @@
 # Generated from the routes by `make api`. Do not edit.
-openapi: 3.1.0
-info: {title: Ringfort identity API, version: "1"}
-servers: [{url: /identity}]
+openapi: "3.1.0"
+info:
+  title: "Ringfort identity API"
+  version: "1"
+servers: [{url: "/identity"}]
 security: [{token: []}]
 paths:
   "/":

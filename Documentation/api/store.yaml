@@ -1,7 +1,9 @@
 # Generated from the routes by `make api`. Do not edit.
-openapi: 3.1.0
-info: {title: Ringfort store API, version: "1"}
-servers: [{url: /store}]
+openapi: "3.1.0"
+info:
+  title: "Ringfort store API"
+  version: "1"
+servers: [{url: "/store"}]
 security: [{token: []}]
 paths:
   "/v1/devices/{id}/replacement":

@@ -123,7 +123,7 @@ final class VolumeServiceTests: Sendable {
     }
 
     private func volume(_ id: String) throws -> Volume {
-        try #require(try service.context.read { try Volume.find(id, in: $0) })
+        try #require(try service.context.read { try Volume.find(VolumeID(id), in: $0) })
     }
 
     private func lastImageByte(of id: String) throws -> UInt8 {

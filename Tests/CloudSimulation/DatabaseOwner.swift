@@ -76,11 +76,13 @@ final class DatabaseOwner {
 
     /// The engine fails for good, and the monitor notices.
     func breakEngine(of id: String) throws {
-        databases.engines.volumes[try instance(id).volumeID]?.isBroken = true
+        databases.engines.volumes[try instance(id).volumeID.text]?.isBroken = true
         try cloud.time.run(upTo: .seconds(60)) { try instance(id).health.state == .down }
     }
 
-    func instance(_ id: String) throws -> Instance { try databases.read { try Instance.require(id, in: $0) } }
+    func instance(_ id: String) throws -> Instance {
+        try databases.read { try Instance.require(DatabaseInstanceID(id), in: $0) }
+    }
 
     private func finished(_ id: String) throws -> String {
         try cloud.finishOperations()
@@ -102,8 +104,8 @@ final class DatabaseOwner {
 
     private func problems(of instance: Instance, _ all: [Server], _ isRunning: Bool) throws -> [String] {
         guard instance.task == nil, instance.jobID == nil else { return ["has a task but no operation"] }
-        guard !doomed.contains(instance.id) else { return [] }
-        let servers = all.filter { $0.name.hasSuffix(instance.id) }
+        guard !doomed.contains(instance.id.text) else { return [] }
+        let servers = all.filter { $0.name.hasSuffix(instance.id.text) }
         let volume = try cloud.readVolumes { try Volume.find(instance.volumeID, in: $0) }
         guard !instance.hasFailed else {
             return !isRunning || servers.isEmpty && volume == nil ? [] : ["has failed, but holds a server or a volume"]
@@ -112,19 +114,21 @@ final class DatabaseOwner {
         var problems: [String] = []
         if volume?.size != instance.size { problems.append("counts as \(instance.size) GiB") }
         if servers.count > 1 { problems.append("has \(servers.count) servers") }
-        guard isRunning, let data = databases.engines.volumes[instance.volumeID], !data.isBroken else {
+        guard isRunning, let data = databases.engines.volumes[instance.volumeID.text], !data.isBroken else {
             return problems
         }
         if servers.first?.id != instance.serverID { problems.append("does not know its server") }
         if servers.first?.flavor.id != instance.flavor.id { problems.append("has another flavor than its server") }
-        if !databases.engines.isRunning(on: instance.volumeID) { problems.append("does not run") }
+        if !databases.engines.isRunning(on: instance.volumeID.text) { problems.append("does not run") }
         if data.isReplica != (instance.replicaOf != nil) { problems.append("has another role than its engine") }
         return problems
     }
 
     private func backupProblems() throws -> [String] {
         try databases.backups().compactMap { backup in
-            let copy = try cloud.readVolumes { try BlockStorage.Backup.find(backup.volumeBackupID ?? "", in: $0) }
+            let copy = try cloud.readVolumes { rows in
+                try backup.volumeBackupID.flatMap { try BlockStorage.Backup.find($0, in: rows) }
+            }
             return switch backup.status {
             case .completed: copy?.status == .available ? nil : "backup \(backup.id) has no data"
             case .failed, .deleteFailed: nil
@@ -137,7 +141,7 @@ final class DatabaseOwner {
     func leaks() throws -> [String] {
         for isReplica in [true, false] {
             for instance in try databases.instances() where isReplica == (instance.replicaOf != nil) {
-                try delete(instance.id)
+                try delete(instance.id.text)
             }
             try cloud.finishOperations()
         }

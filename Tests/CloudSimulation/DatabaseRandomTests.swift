@@ -46,18 +46,19 @@ struct DatabaseRandomTests {
             return
         }
         let instance = try cloud.pick(instances)
+        let id = instance.id.text
         switch cloud.time.random(below: instances.count < 4 ? 14 : 12) {
-        case 0: try owner.delete(instance.id)
-        case 1: try owner.backUp(instance.id)
+        case 0: try owner.delete(id)
+        case 1: try owner.backUp(id)
         case 2: try owner.databases.send("DELETE", "backups/\(cloud.pick(owner.databases.backups()).id)")
-        case 3: try owner.change(instance.id, ["replica_of": ""])
-        case 4: try owner.act(on: instance.id, "resize", ["flavorRef": instance.flavor.id == "1" ? "2" : "1"])
-        case 5: try owner.act(on: instance.id, "resize", ["volume": ["size": .integer(instance.size + 1)]])
-        case 6: try owner.act(on: instance.id, "rebuild", ["image_id": .string(owner.tenant.image)])
-        case 7, 8: try owner.act(on: instance.id, "promote_to_replica_source")
-        case 9...11: try owner.act(on: instance.id, cloud.pick(["restart", "reboot", "reset_status", "stop"]))
-        case 12: try owner.create(["replica_of": .string(instance.id)])
-        default: try owner.create(["restorePoint": ["backupRef": .string(cloud.pick(owner.databases.backups()).id)]])
+        case 3: try owner.change(id, ["replica_of": ""])
+        case 4: try owner.act(on: id, "resize", ["flavorRef": instance.flavor.id.text == "1" ? "2" : "1"])
+        case 5: try owner.act(on: id, "resize", ["volume": ["size": .integer(instance.size + 1)]])
+        case 6: try owner.act(on: id, "rebuild", ["image_id": .string(owner.tenant.image)])
+        case 7, 8: try owner.act(on: id, "promote_to_replica_source")
+        case 9...11: try owner.act(on: id, cloud.pick(["restart", "reboot", "reset_status", "stop"]))
+        case 12: try owner.create(["replica_of": .string(id)])
+        default: try owner.create(["restorePoint": ["backupRef": cloud.pick(owner.databases.backups()).id.stored]])
         }
     }
 }

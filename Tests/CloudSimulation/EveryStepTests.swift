@@ -26,7 +26,7 @@ struct EveryStepTests {
             #expect(inconsistencies == [], faults.comment)
             // Few rules hold for a server in `ERROR`. All of them must once it has been repaired.
             for server in try cloud.servers() where server.vmState == .error && server.host != nil {
-                try cloud.act(on: server.id, "reboot", ["type": "HARD"])
+                try cloud.act(on: server.id.text, "reboot", ["type": "HARD"])
                 let remaining = try cloud.inconsistencies()
                 #expect(remaining == [], faults.comment)
             }
@@ -87,10 +87,10 @@ struct EveryStepTests {
             failures += 1
             throw Fault(500, "Injected.")
         }
-        try cloud.act(on: server.id, "os-migrateLive", Scenario.liveMigration)
+        try cloud.act(on: server.id.text, "os-migrateLive", Scenario.liveMigration)
         try cloud.finishOperations()
         #expect(failures == 2)
-        #expect(try cloud.server(server.id).host != server.host)
+        #expect(try cloud.server(server.id.text).host != server.host)
         #expect(try cloud.inconsistencies() == [])
     }
 

@@ -19,7 +19,7 @@ final class FailoverTests {
 
     private func node(_ name: String) -> SimulatedNode { cloud.nodes.first { $0.name == name } ?? cloud.node }
     private func pass(_ seconds: Int) { cloud.time.run(upTo: .seconds(seconds)) }
-    private func server(_ id: String) throws -> Server { try #require(try cloud.servers().first { $0.id == id }) }
+    private func server(_ id: String) throws -> Server { try #require(try cloud.servers().first { $0.id.text == id }) }
 
     private func launch(on host: String, _ more: JSONValue = [:]) throws -> String {
         let id = try tenant.launch(with: more.with([JSONMember("host", .string(host))]))

@@ -10,7 +10,7 @@ struct ImageClientTests {
         let fields: JSONValue = ["minDisk": "20G", "diskFormat": "vmdk", "disk_format": "raw", "min_disk": 2]
         let id = try cloud.send("image", "POST", "v2/images", fields).field("id")
         let service = try #require(cloud.node.services["image"])
-        let image = try ImageClient(service, as: .service("test", in: "test"), requestID: "request").show(id)
+        let image = try ImageClient(service, as: .service("test", in: "test"), requestID: "request").show(ImageID(id))
         #expect(image.minDisk == 2 && image.diskFormat == "raw")
         #expect(image.properties == ["minDisk": "20G", "diskFormat": "vmdk"])
     }

@@ -54,12 +54,12 @@ struct RandomTests {
         let cloud = tenant.cloud
         defer { cloud.close() }
         let server = try cloud.server(tenant.newServer())
-        try cloud.act(on: server.id, "suspend")
+        try cloud.act(on: server.id.text, "suspend")
         try cloud.finishOperations()
         // As after a resume that was undone while its host had no power.
-        try #require(cloud.nodes.first { $0.name == server.host }).host.set(server.id, to: .crashed)
+        try #require(cloud.nodes.first { $0.name == server.host }).host.set(server.id.text, to: .crashed)
         #expect(try cloud.inconsistencies() == [])
-        #expect(try cloud.server(server.id).vmState == .active)
+        #expect(try cloud.server(server.id.text).vmState == .active)
     }
 
     /// Three machines, of which one at a time is lost, cut off or in maintenance. No operator forces a host down.
@@ -114,7 +114,7 @@ struct RandomTests {
         case 0: try cloud.send("compute", "DELETE", path)
         case 1: try cloud.create("volume", "v3/volumes", "volume", ["size": 1])
         case 2:
-            let fields: JSONValue = ["volumeId": .string(try cloud.pick(volumes).id)]
+            let fields: JSONValue = ["volumeId": .string(try cloud.pick(volumes).id.text)]
             try cloud.create("compute", "\(path)/os-volume_attachments", "volumeAttachment", fields)
         case 3:
             try cloud.send(
@@ -125,10 +125,10 @@ struct RandomTests {
         case 5: try cloud.send("compute", "DELETE", "\(path)/os-interface/\(cloud.pick(server.portIDs))")
         case 6:
             let volume = try cloud.pick(volumes)
-            try cloud.act(onVolume: volume.id, "os-extend", ["new_size": .integer(volume.size + 1)])
+            try cloud.act(onVolume: volume.id.text, "os-extend", ["new_size": .integer(volume.size + 1)])
         default:
             let (name, arguments) = try cloud.pick(actions(for: server, tenant))
-            try cloud.act(on: server.id, name, arguments)
+            try cloud.act(on: server.id.text, name, arguments)
         }
     }
 

@@ -68,13 +68,13 @@ extension SimulatedCloud {
     }
 
     func server(_ id: String) throws -> Server {
-        guard let server = try servers().first(where: { $0.id == id }) else { throw Fault.missing("server", id) }
+        guard let server = try servers().first(where: { $0.id.text == id }) else { throw Fault.missing("server", id) }
         return server
     }
 
     /// Tells the cloud that a host is down, or no longer, without waiting for its heartbeat to expire.
     func force(_ host: String?, down: Bool) throws {
-        let id = try readCompute { try Host.find(named: host, in: $0)?.id } ?? ""
+        let id = try readCompute { try Host.find(named: host, in: $0)?.id.text } ?? ""
         _ = try withoutFaults { try send("compute", "PUT", "v2.1/os-services/\(id)", ["forced_down": .bool(down)]) }
     }
 

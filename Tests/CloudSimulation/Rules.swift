@@ -32,7 +32,9 @@ extension SimulatedCloud {
     }
 
     func isAttached(_ disk: GuestDisk) throws -> Bool {
-        try readVolumes { try VolumeAttachment.find(disk.attachmentID, in: $0)?.volumeID == disk.volumeID }
+        try readVolumes {
+            try VolumeAttachment.find(AttachmentID(disk.attachmentID), in: $0)?.volumeID.text == disk.volumeID
+        }
     }
 
     func withoutFaults<Value>(_ body: () throws -> Value) rethrows -> Value {
@@ -64,7 +66,7 @@ extension SimulatedCloud {
         }
     }
 
-    func hasData(_ id: String) throws -> Bool {
+    func hasData(_ id: VolumeID) throws -> Bool {
         guard let volume = try readVolumes({ try Volume.find(id, in: $0) }), volume.status != .deleting,
             let disk = volume.disk
         else { return false }
@@ -102,7 +104,7 @@ extension SimulatedCloud {
         try settle {
             let servers = try servers()
             let strays = nodes.flatMap { node in
-                node.host.domains.keys.filter { id in !servers.contains { $0.id == id && $0.host == node.name } }
+                node.host.domains.keys.filter { id in !servers.contains { $0.id.text == id && $0.host == node.name } }
                     .map { "host \(node.name) has the stray guest \($0)" }
             }
             return try strays + servers.flatMap(problems) + claimProblems(servers) + volumeProblems(servers)
@@ -121,9 +123,10 @@ extension SimulatedCloud {
         if server.vmState != .resized, (server.cores, server.ram) != (server.flavor.vcpus, server.flavor.ram) {
             problems.append("counts as \(server.ram) MiB")
         }
+        let portIDs = server.portIDs.map(\.text)
         let ports = try networking.context.read { try $0.texts("SELECT id FROM port WHERE device_id = ?", server.id) }
-        if !Set(ports).isSubset(of: server.portIDs) { problems.append("does not know one of its ports") }
-        let guest = nodes.first { $0.name == server.host }?.host.domains[server.id]
+        if !Set(ports).isSubset(of: portIDs) { problems.append("does not know one of its ports") }
+        let guest = nodes.first { $0.name == server.host }?.host.domains[server.id.text]
         let expected: [Server.State: PowerState] = [
             .active: .running, .rescued: .running, .paused: .paused, .suspended: .suspended, .stopped: .shutOff,
             .shelved: .shutOff,
@@ -132,9 +135,9 @@ extension SimulatedCloud {
             problems.append("is \(server.vmState), but its guest is \(guest?.state.rawValue ?? "missing")")
         }
         if let guest, guest.state == .running {
-            let wanted = disks.filter(\.isInGuest).map(\.attachmentID)
+            let wanted = disks.filter(\.isInGuest).map(\.attachmentID.text)
             if Set(guest.disks.map(\.attachmentID)) != Set(wanted) { problems.append("has other disks than its guest") }
-            if Set(guest.interfaces.map(\.portID)) != Set(server.portIDs) {
+            if Set(guest.interfaces.map(\.portID)) != Set(portIDs) {
                 problems.append("has other ports than its guest")
             }
             if try !guest.disks.allSatisfy(isAttached) { problems.append("runs on a disk that is fenced") }
@@ -154,9 +157,9 @@ extension SimulatedCloud {
         }
         var problems: [String] = []
         for server in servers {
-            let claim = claims.removeValue(forKey: server.id)
+            let claim = claims.removeValue(forKey: server.id.text)
             if let migration = server.migrationID, [.resized, .error].contains(server.vmState) {
-                claims[migration] = nil
+                claims[migration.text] = nil
             }
             guard server.vmState != .error, claim != server.host.map({ "\(server.flavor.ram) MiB on \($0)" }) else {
                 continue

@@ -63,7 +63,7 @@ extension SimulatedCloud {
     }
 
     /// This second, as a rewind takes it.
-    var moment: JSONValue { Compute.Timestamp.brief(time.now) }
+    var moment: JSONValue { .string(Moment(time.now).text(.secondsWithZone)) }
 
     var library: DiskLibrary {
         get throws {
@@ -95,8 +95,8 @@ extension SimulatedCloud {
         let points = try restorePoints().filter { $0.serverID == server.id && !$0.isTemporary }
         let choice = time.random(below: 10)
         guard choice > 0, let point = try? pick(points) else {
-            try setWindow(of: server.id, seconds: pick([0, 60, 60]))
-            try take(pick(RestorePointKind.allCases), of: server.id)
+            try setWindow(of: server.id.text, seconds: pick([0, 60, 60]))
+            try take(pick(RestorePointKind.allCases), of: server.id.text)
             return
         }
         let path = "v2.1/os-server-\(point.kind)s/\(point.id)"
@@ -108,8 +108,8 @@ extension SimulatedCloud {
         case 5:
             let size = (server.rootDisk?.size ?? 1) + 1
             try send("compute", "PUT", "v2.1/servers/\(server.id)/os-root-disk", ["root_disk": ["size": size.stored]])
-        case 6: try rollBack(server.id, ["time": moment])
-        default: try rollBack(server.id, ["\(point.kind)_id": point.id.stored])
+        case 6: try rollBack(server.id.text, ["time": moment])
+        default: try rollBack(server.id.text, ["\(point.kind)_id": point.id.stored])
         }
     }
 }

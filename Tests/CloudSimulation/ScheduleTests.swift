@@ -63,7 +63,7 @@ struct ScheduleTests {
         let cloud = try SimulatedCloud(seed: 1, nodes: ["a"])
         defer { cloud.close() }
         try cloud.addSchedule(["resource": "volume", "names": [try cloud.new("volume", ["size": 1]).stored]])
-        func backups() throws -> [String] { try cloud.readVolumes { try BlockStorage.Backup.all(in: $0) }.map(\.id) }
+        func backups() throws -> [BackupID] { try cloud.readVolumes { try BlockStorage.Backup.all(in: $0) }.map(\.id) }
         try cloud.runSchedule()
         let first = try backups()
         _ = try cloud.node.run?.compute.context.write { change in
@@ -128,7 +128,7 @@ struct ScheduleTests {
         cloud.backups.isFull = false
         try cloud.runSchedule()
         let last = try cloud.restorePoints().map(\.id)
-        #expect(last.count == 2 && Set(last).intersection(first) == [own])
+        #expect(last.count == 2 && Set(last).intersection(first) == [RestorePointID(own)])
         #expect(try cloud.failedRuns().isEmpty)
     }
 
@@ -147,7 +147,7 @@ struct ScheduleTests {
         defer { owner.databases.close() }
         let id = try resource == "volume" ? cloud.new("volume", ["size": 1]) : owner.newInstance()
         let schedule = try cloud.addSchedule(["resource": resource.stored, "names": [id.stored]])
-        var seen: Set<String> = []
+        var seen: Set<BackupID> = []
         for _ in 0..<2 {
             try cloud.send("compute", "POST", "v2.1/os-schedules/\(schedule)/runs")
             cloud.time.run(upTo: .seconds(40))

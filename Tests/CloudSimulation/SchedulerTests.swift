@@ -19,7 +19,7 @@ final class SchedulerTests {
     init() throws {
         cloud = try SimulatedCloud(seed: 1)
         context = try #require(cloud.node.run).compute.context
-        let flavor = try #require(try context.read { try Flavor.find("1", in: $0) })
+        let flavor = try #require(try context.read { try Flavor.find(FlavorID("1"), in: $0) })
         server = Server(
             projectID: SimulatedCloud.project, userID: "user", name: "server", flavor: flavor, flavorID: flavor.id,
             cores: flavor.vcpus, ram: flavor.ram)
@@ -44,8 +44,9 @@ final class SchedulerTests {
     private func aggregate(_ hosts: [String], _ metadata: [String: String]) throws {
         try context.write { change in
             let id = change.newID()
-            try Aggregate(id: id, number: 1, name: id, hosts: hosts, metadata: metadata, createdAt: 0).insert(
-                in: change.rows)
+            try Aggregate(id: AggregateID(id), number: 1, name: id, hosts: hosts, metadata: metadata, createdAt: 0)
+                .insert(
+                    in: change.rows)
         }
     }
 
@@ -76,9 +77,9 @@ final class SchedulerTests {
     @Test func aGroupPrevailsOverFreeMemory() throws {
         for policy in ["soft-affinity", "affinity", "anti-affinity"] {
             let fields: JSONValue = ["name": "group", "policy": .string(policy)]
-            server.groupID = try cloud.create("compute", "v2.1/os-server-groups", "server_group", fields)
+            server.groupID = ServerGroupID(try cloud.create("compute", "v2.1/os-server-groups", "server_group", fields))
             var member = server
-            member.id = policy
+            member.id = ServerID(policy)
             member.host = policy == "anti-affinity" ? Self.hosts.last : "a"
             try context.write { try member.insert(in: $0.rows) }
             let ranked = try rank()

@@ -6,6 +6,7 @@ import Logging
 import NIOCore
 import Placement
 import SQL
+import ServiceAPI
 import TestRun
 import TestWorld
 import Testing
@@ -36,7 +37,7 @@ final class SimulatedCloud: @unchecked Sendable {
     /// Broken rules that were seen as they happened.
     var violations: [String] = []
     /// The volumes that each running operation must keep unless it succeeds.
-    var protectedVolumes: [String: (server: String, volumes: [String])] = [:]
+    var protectedVolumes: [String: (server: ServerID, volumes: [VolumeID])] = [:]
     /// Only in the tests of stacks.
     var stacks: SimulatedStacks?
     /// Only in the tests of databases.
@@ -126,7 +127,7 @@ final class SimulatedCloud: @unchecked Sendable {
 
     private func updatePorts() throws {
         let ports = try networking.context.read { tx in
-            try tx.all(Ports.self, "1 = 1").map { ($0.id, $0.text("binding:host_id"), $0.text("status")) }
+            try tx.all(Ports.self, "1 = 1").map { ($0.id.text, $0.boundHost, $0.status.rawValue) }
         }
         for (id, host, status) in ports {
             let wanted = nodes.contains { $0.name == host && $0.host.hasPlugged(id) } ? "ACTIVE" : "DOWN"

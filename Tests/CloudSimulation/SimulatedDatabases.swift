@@ -21,10 +21,10 @@ final class SimulatedDatabases: @unchecked Sendable {
         self.cloud = cloud
         engines = ModelEngines(in: cloud)
         cloud.databases = self
-        engines.volumeAt = { [unowned self] address in try instances().first { $0.address == address }?.volumeID }
+        engines.volumeAt = { [unowned self] address in try instances().first { $0.address == address }?.volumeID.text }
         engines.peers = { [unowned self] volume in
-            let instance = try instances().first { $0.volumeID == volume }
-            return try read { try instance?.replicaSet(in: $0) ?? [] }.map(\.volumeID).filter { $0 != volume }
+            let instance = try instances().first { $0.volumeID.text == volume }
+            return try read { try instance?.replicaSet(in: $0) ?? [] }.map(\.volumeID.text).filter { $0 != volume }
         }
         for node in cloud.nodes { try start(on: node) }
     }

@@ -2,7 +2,6 @@ import Cryptography
 import Glibc
 import HostAgent
 import JSON
-import PlatformKit
 import SQL
 import ServiceAPI
 import TestWorld
@@ -10,6 +9,7 @@ import TestWorld
 @testable import BlockStorage
 @testable import Compute
 @testable import Databases
+@testable import PlatformKit
 
 /// A machine that runs the compute and block storage services and a hypervisor. Its guests outlive its process.
 final class SimulatedNode: @unchecked Sendable {
@@ -141,6 +141,7 @@ final class SimulatedNode: @unchecked Sendable {
             name: service.name, routes: routes, caller: service.caller, challenge: service.challenge,
             countsLastSlash: service.countsLastSlash, render: service.render)
         wrapped.versions = service.versions
+        wrapped.dialect = service.dialect
         wrapped.path = service.path
         return LocalService(wrapped) { _ in }
     }

@@ -21,9 +21,9 @@ final class StackOwner {
     private(set) var design = StackDesign()
     private let networks: [String]
     /// The servers and volumes that the stack had when an operation last succeeded.
-    private var protected: (servers: [String], volumes: [String]) = ([], [])
+    private var protected: (servers: [ServerID], volumes: [VolumeID]) = ([], [])
     /// The local disks of those servers, with their flavor. A resize puts copies in their place.
-    private var protectedDisks: (flavor: String, ids: [String]) = ("", [])
+    private var protectedDisks: (flavor: FlavorID?, ids: [VolumeID]) = (nil, [])
     private var protectedSince = ""
 
     var cloud: SimulatedCloud { tenant.cloud }
@@ -140,13 +140,13 @@ final class StackOwner {
             cloud.violations.append("the stack has succeeded with only \(created.map(\.name))")
         }
         let ids = created.compactMap(\.physicalID)
-        let servers = try cloud.servers().filter { ids.contains($0.id) }
+        let servers = try cloud.servers().filter { ids.contains($0.id.text) }
         // A row lists a discarded disk until its cleanup has succeeded.
         let disks = servers.filter { withDisks && $0.taskState == nil }.flatMap(\.disks)
             .filter { $0.isLocal && $0.state != .discarded }
         let volumes = created.filter { $0.kind == "OS::Cinder::Volume" }.compactMap(\.physicalID)
-        protected = (servers.map(\.id), volumes)
-        protectedDisks = (servers.first?.flavor.id ?? "", disks.map(\.volumeID))
+        protected = (servers.map(\.id), volumes.map { VolumeID($0) })
+        protectedDisks = (servers.first?.flavor.id, disks.map(\.volumeID))
     }
 
     // MARK: The cloud matches the template
@@ -158,10 +158,10 @@ final class StackOwner {
         let server = try cloud.server(ids["server"] ?? "")
         var problems: [String] = []
         if server.vmState != .active { problems.append("the server is \(server.vmState)") }
-        if server.portIDs.count != 2 || !server.portIDs.contains(ids["port"] ?? "") {
+        if server.portIDs.count != 2 || !server.portIDs.contains(where: { $0.text == ids["port"] }) {
             problems.append("the server has the ports \(server.portIDs)")
         }
-        let volumes = server.disks.filter { !$0.isLocal }.map(\.volumeID)
+        let volumes = server.disks.filter { !$0.isLocal }.map(\.volumeID.text)
         if volumes != [ids["volume"] ?? ""] { problems.append("the server has the volumes \(volumes)") }
         return problems
     }

@@ -62,7 +62,7 @@ struct StackRandomTests {
                 ("os-migrateLive", Scenario.liveMigration),
             ]
             let (name, arguments) = try cloud.pick(actions)
-            try cloud.act(on: cloud.pick(cloud.servers()).id, name, arguments)
+            try cloud.act(on: cloud.pick(cloud.servers()).id.text, name, arguments)
         default:
             var design = owner.design
             for _ in 0...cloud.time.random(below: 2) { change(&design, cloud.time) }

@@ -45,6 +45,6 @@ struct StaleGuestTests {
         let guest = try #require(first.host.domains[id])
         #expect(server.host == first.name)
         #expect(guest.state == .running)
-        #expect(guest.disks.map(\.attachmentID) == server.disks.map(\.attachmentID))
+        #expect(guest.disks.map(\.attachmentID) == server.disks.map(\.attachmentID.text))
     }
 }

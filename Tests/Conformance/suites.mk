@@ -2,7 +2,7 @@
 .PHONY: conformance conformance-s3 conformance-cloud conformance-volumes conformance-networks conformance-neutron
 .PHONY: conformance-balancers conformance-compute conformance-metering conformance-metrics conformance-placement
 .PHONY: conformance-sdk conformance-schemas conformance-access conformance-databases conformance-orchestration
-.PHONY: conformance-sync test-dashboard
+.PHONY: conformance-sync conformance-fuzz test-dashboard
 
 # OpenStack Swift's own functional tests against a store of ours, then tempest. Some of the first: `make conformance ARGS="-k symlink"`.
 conformance: release
@@ -88,6 +88,11 @@ conformance-orchestration: release
 conformance-sync: release
 	scripts/install-dependencies peers
 	/usr/bin/python3 Tests/Conformance/sync.py
+
+# Requests that schemathesis makes from the API descriptions, as root. `make conformance-fuzz ARGS=/placement`.
+conformance-fuzz: release
+	scripts/install-dependencies test
+	.venv/bin/python Tests/Conformance/fuzz.py $(ARGS)
 
 # The dashboard in Chromium, and the real Horizon against our APIs.
 test-dashboard: release

@@ -13,6 +13,7 @@ import sys
 import tempfile
 import time
 
+import descriptions
 from mode import IS_FULL, SEED
 
 HERE = pathlib.Path(__file__).parent
@@ -107,11 +108,16 @@ MAX_FILE_SECONDS = 20 * 60
 def run(name, port_ranges, max_seconds):
     """Runs a file or a test in a process of its own. Returns how many tests passed, failed and were skipped."""
     began, ports = time.monotonic(), port_ranges.get()
-    with tempfile.NamedTemporaryFile("r") as report, tempfile.TemporaryFile("w+", errors="replace") as output:
+    with (
+        tempfile.NamedTemporaryFile("r") as report,
+        tempfile.NamedTemporaryFile("r") as responses,
+        tempfile.TemporaryFile("w+", errors="replace") as output,
+    ):
         command = [sys.executable, "-W", "ignore", "counted.py", report.name, name, str(max_seconds)]
         environment = {"RINGFORT": str(PROGRAM), **os.environ, "RINGFORT_TEST_PORTS": ports}
         environment |= {"RINGFORT_TEST_SEED": str(SEED), "RINGFORT_TEST_CHEAP_PASSWORDS": "1"}
         environment["RINGFORT_TEST_TRAP_BLOCKING"] = "1"
+        environment["RINGFORT_TEST_RESPONSES"] = responses.name
         process = subprocess.Popen(command, cwd=HERE, env=environment, stdout=output, stderr=output)
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
@@ -122,6 +128,9 @@ def run(name, port_ranges, max_seconds):
             failed = max(failed, 1)
         output.seek(0)
         details = "\n" + output.read() if failed else ""
+        if mismatches := descriptions.check(responses):
+            failed += 1
+            details += "\n  ".join(["\nResponses differ from Documentation/api (see `make api`):", *mismatches])
     times = f"{time.monotonic() - began:.0f} s, {usage.ru_utime + usage.ru_stime:.0f} s of CPU"
     print(f"{name}: {summary(passed, failed, skipped)} in {times}{details}", flush=True)
     return passed, failed, skipped

@@ -64,6 +64,17 @@ class AlarmTests(MeteringTestCase):
         kinds = [one["type"] for one in reversed(run("alarm-history", "show", alarm))]
         self.assertEqual(kinds, ["creation", *["state transition"] * 2, "rule change", "state transition", "deletion"])
 
+    def test_an_unreadable_alarm_stops_no_other(self):
+        metric = self.api.metric(self.api.policy((HOUR, 10)))
+        kind = "gnocchi_aggregation_by_metrics_threshold"
+        rule = {"metrics": [metric], "aggregation_method": "max", "granularity": HOUR, "threshold": 1}
+        body = {"name": "twin", "type": kind, f"{kind}_rule": rule}
+        first, second = sorted(self.api("POST", ALARMS, body)["alarm_id"] for _ in range(2))
+        self.addCleanup(self.store.execute, "metering", f"DELETE FROM alarm WHERE id IN ('{first}', '{second}')")
+        self.store.execute("metering", f"UPDATE alarm SET document = '{{}}' WHERE id = '{first}'")
+        self.api.add(metric, [(int(time.time()), 1)])
+        self.reaches(second, "alarm")
+
     def test_an_event_alarm_hears_only_its_project_and_query(self):
         user, stranger = self.api.new_user(), self.api.new_user()
 

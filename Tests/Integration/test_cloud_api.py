@@ -4,13 +4,17 @@
 """
 
 import difflib
+import json
 import os
 import pathlib
 import re
 import tempfile
 import unittest
 
+import descriptions
 import yaml
+from compute_api import ComputeAPI
+from mode import IS_FULL
 from test_identity import Cloud
 
 COMMITTED = pathlib.Path(__file__).resolve().parents[2] / "Documentation/api"
@@ -47,19 +51,35 @@ class DescriptionTests(unittest.TestCase):
 
     def test_every_path_declares_its_parameters(self):
         for name, text in self.generated.items():
-            document = yaml.safe_load(text)
+            document = yaml.load(text, yaml.CSafeLoader)
             declared = document["components"]["parameters"]
             for path, item in document["paths"].items():
-                listed = [declared[entry["$ref"].split("/")[-1]]["name"] for entry in item.get("parameters", [])]
+                listed = [declared[entry["$ref"].split("/")[-1]] for entry in item.get("parameters", [])]
+                listed = [parameter["name"] for parameter in listed if parameter["in"] == "path"]
                 self.assertEqual(listed, re.findall(r"{(.*?)}", path), (name, path))
                 self.assertEqual(len(listed), len(set(listed)), (name, path))
 
     def test_rules_microversions_and_actions_are_described(self):
-        paths = yaml.safe_load(self.generated["compute.yaml"])["paths"]
-        self.assertEqual(paths["/"]["get"], {"security": []})
+        paths = yaml.load(self.generated["compute.yaml"], yaml.CSafeLoader)["paths"]
+        self.assertEqual(paths["/"]["get"]["security"], [])
         self.assertEqual(paths["/v2.1/servers"]["get"]["x-roles"], ["reader"])
         self.assertEqual(paths["/v2.1/servers"]["post"]["x-roles"], ["member"])
         self.assertEqual(paths["/v2.1/servers/{id}/tags"]["get"]["x-since"], "2.26")
         actions = paths["/v2.1/{project}/servers/{id}/action"]["post"]["x-actions"]
         self.assertEqual(actions["os-migrateLive"]["x-roles"], ["admin"])
         self.assertEqual(actions["addFloatingIp"]["x-until"], "2.43")
+
+    @unittest.skipIf(IS_FULL, "the release build records no responses")
+    def test_recorded_responses_are_checked(self):
+        log = self.enterContext(tempfile.NamedTemporaryFile("r"))
+        cloud = Cloud()
+        self.addCleanup(cloud.remove)
+        cloud.prefix = ("env", f"RINGFORT_TEST_RESPONSES={log.name}")
+        ComputeAPI(cloud.start(), cloud.cloud_port)("GET", "flavors/1")
+        entry = json.loads(log.readlines()[-1])
+        self.assertEqual((entry["service"], descriptions.mismatches(entry)), ("compute", []))
+        flavor = json.loads(entry["body"])["flavor"]
+        bodies = [flavor | {"ram": "much"}, flavor | {"rams": 1}, {k: v for k, v in flavor.items() if k != "ram"}]
+        changes = [{"body": json.dumps({"flavor": body})} for body in bodies]
+        for change in [*changes, {"version": "2.1"}, {"status": 201}, {"body": None}]:
+            self.assertTrue(descriptions.check([json.dumps(entry | change)]), change)

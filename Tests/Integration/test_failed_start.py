@@ -15,6 +15,7 @@ import subprocess
 import time
 import unittest
 
+from mode import IS_FULL
 from ringfort import BINARY, START_SECONDS, Store, call, free_port
 
 STOPPED = "all parts have stopped"
@@ -97,10 +98,12 @@ class Node(Store):
         assert kinds >= {"descriptor", "thread", "lock", "file"}, f"the inspection of a running node finds {kinds}"
         self.signal(signal.SIGTERM)
         self.expect_clean_exit(0, "Stopping")
-        return re.findall(r"^part: (.+)$", self.tail(0), re.MULTILINE)
+        # The first part may execute the program again, for huge pages.
+        log = self.tail(0)
+        return re.findall(r"^part: (.+)$", log[log.rindex("part: process\n") :], re.MULTILINE)
 
 
-@unittest.skipUnless("dev" in BINARY.parts, "only the development build can fail a part")
+@unittest.skipIf(IS_FULL, "only the development build can fail a part")
 class FailedStartTests(unittest.TestCase):
     def node(self):
         node = Node()

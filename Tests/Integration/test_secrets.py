@@ -134,6 +134,11 @@ class SecretTests(CloudTestCase):
         self.assertEqual(self.api("GET", f"{BASE}/secrets"), {"secrets": [], "total": 0})
         self.assertEqual(self.api.status("POST", f"{BASE}/containers", {"type": "certificate"}), 400)
 
+    def test_an_error_does_not_quote_a_misplaced_request(self):
+        response = self.api.send("POST", f"{BASE}/containers", {"type": "generic", "secret_refs": [[PASSWORD]]})
+        self.assertEqual(response.status, 400)
+        self.assertNotIn(b"correct horse", response.body)
+
     def test_lists_and_quotas(self):
         for name in "bca":
             self.secret(name=name, expiration="2100-01-01T00:00:00Z", metadata={"Key": name})

@@ -23,9 +23,9 @@ struct FrameTests {
     /// Regular or scattered times, and columns that are constant, decimal, extreme, arbitrary or copies.
     private func randomFrame() -> Frame {
         let isRegular = source.random(below: 2) == 0
-        var time = source.random(below: Time.end / 2)
+        var time = source.random(below: Limits.endOfTime / 2)
         let times = (0..<source.random(below: 20)).map { _ in
-            time += isRegular ? 60 * Time.second : 1 + source.random(below: Time.day)
+            time += isRegular ? 60 * Int.second : 1 + source.random(below: Int.day)
             return time
         }
         var columns: [[Double]] = []
@@ -60,7 +60,7 @@ struct FrameTests {
     }
 
     @Test func aRegularConstantSeriesTakesAFewBytes() {
-        let times = (0..<3600).map { (1_800_000_000 + 60 * $0) * Time.second }
+        let times = (0..<3600).map { (1_800_000_000 + 60 * $0) * Int.second }
         #expect(Frame(times: times, columns: [times.map { _ in 512 }]).encoded.count < 40)
     }
 
@@ -87,7 +87,7 @@ struct FrameTests {
             bytes[source.random(below: bytes.count)] = UInt8(truncatingIfNeeded: source.random())
             guard let frame = try? Frame(decoding: bytes) else { continue }
             try #require(frame.times == frame.times.sorted(), "seed \(TestRun.seed)")
-            try #require(frame.times.allSatisfy { (0..<Time.end).contains($0) }, "seed \(TestRun.seed)")
+            try #require(frame.times.allSatisfy { (0..<Limits.endOfTime).contains($0) }, "seed \(TestRun.seed)")
             try #require(frame.columns.allSatisfy { $0.count == frame.times.count }, "seed \(TestRun.seed)")
         }
     }
@@ -99,11 +99,11 @@ struct FrameTests {
     }
 
     @Test func aggregatesSkipEmptyPeriodsAndRatesSpanThem() throws {
-        let frame = Frame(times: [0, 30, 59, 180].map { $0 * Time.second }, columns: [[1, 2, 6, 10]])
+        let frame = Frame(times: [0, 30, 59, 180].map { $0 * Int.second }, columns: [[1, 2, 6, 10]])
         let methods = try ["mean", "count", "median", "rate:sum", "std"].map { try Aggregation($0) }
         let result = frame.aggregated(by: methods, per: .seconds(60))
         let expected: [[Double?]] = [[3, 10], [3, 1], [2, 10], [5, 4], [Double(7).squareRoot(), nil]]
-        #expect(result.times == [0, 180 * Time.second])
+        #expect(result.times == [0, 180 * Int.second])
         #expect(values(result) == expected)
     }
 }

@@ -16,7 +16,7 @@ struct NotificationTests {
     }
 
     private func event(_ type: String, _ fields: JSONValue) throws -> Notification {
-        let payload = JSONValue.object([JSONMember("tenant_id", "p"), JSONMember("id", "r")]).merging(fields)
+        let payload = JSONValue.object([JSONMember("tenant_id", "p"), JSONMember("id", "r")]).with(fields.members ?? [])
         return try #require(Notification(message(type, payload), now: 0))
     }
 
@@ -26,9 +26,10 @@ struct NotificationTests {
 
     @Test func aNotificationNeedsAnIDATypeATimeAndAProject() {
         let whole = message("volume.create.end", ["tenant_id": "p"])
-        #expect(Notification(whole, now: 0)?.time == 1_800_000_000 * Time.second)
+        #expect(Notification(whole, now: 0)?.time == 1_800_000_000 * Int.second)
         for name in ["message_id", "event_type", "timestamp", "payload"] {
-            #expect(Notification(whole.without([name]), now: 0) == nil)
+            let rest = (whole.members ?? []).filter { $0.name != name }
+            #expect(Notification(.object(rest), now: 0) == nil)
             #expect(Notification(whole.with([JSONMember(name, [true])]), now: 0) == nil)
         }
         #expect(Notification("text", now: 0) == nil)
@@ -58,7 +59,7 @@ struct NotificationTests {
     @Test func aServerCountsOnceLaunchedAndItsDisksAlsoWhileShelved() throws {
         let server: JSONValue = ["instance_id": "s", "instance_type": "small", "disk_gb": 20, "launched_at": "2027"]
         func changed(_ fields: JSONValue) throws -> [UsageItem] {
-            try items("compute.instance.update", server.merging(fields))
+            try items("compute.instance.update", server.with(fields.members ?? []))
         }
         let disks = UsageItem(resourceID: "disks/s", name: "server_disk", quantity: 20)
         #expect(try changed([:]) == [disks, UsageItem(resourceID: "s", name: "server", variant: "small")])
@@ -92,7 +93,7 @@ struct NotificationTests {
             let world = SimulatedProcess(SimulatedTime(seed: 3)).makeWorld()
             try Collector(database: database, world: world).record(event("volume.create.end", ["size": 1]))
             return try database.read { rows in
-                try Resource.all(in: rows).map { "\($0.revisedAt)" } + Metric.all(in: rows).map(\.id)
+                try Resource.all(in: rows).map { "\($0.revisedAt)" } + Metric.all(in: rows).map(\.id.text)
                     + UsageSpan.all(in: rows).map(\.id)
             }
         }

@@ -3,6 +3,7 @@ import HAProxy
 import HostNetwork
 import JSON
 import PlatformKit
+import ServiceAPI
 import TestWorld
 import Testing
 
@@ -50,11 +51,11 @@ struct ProxyTests {
     }
 
     private func hosts(of balancer: String) throws -> Set<String> {
-        Set(try cloud.service.context.read { try ProxyPorts.all(of: balancer, $0) }.map { $0.text("binding:host_id") })
+        Set(try cloud.service.context.read { try ProxyPorts.all(of: ResourceID(balancer), $0) }.map(\.boundHost))
     }
 
     private func serving(_ balancer: String) throws -> Set<String> {
-        Set(try cloud.service.context.read { try ProxyState(of: balancer, $0).processes.map(\.host) })
+        Set(try cloud.service.context.read { try ProxyState(of: ResourceID(balancer), $0).processes.map(\.host) })
     }
 
     @Test func aLostHostIsLeftAtOnceAndReplacedLater() throws {

@@ -2,6 +2,7 @@ import JSON
 import Logging
 import OVSDB
 import PlatformKit
+import ServiceAPI
 import TestDatabases
 import TestRun
 import TestWorld
@@ -89,6 +90,7 @@ final class TranslatedCloud {
 
     /// The operating statuses of a load balancer and its parts by id, given the health of members by address.
     func statuses(of balancer: String, health: [String: String], ports: [String: String]) throws -> [String: String] {
+        func id(of part: some OctaviaResource) -> String { part.id.text }
         let probes = ports.compactMap { address, port in
             health[address].map {
                 (BalancerTranslation.Probe(port: port, address: address, protocolPort: 8080, transport: "tcp"), $0)
@@ -96,8 +98,11 @@ final class TranslatedCloud {
         }
         return try service.context.read { tx in
             let health = Dictionary(uniqueKeysWithValues: probes)
-            let found = try BalancerTranslation(tx.get(LoadBalancers.self, balancer), health: health, tx).statuses()
-            return Dictionary(uniqueKeysWithValues: found.map { ($0.entity.id, $0.status) })
+            let found = try BalancerTranslation(tx.get(LoadBalancer.self, ResourceID(balancer)), health: health, tx)
+                .statuses()
+            var statuses: [String: String] = [:]
+            for (part, status) in found { statuses[id(of: part)] = status.rawValue }
+            return statuses
         }
     }
 

@@ -1,6 +1,7 @@
 import JSON
 import OVSDB
 import PlatformKit
+import ServiceAPI
 import Testing
 
 @testable import Networking
@@ -59,7 +60,10 @@ struct SwitchTranslationTests {
         #expect(row.columns["addresses"] == Datum(["\(Self.mac) 10.0.0.5"]))
         #expect(row.columns["port_security"] == Datum(["\(Self.mac) 10.0.0.5 10.1.0.0/24"]))
         #expect(
-            row.parentKeys == [.network(network), SecurityTranslation.dropGroup, SecurityTranslation.portGroup(group)])
+            row.parentKeys == [
+                .network(NetworkID(network)), SecurityTranslation.dropGroup,
+                SecurityTranslation.portGroup(SecurityGroupID(group)),
+            ])
         try cloud.checkConsistency()
 
         try cloud.update("ports", port, ["fixed_ips": [], "allowed_address_pairs": []])
@@ -69,7 +73,7 @@ struct SwitchTranslationTests {
         let open = try cloud.row(.port, port, in: .switchPort)
         #expect(open.columns["addresses"] == Datum([Self.mac, "unknown"]))
         #expect(open.columns["port_security"] == nil)
-        #expect(open.parentKeys == [.network(network)])
+        #expect(open.parentKeys == [.network(NetworkID(network))])
     }
 
     @Test func aPortIsDisabledWithItsNetwork() throws {
@@ -87,7 +91,7 @@ struct SecurityTranslationTests {
     @Test func rulesBecomeMatches() throws {
         let cloud = try TranslatedCloud()
         let group = try cloud.create("security-groups", ["name": "web"])
-        let name = SecurityTranslation.portGroup(group).name
+        let name = SecurityTranslation.portGroup(SecurityGroupID(group)).name
         let cases: [(fields: JSONValue, match: String)] = [
             (["protocol": "tcp", "port_range_min": 22, "port_range_max": 22], "ip4 && tcp && tcp.dst == 22"),
             (
@@ -124,7 +128,7 @@ struct SecurityTranslationTests {
         let sets = try cloud.rows(.addressGroup, peers)
         try #require(sets.map { $0.columns["addresses"] } == [Datum(["10.1.0.0/16"]), Datum(["2001:db8::/32"])])
         let acl = try cloud.row(.rule, rule, in: .acl)
-        let name = SecurityTranslation.portGroup(group).name
+        let name = SecurityTranslation.portGroup(SecurityGroupID(group)).name
         #expect(acl.columns["match"]?.string == "inport == @\(name) && ip4 && ip4.dst == $\(sets[0].key.name)")
         #expect(acl.columns["direction"]?.string == "from-lport")
         #expect(acl.columns["action"]?.string == "allow-stateless")
@@ -173,7 +177,7 @@ struct RouterTranslationTests {
         try cloud.update("floatingips", floating, ["port_id": .string(port)])
         let rows = try cloud.rows(.floatingIP, floating)
         #expect(summary(rows, in: .nat, "type", "logical_ip", "external_ip") == ["dnat_and_snat 10.0.0.5 203.0.113.7"])
-        #expect(rows.map(\.parentKeys) == [[.router(router.id)]])
+        #expect(rows.map(\.parentKeys) == [[.router(RouterID(router.id))]])
 
         try cloud.update("floatingips", floating, ["port_id": .null])
         try cloud.create(
@@ -234,7 +238,7 @@ struct BalancerTranslationTests {
         try cloud.checkConsistency()
         let router = try cloud.router(for: network.subnet).id
         let rows = try cloud.rows(.loadBalancer, balancer)
-        #expect(rows.map(\.parentKeys) == [[.network(network.id), .router(router)]])
+        #expect(rows.map(\.parentKeys) == [[.network(NetworkID(network.id)), .router(RouterID(router))]])
         try cloud.checkConsistency()
     }
 

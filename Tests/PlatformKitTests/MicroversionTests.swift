@@ -13,17 +13,16 @@ final class MicroversionTests {
     private let application: ServiceApplication
 
     private static let versions = Microversions(
-        of: "volume", Microversion(3, 0)...Microversion(3, 10),
-        [
-            .init(in: Microversion(3, 7), of: ["backup", "backups"]) { backup throws(Fault) in
-                guard case .integer(let size)? = backup["size"] else { throw .invalid("'size' is required") }
-                return backup.with([JSONMember("size", .integer(size << 30))])
-            } reply: { backup in
-                guard case .integer(let size)? = backup["size"] else { return backup }
-                return backup.with([JSONMember("size", .integer(size >> 30))])
-            },
-            .adds("user", to: "backup", "backups", in: Microversion(3, 5)),
-        ], oldHeader: "X-Old-Version")
+        of: "volume", Microversion(3, 0)...Microversion(3, 10), oldHeader: "X-Old-Version")
+
+    private struct Backup: Document {
+        static let envelope: Envelope = "backup"
+        var size = 2 << 30
+        @Field(.since(5)) var user = "u"
+
+        mutating func validate(_ coding: Coding) { if coding.minor < 7 { size <<= 30 } }
+        func adapted(to coding: Coding) -> Backup? { coding.minor < 7 ? Backup { $0.size = size >> 30 } : nil }
+    }
 
     init() throws {
         try workers.start()
@@ -34,11 +33,11 @@ final class MicroversionTests {
             name: "volume",
             routes: [
                 Route("GET", "/", .open) { _ in Reply(300, ["backup": backup]) },
-                Route("GET", "/backups", .anybody("list")) { _ in Reply(200, ["backups": [backup, backup]]) },
+                Route(.get, "/backups", .anybody("list")) { _ in [Backup(), Backup()] },
                 // What was sent comes back as the handler has seen it.
-                Route("POST", "/backups", .anybody("create")) { call in Reply(200, ["seen": call.body]) },
-                Route("PUT", "/backups/{id}", .anybody("rename"), since: Microversion(3, 6)) { _ in .done },
-                Route("POST", "/old", .anybody("old"), until: Microversion(3, 2)) { _ in .done },
+                Route(.post, "/backups", .anybody("create")) { (_, sent: Backup) in ["seen": ["backup": sent.stored]] },
+                Route(.put, "/backups/{id}", .anybody("rename"), .since(6)) { _ in NoContent.done },
+                Route(.post, "/old", .anybody("old"), .until(2)) { _ in NoContent.done },
             ], caller: { $0 == "t" ? caller : nil }, challenge: { _ in "" }
         ) { fault, _ in ["message": .string(fault.message)] }
         service.versions = Self.versions
@@ -97,7 +96,7 @@ final class MicroversionTests {
         let owned: JSONValue = ["backup": ["size": 3, "user": "u"]]
         let refused = try await ask("POST", "/backups", "OpenStack-API-Version: volume 3.4", body: owned)
         #expect(refused.status == 400)
-        #expect(refused.body?["message"]?.string == "Additional properties are not allowed ('user' was unexpected)")
+        #expect(refused.body?["message"]?.string?.contains("are not allowed ('user' was unexpected)") == true)
         #expect(refused.headers["OpenStack-API-Version"] == "volume 3.4")
         #expect(try await ask("POST", "/backups", "OpenStack-API-Version: volume 3.5", body: owned).status == 200)
     }

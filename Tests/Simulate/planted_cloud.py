@@ -34,8 +34,8 @@ BUGS = [
         "the undo of scheduling keeps the claim",
         (STEPS, "create,unshelve"),
         "Services/Compute/Operations/Steps/ServerSteps+Hosts.swift",
-        "try placement().release(server.id)",
-        "if !PLANTED { try placement().release(server.id) }",
+        "try placement().release(ConsumerID(server.id))",
+        "if !PLANTED { try placement().release(ConsumerID(server.id)) }",
     ),
     (
         "a move does not fence the old host",

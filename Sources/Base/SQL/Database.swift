@@ -11,7 +11,8 @@ import Synchronization
 /// reserved, such as `user`. What it can't know has to be written so that both understand it:
 /// - Keywords and types are in capitals. Each column has one of the types `TEXT`, `INTEGER` and `BLOB`, and gets values of that type.
 /// - A column with a number is no condition: `is_domain = 1 AND ...`. A value can be one.
-/// - There is no `rowid`, `GLOB`, `PRAGMA`, JSON, `min` or `max` of several values, and no function of dates.
+/// - There is no `rowid`, `GLOB`, `PRAGMA`, `min` or `max` of several values, and no function of dates.
+/// - JSON text has two conditions: `json_contains(column, ?)`, which is PostgreSQL's `@>`, and `json_has(column, ?)` for a key or a string in a list.
 /// - Where something else than a column is sorted by, it is not NULL, or `NULLS FIRST` stands behind it.
 /// - What an index has of a row is shorter than 2,000 bytes: of longer texts it has the beginning, `substr(value, 1, 200)`.
 /// - After a statement has failed, its transaction changes nothing any more: throw, and look for duplicates before or use `INSERT OR IGNORE`.

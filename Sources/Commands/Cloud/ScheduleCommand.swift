@@ -1,7 +1,7 @@
 import ArgumentParser
-import JSON
 import Launch
 import PlatformKit
+import ServiceAPI
 
 /// `ringfort schedule`
 struct ScheduleCommand: ParsableCommand {
@@ -42,27 +42,32 @@ struct ScheduleCommand: ParsableCommand {
         @Option(help: ArgumentHelp("Keep one for each of so many months.", valueName: "count")) var keepMonthly: Int?
 
         func run() throws {
-            let choices: [(resource: String, names: [String], tag: String?)] = [
-                ("server", server, tag), ("volume", volume, volumeProperty), ("database", database, nil),
+            let choices: [(resource: ScheduledResource, names: [String], tag: String?)] = [
+                (.server, server, tag), (.volume, volume, volumeProperty), (.database, database, nil),
             ]
             let chosen = choices.filter { !$0.names.isEmpty || $0.tag != nil }
             guard chosen.count == 1 else {
                 throw ValidationError(
                     "Give servers (--server, --tag), or volumes (--volume, --volume-property), or --database.")
             }
-            func words(_ lists: [String]) -> JSONValue {
-                lists.flatMap { $0.split { $0 == "," || $0 == " " } }.map { $0.lowercased() }.stored
+            func words(_ lists: [String]) -> [String] {
+                lists.flatMap { $0.split { $0 == "," || $0 == " " } }.map { $0.lowercased() }
             }
-            let keep: JSONValue = [
-                "last": keepLast.stored, "daily": keepDaily.stored, "weekly": keepWeekly.stored,
-                "monthly": keepMonthly.stored,
-            ]
-            let fields: JSONValue = [
-                "name": name.stored, "kind": kind.rawValue.stored, "resource": chosen[0].resource.stored,
-                "names": chosen[0].names.stored, "tag": chosen[0].tag.stored, "times": words(at), "days": words(on),
-                "time_zone": timeZone.stored, "target": target.stored, "keep": keep,
-            ]
-            try cloud.run { try ScheduleClient($0).add(fields) }
+            var request = CreateScheduleRequest()
+            request.name = name
+            request.kind = kind == .backup ? .backup : .snapshot
+            request.resource = chosen[0].resource
+            request.names = chosen[0].names
+            request.tag = chosen[0].tag
+            request.times = words(at)
+            request.days = words(on)
+            request.timeZone = timeZone
+            request.target = target
+            request.keep.last = keepLast
+            request.keep.daily = keepDaily
+            request.keep.weekly = keepWeekly
+            request.keep.monthly = keepMonthly
+            try cloud.run { try ScheduleClient($0).add(request) }
         }
     }
 

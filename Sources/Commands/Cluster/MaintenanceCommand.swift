@@ -7,6 +7,7 @@ import Launch
 import OperatorTools
 import PlatformKit
 import Ring
+import ServiceAPI
 
 /// `ringfort node maintenance`
 struct MaintenanceCommand: ParsableCommand {
@@ -95,9 +96,10 @@ struct MaintenanceCommand: ParsableCommand {
             guard progress.stuckServers.count >= min(progress.servers, MaintenanceProgress.maxStuckServers) else {
                 return "\(progress.servers) server(s) to leave"
             }
+            let stuck = progress.stuckServers.map { "\($0.name) (\($0.id)): \($0.reason)".printable }
             throw CommandError(
                 "\(name) is in maintenance, but \(progress.servers) server(s) cannot leave it:\n"
-                    + progress.stuckServers.map { "  \($0)\n" }.joined()
+                    + stuck.map { "  \($0)\n" }.joined()
                     + "Remove the cause and repeat the command, or end the maintenance with `off`.")
         }
         guard [name, "none"].contains(health.facts[.databasePrimary]) else { return nil }

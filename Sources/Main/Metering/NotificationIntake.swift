@@ -1,23 +1,12 @@
 import AMQP
-import JSON
 import Logging
 import Metering
 import PlatformKit
+import ServiceAPI
 
 /// Meters the notifications that OpenStack's services send to the topic `ringfort` at the message broker. One node at a
 /// time takes them, in order, and acknowledges each once it is recorded.
 struct NotificationIntake: Sendable {
-    /// What oslo.messaging wraps a notification in.
-    private struct Envelope: Decodable {
-        enum CodingKeys: String, ExactKey {
-            case message = "oslo.message"
-            case version = "oslo.version"
-        }
-
-        let message: String
-        let version: JSONValue?
-    }
-
     /// oslo.messaging binds it to the sender's exchange.
     private static let queueName = "ringfort.info"
     private static let maxBytes = 1 << 20
@@ -39,7 +28,7 @@ struct NotificationIntake: Sendable {
             guard let delivery = try connection.receive(atMost: Self.maxBytes, milliseconds: 500, bell: -1) else {
                 continue
             }
-            if let notification = delivery.body.flatMap(Self.open) {
+            if let notification = delivery.body.flatMap(EventEnvelope.notification) {
                 try metering.record(notification, isExternal: true)
             } else {
                 logger.warning("Dropping a malformed or oversized notification", metadata: ["queue": "\(queue.name)"])
@@ -47,16 +36,5 @@ struct NotificationIntake: Sendable {
             try connection.acknowledge(delivery, isCertain: false)
         }
         connection.close()
-    }
-
-    /// The notification in a message, with or without oslo.messaging's envelope.
-    private static func open(_ body: [UInt8]) -> JSONValue? {
-        guard let outer = try? JSONValue(parsing: body) else { return .none }
-        guard
-            let envelope = try? ValueDecoder.decode(
-                Envelope.self, from: outer, named: "message", source: .lenientRequest)
-        else { return .some(outer) }
-        guard envelope.version == .string("2.0") else { return .none }
-        return try? JSONValue(parsing: Array(envelope.message.utf8))
     }
 }

@@ -25,6 +25,8 @@ package struct Call: Sendable {
     package internal(set) var isByService = false
     /// Only `LocalService` sets it, for routes that call `endIfDryRun`.
     var isDryRun = false
+    /// Of the service.
+    package internal(set) var dialect = Dialect()
     /// Of the client.
     package internal(set) var address: String?
     /// Has others hear of something that is no successful change; for those there is `Service.events`.
@@ -54,6 +56,7 @@ package struct Call: Sendable {
             head: head, parameters: parameters ?? self.parameters, query: query ?? self.query, body: body ?? self.body,
             pipe: pipe, caller: caller, base: base, id: id, version: version)
         (call.isByService, call.address, call.tell) = (isByService, address, tell)
+        call.dialect = dialect
         return call
     }
 
@@ -107,6 +110,8 @@ package struct Reply: Sendable {
     package var headers: [(name: String, value: String)]
     /// Instead of a document: bytes that are sent while they are made.
     package var stream: Stream?
+    /// Instead of a body; see `Direct`.
+    var directView: (any Sendable)?
 
     package struct Stream: Sendable {
         package let length: Int64

@@ -45,21 +45,18 @@ package struct LocalService: Sendable {
         guard !body.hasNUL, !(path + query.map(\.value)).contains(where: { $0.utf8.contains(0) }) else {
             throw Fault.invalid("Text cannot contain NUL characters.")
         }
-        let body = try version.flatMap { try service.versions?.upgraded(body, from: $0) } ?? body
         let feeder = upload.map(Feeder.init)
         var call = Call(
             head: head, parameters: parameters, query: query, body: body, pipe: feeder?.open(), caller: caller,
             base: "http://localhost/\(service.name)", id: requestID, version: version)
         (call.isByService, call.tell) = (isByService, publish)
         call.isDryRun = isDryRun
+        call.dialect = service.dialect
         try route.rule.authorize(caller, call)
         defer { withExtendedLifetime(feeder) {} }
         do {
-            var reply = try route.handler(call)
+            let reply = try route.handler(call)
             if !["GET", "HEAD"].contains(method) { service.events(route, call, reply).forEach(publish) }
-            if let versions = service.versions, let version {
-                reply.body = reply.body.map { versions.downgraded($0, to: version) }
-            }
             return reply
         } catch is Call.DryRunEnd {
             return Reply(204)

@@ -1,5 +1,4 @@
 import HTTPServer
-package import JSON
 
 /// A small step of a service's API, which a client names in a header of each request: `3.59`.
 package struct Microversion: Comparable, Hashable, Sendable, CustomStringConvertible {
@@ -28,83 +27,21 @@ package struct Microversion: Comparable, Hashable, Sendable, CustomStringConvert
     }
 }
 
-/// The microversions that a service speaks, and what its documents were like in older ones.
-///
-/// Handlers know the newest one alone. What an older client sends is brought up to it, change by change, and the answer back down:
-///
-///     Microversions(
-///         of: "volume", Microversion(3, 0)...Microversion(3, 71),
-///         [.adds("user_id", to: "backup", "backups", in: Microversion(3, 56))])
+/// The microversions that a service speaks. Its requests, views and routes say what each has changed.
 package struct Microversions: Sendable {
-    /// What a microversion has changed in the documents of one kind.
-    package struct Change: Sendable {
-        let version: Microversion
-        /// The members of a body that hold one such document, or a list of them.
-        let names: Set<String>
-        let request: @Sendable (JSONValue) throws(Fault) -> JSONValue
-        let reply: @Sendable (JSONValue) -> JSONValue
-
-        /// - Parameters:
-        ///   - version: the first one that has it.
-        ///   - names: what the documents are called in bodies: `backup`, `backups`.
-        ///   - request: turns one that an older client has sent into what this version takes.
-        ///   - reply: turns one of this version into what older clients know.
-        package init(
-            in version: Microversion, of names: Set<String>,
-            request: @escaping @Sendable (JSONValue) throws(Fault) -> JSONValue = { value throws(Fault) in value },
-            reply: @escaping @Sendable (JSONValue) -> JSONValue = { $0 }
-        ) {
-            self.version = version
-            self.names = names
-            self.request = request
-            self.reply = reply
-        }
-
-        /// A member that there was not before: older clients are not shown it, and can't send it.
-        package static func adds(_ member: String, to names: String..., in version: Microversion) -> Change {
-            Change(in: version, of: Set(names)) { document throws(Fault) in
-                guard document[member] == nil else {
-                    throw .invalid("Additional properties are not allowed ('\(member)' was unexpected)")
-                }
-                return document
-            } reply: { document in
-                document.members.map { .object($0.filter { $0.name != member }) } ?? document
-            }
-        }
-
-        fileprivate func apply<Failure: Error>(
-            to body: JSONValue, _ convert: (JSONValue) throws(Failure) -> JSONValue
-        ) throws(Failure) -> JSONValue {
-            guard var members = body.members else { return body }
-            for (index, member) in members.enumerated() where names.contains(member.name) {
-                guard let list = member.value.array else {
-                    members[index] = JSONMember(member.name, try convert(member.value))
-                    continue
-                }
-                var converted: [JSONValue] = []
-                for document in list { converted.append(try convert(document)) }
-                members[index] = JSONMember(member.name, .array(converted))
-            }
-            return .object(members)
-        }
-    }
-
     /// What the header calls the service: `compute`.
     private let service: String
     package let known: ClosedRange<Microversion>
-    /// Oldest first.
-    private let changes: [Change]
     /// A header of its own that older clients name the version in.
     private let oldHeader: StaticString?
 
     private static let header: StaticString = "OpenStack-API-Version"
 
     package init(
-        of service: String, _ known: ClosedRange<Microversion>, _ changes: [Change], oldHeader: StaticString? = nil
+        of service: String, _ known: ClosedRange<Microversion>, oldHeader: StaticString? = nil
     ) {
         self.service = service
         self.known = known
-        self.changes = changes.sorted { $0.version < $1.version }
         self.oldHeader = oldHeader
     }
 
@@ -127,18 +64,6 @@ package struct Microversions: Sendable {
             )
         }
         return version
-    }
-
-    /// What a client of this version has sent, as the newest one has it.
-    func upgraded(_ body: JSONValue, from version: Microversion) throws(Fault) -> JSONValue {
-        var body = body
-        for change in changes where change.version > version { body = try change.apply(to: body, change.request) }
-        return body
-    }
-
-    /// An answer of the newest version, as this one has it.
-    func downgraded(_ body: JSONValue, to version: Microversion) -> JSONValue {
-        changes.reversed().filter { $0.version > version }.reduce(body) { $1.apply(to: $0, $1.reply) }
     }
 
     /// What tells a client how it was understood.

@@ -1,7 +1,12 @@
 import Access
 
 /// Times in the documents of services.
-package enum Moment {
+package struct Moment: Hashable, Sendable {
+    /// Since 1970.
+    package let microseconds: Int64
+
+    package init(_ microseconds: Int64) { self.microseconds = microseconds }
+
     /// - Parameters:
     ///   - seconds: since 1970.
     ///   - hasFraction: `2015-11-06T15:32:17.000000Z` instead of `2015-11-06T15:32:17Z`.

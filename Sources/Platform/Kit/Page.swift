@@ -40,13 +40,16 @@ package struct Page {
     }
 
     /// Conditions of a statement that all have to hold.
-    package struct Filter {
+    package struct Filter: Sendable {
         private var conditions = ["1 = 1"]
         /// For their question marks.
         package private(set) var values: [SQLValue] = []
 
         /// Every row.
         package init() {}
+
+        /// The rows that meet one condition.
+        package init(_ condition: String, _ values: [SQLValue] = []) { add(condition, values) }
 
         /// One more, with the values for its question marks.
         package mutating func add(_ condition: String, _ values: [SQLValue] = []) {
@@ -58,23 +61,30 @@ package struct Page {
     }
 
     private let call: Call
-    private let listing: Listing
+    private let table, id: String
+    /// The marker.
+    private let start: String?
     /// Ends with the id, unless that comes before.
-    private let order: [(key: String, isDescending: Bool)]
+    private let order: Order
     /// Rows at most.
     package let limit: Int
+    /// The service's own error for a marker that is not in the list. With it, every marker is looked up.
+    package var unknownMarker: Fault?
 
-    /// - Throws: 400 for a limit or an order that is none.
-    package init(_ call: Call, _ listing: Listing) throws(Fault) {
-        let call = call.ignoringEmpty(["limit", "marker", "sort", "sort_key", "sort_dir"])
-        let text = call.query("limit") ?? String(listing.limits.usual)
-        // More than can be counted is more than a page has, too.
-        let isNumber = !text.isEmpty && text.allSatisfy { $0.isASCII && $0.isNumber }
-        guard let limit = Int(text) ?? (isNumber ? Int.max : nil), limit >= 0 else {
-            throw .invalid("limit must be a number, and not negative")
-        }
+    /// For an API that has its own way to name an order and a limit. To page backwards, pass `order.reversed`.
+    package init(_ call: Call, table: String, id: String = "id", order: Order, limit: Int, marker: String?) {
+        self.call = call
+        self.table = table
+        self.id = id
+        self.order = order
+        self.limit = limit
+        start = marker
+    }
+
+    /// - Throws: 400 for an order that is none.
+    package init(_ call: Call, _ listing: Listing, _ page: PageQuery, _ sort: SortQuery = SortQuery()) throws(Fault) {
         var order: [(key: String, isDescending: Bool)] = []
-        for (name, direction) in try Self.sorting(call, usualKey: listing.usualKey) {
+        for (name, direction) in try Self.sorting(sort, usualKey: listing.usualKey) {
             guard let key = listing.keys[name], !order.contains(where: { $0.key == key }) else {
                 throw .invalid("Sort keys are, each once: \(listing.keys.keys.sorted().joined(separator: ", ")).")
             }
@@ -84,16 +94,16 @@ package struct Page {
         if !order.contains(where: { $0.key == listing.id }) {
             order.append((listing.id, order.first?.isDescending ?? listing.isDescending))
         }
-        self.call = call
-        self.listing = listing
-        self.order = order
-        self.limit = min(limit, listing.limits.most)
+        self.init(
+            call, table: listing.table, id: listing.id,
+            order: Order(order.map { Term($0.key, isDescending: $0.isDescending) }),
+            limit: min(page.limit ?? listing.limits.usual, listing.limits.most), marker: page.marker)
     }
 
-    private static func sorting(_ call: Call, usualKey: String) throws(Fault) -> [(name: String, direction: String?)] {
-        let names = call.query.filter { $0.name == "sort_key" }.map(\.value)
-        let directions = call.query.filter { $0.name == "sort_dir" }.map(\.value)
-        guard let sort = call.query("sort") else {
+    private static func sorting(_ query: SortQuery, usualKey: String) throws(Fault) -> [(name: String, direction: String?)] {
+        let names = query.sortKey.filter { !$0.isEmpty }
+        let directions = query.sortDir.filter { !$0.isEmpty }
+        guard let sort = query.sort else {
             return (names.isEmpty ? [usualKey] : names).enumerated().map { index, name in
                 (name, index < directions.count ? directions[index] : directions.last)
             }
@@ -118,33 +128,42 @@ package struct Page {
         _ columns: String = "*", where filter: Filter, markers visible: Filter? = nil, offset: Int = 0,
         in rows: SQLConnection
     ) throws -> [SQLRow] {
+        let range = "LIMIT \(limit)" + (offset > 0 ? " OFFSET \(offset)" : "")
+        return try select(columns, filter, markers: visible, range, rows)
+    }
+
+    /// The same rows, and whether others follow them.
+    package func slice(
+        _ columns: String = "*", where filter: Filter, markers visible: Filter? = nil, in rows: SQLConnection
+    ) throws -> (rows: [SQLRow], hasMore: Bool) {
+        let found = try select(columns, filter, markers: visible, "LIMIT \(limit + 1)", rows)
+        return (Array(found.prefix(limit)), found.count > limit)
+    }
+
+    private func select(
+        _ columns: String, _ filter: Filter, markers visible: Filter?, _ range: String, _ rows: SQLConnection
+    ) throws -> [SQLRow] {
         var filter = filter
-        if let marker = call.query("marker") {
-            let place = order.count == 1 ? [.text(marker)] : try place(of: marker, among: visible ?? filter, rows)
-            // Equal in the first keys, and further in the next one.
-            let ways = order.indices.map { index in
-                order[..<index].map { "\($0.key) = ? AND " }.joined()
-                    + "\(order[index].key) \(order[index].isDescending ? "<" : ">") ?"
-            }
-            filter.add(ways.joined(separator: " OR "), order.indices.flatMap { place[...$0] })
+        if let marker = start {
+            let later = order.condition(after: try place(of: marker, among: visible ?? filter, rows))
+            filter.add(later.sql, later.values)
         }
-        let sort = order.map { "\($0.key) \($0.isDescending ? "DESC" : "ASC")" }.joined(separator: ", ")
         return try rows.rows(
-            "SELECT \(columns) FROM \(listing.table) WHERE \(filter.sql) ORDER BY \(sort) LIMIT \(limit)"
-                + (offset > 0 ? " OFFSET \(offset)" : ""), filter.values)
+            "SELECT \(columns) FROM \(table) WHERE \(filter.sql) ORDER BY \(order.sql) \(range)", filter.values)
     }
 
     private func place(of marker: String, among visible: Filter, _ rows: SQLConnection) throws -> [SQLValue] {
-        let columns = order.enumerated().map { "\($1.key) AS k\($0)" }.joined(separator: ", ")
+        if order.terms.count == 1, unknownMarker == nil { return [.text(marker)] }
         let row = try rows.row(
-            "SELECT \(columns) FROM \(listing.table) WHERE \(visible.sql) AND \(listing.id) = ?",
-            visible.values + [.text(marker)])
-        guard let row else { throw Fault.invalid("The marker is not in this list: \(marker.prefix(100))") }
-        return order.indices.map { row["k\($0)"] }
+            "SELECT \(order.columns) FROM \(table) WHERE \(visible.sql) AND \(id) = ?", visible.values + [.text(marker)])
+        guard let row else {
+            throw unknownMarker ?? Fault.invalid("The marker is not in this list: \(marker.prefix(100))")
+        }
+        return order.place(of: row)
     }
 
     /// Where the next page begins; `nil` when these rows are the last ones.
-    package func marker(after rows: [SQLRow]) -> String? { rows.count == limit ? rows.last?.text(listing.id) : nil }
+    package func marker(after rows: [SQLRow]) -> String? { rows.count == limit ? rows.last?.text(id) : nil }
 
     /// `first` and `next` as paths, beside the list: the way of the image API.
     package func paths(next marker: String?) -> [JSONMember] {

@@ -15,7 +15,7 @@ package struct ResponseLog: Sendable {
             "service": .string(service.name), "method": .string(route.method), "route": .string(route.path),
             "target": .string(String(decoding: head.pathAndQuery, as: UTF8.self)),
             "version": JSONValue((try? service.versions?.asked(by: head))?.description),
-            "status": .integer(Int(response.status.rawValue)),
+            "status": .integer(Int(response.status.rawValue)), "is_streamed": .bool(response.stream != nil),
             "body": JSONValue(response.body.map { String(decoding: $0, as: UTF8.self) }),
         ]
         let descriptor = open(path, O_WRONLY | O_APPEND | O_CLOEXEC)

@@ -16,22 +16,17 @@ package struct Route: Sendable {
     let segments: [Segment]
     /// Whether the handler takes the body while it comes (`Call.pipe`), however long it is.
     package let isStreaming: Bool
-    /// The first and the last microversion that have it.
-    package let first, last: Microversion?
     package let handler: Handler
-    /// For the description of the API; see `offering`.
+    /// `nil` for a handler that takes a bare `Call`, as in identity and images.
+    package internal(set) var signature: RouteSignature?
     package internal(set) var actions: [RouteAction] = []
 
     /// - Parameters:
     ///   - isStreaming: whether the handler takes the body while it comes (`Call.pipe`), however long it is.
-    ///   - first: the first microversion that has it; `nil`: all up to the last.
-    ///   - last: the last one; `nil`: all from the first on.
     package init(
-        _ method: String, _ path: String, _ rule: Rule, isStreaming: Bool = false, since first: Microversion? = nil,
-        until last: Microversion? = nil, _ handler: @escaping Handler
+        _ method: String, _ path: String, _ rule: Rule, isStreaming: Bool = false, _ handler: @escaping Handler
     ) {
         self.isStreaming = isStreaming
-        (self.first, self.last) = (first, last)
         self.method = method
         self.path = path
         self.rule = rule
@@ -43,13 +38,13 @@ package struct Route: Sendable {
 
     /// The same route below another path, with another handler.
     package func prefixed(_ prefix: String, _ handler: @escaping Handler) -> Route {
-        Route(method, prefix + path, rule, isStreaming: isStreaming, since: first, until: last, handler)
-            .offering(actions)
+        var route = Route(method, prefix + path, rule, isStreaming: isStreaming, handler)
+        route.signature = signature
+        route.actions = actions
+        return route
     }
 
-    func exists(in version: Microversion) -> Bool {
-        first.map { $0 <= version } ?? true && last.map { version <= $0 } ?? true
-    }
+    func exists(in version: Microversion) -> Bool { signature?.exists(in: version) ?? true }
 }
 
 /// Who may use a route.
@@ -117,6 +112,11 @@ struct Router: Sendable {
                 continue
             }
             let isExact = route.method == method
+            // Of the routes for several ranges of microversions, any version means the newest.
+            if let other = best?.route, other.segments == route.segments, other.method == route.method {
+                if route.signature?.until ?? 0 > other.signature?.until ?? 0 { best = (route, parameters) }
+                continue
+            }
             // What says more of the path comes first: /users/me before /users/{user}.
             if let best, (best.route.method == method, -best.parameters.count) >= (isExact, -parameters.count) {
                 continue

@@ -18,7 +18,7 @@ package struct Service: Sendable {
     /// What a client is told that has no token (RFC 9110 11.6.1); `base`: of the service.
     package let challenge: @Sendable (_ base: String) -> String
     /// Whether `/v2/images/` is something else than `/v2/images`: the image with no id, which there is none of.
-    package let countsLastSlash: Bool
+    package var countsLastSlash: Bool
     /// Whether an error is a page for whoever takes any document: a service's own client may understand nothing else.
     package var errorsArePages = false
     /// What a path stands for, behind the name of the service.
@@ -33,6 +33,12 @@ package struct Service: Sendable {
     package var slowQueue: @Sendable (Route, Call) throws -> RequestQueue? = { _, _ in nil }
     /// What others are to hear when a change has succeeded.
     package var events: @Sendable (Route, Call, Reply) -> [Event] = { _, _, _ in [] }
+    /// How its documents are read and written.
+    package internal(set) var dialect = Dialect()
+    /// Of what `render` returns, where it is known.
+    package internal(set) var faultSchema: JSONSchema?
+    /// Statuses with which many of its routes fail, beyond the usual ones; see `RouteOption.errors`.
+    package var errors: [UInt16] = []
     /// The body of an error.
     package let render: @Sendable (_ fault: Fault, _ title: String) -> JSONValue
 
@@ -200,7 +206,6 @@ package final class ServiceApplication: HTTPApplication {
             for event in service.events(route, call, reply) { tell(event, service.name) }
         }
         if let versions = service.versions, let version = call.version {
-            reply.body = reply.body.map { versions.downgraded($0, to: version) }
             reply.headers += versions.headers(version)
         }
         var response = Response(reply)
@@ -274,11 +279,11 @@ package final class ServiceApplication: HTTPApplication {
         guard !json.hasNUL,
             !(parameters.values + target.query.flatMap { [$0.name, $0.value] }).contains(where: { $0.utf8.contains(0) })
         else { throw Fault.invalid("Texts can't have NUL in them.") }
-        let newest = try version.flatMap { try service.versions?.upgraded(json, from: $0) } ?? json
         var call = Call(
-            head: head, parameters: parameters, query: target.query, body: newest, pipe: pipe, caller: caller,
+            head: head, parameters: parameters, query: target.query, body: json, pipe: pipe, caller: caller,
             base: base(head, target, service), version: version)
         call.isByService = isByService
+        call.dialect = service.dialect
         call.address = address?.ipAddress
         call.tell = { [tell, name = service.name] in
             trace?.note($0)

@@ -140,6 +140,15 @@ struct PostgreSQLStatement {
         case "LIKE":
             words.append("ILIKE")
             finishPattern(index + 1)
+        case "json_contains", "json_has":
+            // jsonb cannot hold U+0000.
+            let cast = #", '\u0000', '\ufffd')::jsonb"#
+            let comma = end(index + 2, before: [","])
+            words.append(word == "json_has" ? "jsonb_exists(replace" : "jsonb_contains(replace")
+            additions[comma - 1, default: []].append(cast)
+            guard word == "json_contains" else { break }
+            additions[comma, default: []].append("replace(")
+            additions[end(comma + 1, before: []) - 1, default: []].append(cast)
         case "IN" where next == "(" && second == ")":
             words.append("IN (SELECT NULL WHERE false)")
             return index + 3

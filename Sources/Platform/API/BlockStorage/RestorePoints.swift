@@ -1,13 +1,13 @@
 package import JSON
-import PlatformKit
+package import PlatformKit
 
 /// Where a restore point keeps its data: beside the disks, or at a backup target.
-package enum RestorePointKind: String, StoredValue, CaseIterable {
+package enum RestorePointKind: String, FieldChoice {
     case snapshot, backup
 }
 
 /// What a restore point is doing.
-package enum RestorePointStatus: String, StoredValue {
+package enum RestorePointStatus: String, FieldChoice {
     case creating, available, verifying, restoring, deleting, error
     /// A verification has failed. Some of its disks may still be whole.
     case damaged
@@ -24,54 +24,72 @@ package enum RestorePointStatus: String, StoredValue {
 }
 
 /// All disks of a server at one instant. Block storage keeps them, and users reach them through the compute service.
-package struct RestorePointView: VolumeData, StoredValue {
+package struct RestorePointView: VolumeData {
     /// One of the disks.
-    package struct Part: StoredValue {
-        package let volumeID: String
+    package struct Part: Document {
+        @Field package var volumeID: VolumeID
         /// In GiB.
-        package let size: Int
+        package var size = 0
+
+        package init() {}
     }
 
     package static let name = "restore_point"
+    package static let envelope: Envelope = "restore_point"
 
-    package let id, name, projectID, serverID, serverName: String
-    package let description, failReason, target: String?
-    package let kind: RestorePointKind
-    package let status: RestorePointStatus
+    @Field package var id: RestorePointID
+    @Field package var name: String
+    @Field package var projectID: String
+    @Field package var serverID: ServerID
+    @Field package var serverName: String
+    package var description, failReason, target: String?
+    @Field package var kind: RestorePointKind
+    @Field package var status: RestorePointStatus
     /// Whether it still waits for its disks to be taken.
-    package let isPending: Bool
-    package let percent: Int
+    package var isPending = false
+    package var percent = 0
     /// Microseconds since 1970.
-    package let createdAt: Int64
-    package let verifiedAt: Int64?
+    @Field package var createdAt: Int64
+    package var verifiedAt: Int64?
     /// The last `DiskRestore` that it has accepted.
-    package let restoreID: String?
+    package var restoreID: String?
     /// The compute service's description of the server.
-    package let server: JSONValue
-    package let parts: [Part]
+    package var server = JSONValue.null
+    package var parts: [Part] = []
+
+    package init() {}
 
     package var condition: VolumeCondition { status.condition }
 }
 
 /// A restore point of volumes. Without a backup or a time, it waits for `take` and `complete`.
-package struct NewRestorePoint: NewVolumeResource, StoredValue {
+package struct NewRestorePoint: NewVolumeResource {
     package typealias View = RestorePointView
+    package static let envelope: Envelope = "restore_point"
 
-    package let id, name, serverID, serverName: String
-    package let kind: RestorePointKind
-    package let server: JSONValue
-    package var disks: [DiskPair]
-    package var description, target: String?
+    @Field package var id: RestorePointID
+    @Field(.volumeName) package var name: String
+    @Field(.volumeText) package var description: String?
+    @Field package var serverID: ServerID
+    @Field package var serverName: String
+    @Field package var kind: RestorePointKind
+    @Field package var server: JSONValue
+    @Field package var disks: [DiskPair]
+    package var target: String?
     /// Either of these makes it a temporary snapshot to roll back to, which users do not see.
-    package var backupID: String?
+    package var backupID: RestorePointID?
     package var time: Int64?
     /// The snapshot before a rollback fits as long as the project is not over its quota already.
     package var mayExceedQuota = false
 
+    package init() {}
+
     package init(
-        id: String, kind: RestorePointKind, name: String, serverID: String, serverName: String, server: JSONValue,
+        id: RestorePointID, kind: RestorePointKind, name: String, serverID: ServerID, serverName: String,
+        server: JSONValue,
         disks: [DiskPair]
     ) {
+        self.init()
         self.id = id
         self.kind = kind
         self.name = name
@@ -80,57 +98,101 @@ package struct NewRestorePoint: NewVolumeResource, StoredValue {
         self.server = server
         self.disks = disks
     }
+
+    package var chosenID: RestorePointID? { id }
 }
 
 /// A present volume, and the volume in a restore point that it stands for. A resize or a rebuild makes them differ.
-package struct DiskPair: StoredValue {
-    package let volumeID, sourceID: String
+package struct DiskPair: Document {
+    @Field package var volumeID: VolumeID
+    @Field package var sourceID: VolumeID
 
-    package init(_ volumeID: String, from sourceID: String? = nil) {
+    package init() {}
+
+    package init(_ volumeID: VolumeID, from sourceID: VolumeID? = nil) {
+        self.init()
         self.volumeID = volumeID
         self.sourceID = sourceID ?? volumeID
     }
 }
 
 /// Gives volumes the contents of a snapshot: all of them, or none. Their guest must be off.
-package struct DiskRestore: StoredValue {
-    package let id: String
-    package let disks: [DiskPair]
+package struct DiskRestore: Document {
+    package static let envelope: Envelope = "restore"
+
+    /// That of the operation that asks for it.
+    @Field package var id: String
+    @Field package var disks: [DiskPair]
+
+    package init() {}
 
     package init(id: String, disks: [DiskPair]) {
+        self.init()
         self.id = id
         self.disks = disks
     }
 }
 
 /// One disk of a restore point, as the source of a new volume.
-package struct RestorePointDisk: StoredValue {
-    package let pointID, volumeID: String
+package struct RestorePointDisk: Document {
+    @Field package var pointID: RestorePointID
+    @Field package var volumeID: VolumeID
 
-    package init(pointID: String, volumeID: String) {
+    package init() {}
+
+    package init(pointID: RestorePointID, volumeID: VolumeID) {
+        self.init()
         self.pointID = pointID
         self.volumeID = volumeID
     }
 }
 
 /// How far a volume, or all disks of a server together, can be rewound.
-package struct RewindWindow: StoredValue {
-    package let seconds: Int
-    /// `nil` while a disk has no history.
-    package let earliest: String?
-    /// What the history takes in the store, before replication.
-    package let bytes: Int
+package struct RewindWindow: Document {
+    package static let envelope: Envelope = "rewind_window"
+    /// In seconds.
+    package static let lengths = 60...(30 * 86_400)
 
-    package init(seconds: Int, earliest: String?, bytes: Int) {
-        self.seconds = seconds
-        self.earliest = earliest
-        self.bytes = bytes
+    package var seconds = 0
+    /// `nil` while a disk has no history.
+    @Field(.time(.secondsWithZone)) package var earliest: Moment?
+    /// What the history takes in the store, before replication.
+    package var bytes = 0
+
+    package init() {}
+}
+
+/// Sets the rewind window of a server.
+package struct RewindWindowRequest: Document {
+    package static let envelope: Envelope = "rewind_window"
+
+    @Field package var seconds: Int
+
+    package init() {}
+
+    package func validate(_ coding: Coding) throws {
+        guard seconds != 0, !RewindWindow.lengths.contains(seconds) else { return }
+        throw Fault.invalid("A rewind window is from 60 seconds to 30 days, or 0 for none.")
     }
 }
 
+/// Asks for one page of an import of server backups.
+package struct BackupImportRequest: Document {
+    package static let envelope: Envelope = "import"
+
+    @Field package var target: String
+    /// The project that has made them, in the other cloud.
+    package var sourceProjectID: String?
+    @Field(.uuid) package var marker: String?
+
+    package init() {}
+}
+
 /// What one page of an import of backups has found.
-package struct BackupImport: StoredValue {
-    package var imported: [String] = []
+package struct BackupImport: Document {
+    package static let envelope: Envelope = "import"
+
+    package var imported: [RestorePointID] = []
     /// Why others could not be read.
     package var problems: [String] = []
     /// Continues the import; `nil` at its end.
@@ -152,47 +214,44 @@ package enum RestorePointAction: String, Sendable {
 
 extension VolumeClient {
     /// One page, newest first.
-    package func restorePoints(_ query: [(name: String, value: String)]) throws -> [RestorePointView] {
-        try send("GET", ["restore_points"], query: query).read([RestorePointView].self, "restore_points")
+    package func restorePoints(_ query: RestorePointQuery) throws -> [RestorePointView] {
+        try send("GET", ["restore_points"], query: query.parameters).view()
     }
 
-    package func perform(_ action: RestorePointAction, on point: String) throws {
-        try send("POST", ["restore_points", point, action.rawValue])
+    package func perform(_ action: RestorePointAction, on point: RestorePointID) throws {
+        try send("POST", ["restore_points", point.text, action.rawValue])
     }
 
-    package func begin(_ restore: DiskRestore, from point: String) throws {
-        try send("POST", ["restore_points", point, "restore"], body: ["restore": restore.stored])
+    package func begin(_ restore: DiskRestore, from point: RestorePointID) throws {
+        try send("POST", ["restore_points", point.text, "restore"], body: restore.requestBody())
     }
 
     /// Passes on an administrator's request.
-    package func importBackups(_ body: JSONValue) throws -> BackupImport {
-        try send("POST", ["restore_points", "import"], body: body).read(BackupImport.self, "import")
+    package func importBackups(_ request: BackupImportRequest) throws -> BackupImport {
+        try send("POST", ["restore_points", "import"], body: request.requestBody()).view()
     }
 
     /// Deletes a server's snapshots and its rewind window. Its backups stay.
-    package func forget(server: String) throws { try send("DELETE", ["servers", server]) }
+    package func forget(server: ServerID) throws { try send("DELETE", ["servers", server.text]) }
 
-    package func rewindWindow(of server: String) throws -> RewindWindow {
-        try send("GET", ["servers", server, "rewind_window"]).read(RewindWindow.self, "rewind_window")
+    package func rewindWindow(of server: ServerID) throws -> RewindWindow {
+        try send("GET", ["servers", server.text, "rewind_window"]).view()
     }
 
     /// Passes on a user's request.
-    package func setRewindWindow(of server: String, _ body: JSONValue) throws {
-        try send("PUT", ["servers", server, "rewind_window"], body: body)
+    package func setRewindWindow(of server: ServerID, _ request: RewindWindowRequest) throws {
+        try send("PUT", ["servers", server.text, "rewind_window"], body: request.requestBody())
     }
 
     /// The GiB that a project's quota has left; `nil` without a limit.
     package func freeGibibytes(of project: String) throws -> Int? {
-        struct Quota: Decodable { let limit, inUse: Int }
-        struct QuotaSet: Decodable { let gigabytes: Quota }
-        let quota = try send("GET", ["os-quota-sets", project], query: [("usage", "true")])
-            .read(QuotaSet.self, "quota_set").gigabytes
-        return quota.limit == Quotas.unlimited ? nil : max(0, quota.limit - quota.inUse)
+        let reply = try send("GET", ["os-quota-sets", project], query: VolumeQuotaQuery { $0.usage = true }.parameters)
+        let quota = try reply.view(VolumeQuotaSet<VolumeQuotaUsage>.self).quotas["gigabytes"]
+        return quota.flatMap { $0.limit == Quotas.unlimited ? nil : max(0, $0.limit - $0.inUse) }
     }
 
     /// A project's quotas, by resource.
     package func limits(of project: String) throws -> [String: Int] {
-        let members = try send("GET", ["os-quota-sets", project]).read(JSONValue.self, "quota_set").members ?? []
-        return Dictionary(members.compactMap { member in member.value.integer.map { (member.name, $0) } }) { $1 }
+        try send("GET", ["os-quota-sets", project]).view(VolumeQuotaSet<Int>.self).quotas
     }
 }

@@ -1,4 +1,4 @@
-package import JSON
+import JSON
 package import PlatformKit
 
 /// The block storage API, as other services use it. Calls block.
@@ -26,144 +26,150 @@ package struct VolumeClient: Sendable {
     }
 
     /// Throws a 404 `Fault` if there is none, or the caller may not see it.
-    package func show<View: VolumeResource>(_ type: View.Type, _ id: String) throws -> View {
-        try send("GET", [View.name + "s", id]).read(type, View.name)
+    package func show<View: VolumeResource>(_ type: View.Type, _ id: ResourceID<View.Kind>) throws -> View {
+        try send("GET", [View.name + "s", id.text]).view()
     }
 
     /// `nil` if there is none, or the caller may not see it.
-    package func find<View: VolumeResource>(_ type: View.Type, _ id: String) throws -> View? {
-        guard UUIDText.isOne(id) else { return nil }
+    package func find<View: VolumeResource>(_ type: View.Type, _ id: ResourceID<View.Kind>) throws -> View? {
+        guard UUIDText.isOne(id.text) else { return nil }
         return try unlessMissing { try show(type, id) }
     }
 
     /// The first page of the caller's project's resources.
     package func list<View: VolumeResource>(_ type: View.Type, named name: String? = nil) throws -> [View] {
-        let query = name.map { [(name: "name", value: $0)] } ?? []
-        return try send("GET", [View.name + "s", "detail"], query: query).read([View].self, View.name + "s")
+        let query = VolumeQuery { $0.name = name.map { [$0] } ?? [] }.parameters
+        return try send("GET", [View.name + "s", "detail"], query: query).view()
     }
 
     /// All volumes of the caller's project.
     package func allVolumes() throws -> [VolumeView] {
-        try allPages(marker: \.id) {
-            try send("GET", ["volumes", "detail"], query: $0).read([VolumeView].self, "volumes")
+        try allPages(marker: \.id.text) {
+            try send("GET", ["volumes", "detail"], query: $0).view([VolumeView].self)
         }
     }
 
     /// Starts to back a volume up, incrementally if it has an earlier backup at the target. Returns the backup's id.
-    package func backUp(volume: String, named name: String, to target: String?) throws -> String {
-        struct Created: Decodable { let id: String }
-        func body(isIncremental: Bool) -> JSONValue {
-            let fields: JSONValue = [
-                "volume_id": .string(volume), "name": .string(name), "container": JSONValue(target), "force": true,
-                "incremental": .bool(isIncremental),
-            ]
-            return ["backup": fields]
+    package func backUp(volume: VolumeID, named name: String, to target: String?) throws -> BackupID {
+        var request = NewVolumeBackup(volumeID: volume, name: name, target: target)
+        request.force = true
+        request.incremental = true
+        do { return try backUp(request) } catch let fault as Fault where fault.code == Self.noParentBackup {
+            request.incremental = false
+            return try backUp(request)
         }
-        let reply: Reply
-        do {
-            reply = try send("POST", ["backups"], body: body(isIncremental: true))
-        } catch let fault as Fault where fault.code == Self.noParentBackup {
-            reply = try send("POST", ["backups"], body: body(isIncremental: false))
-        }
-        return try reply.read(Created.self, "backup").id
+    }
+
+    private func backUp(_ request: NewVolumeBackup) throws -> BackupID {
+        try send("POST", ["backups"], body: request.requestBody()).view(VolumeDataSummary<BackupView>.self).id
     }
 
     /// `local` first.
     package func backupTargets() throws -> [BackupTargetView] {
-        try send("GET", ["os-backup-targets"]).read([BackupTargetView].self, "backup_targets")
+        try send("GET", ["os-backup-targets"]).view()
     }
 
     /// Returns the resource with the request's id, after creating it if there is none.
     @discardableResult
     package func ensure<Request: NewVolumeResource>(_ request: Request) throws -> Request.View {
-        try find(Request.View.self, request.id)
-            ?? create(Request.View.self, passing: ValueEncoder.encode(request, omittingNil: true))
+        try request.chosenID.flatMap { try find(Request.View.self, $0) } ?? create(request)
     }
 
     /// Passes on a user's own request.
-    package func create<View: VolumeResource>(_ type: View.Type, passing fields: JSONValue) throws -> View {
-        try send("POST", [View.name + "s"], body: [View.name: fields]).read(type, View.name)
+    package func create<Request: NewVolumeResource>(_ request: Request) throws -> Request.View {
+        try send("POST", [Request.View.name + "s"], body: request.requestBody()).view()
     }
 
     /// Starts to delete a resource, unless it is gone. Deleting an attachment fences whoever has served it.
     ///
     /// - Returns: false if it was gone.
     @discardableResult
-    package func delete<View: VolumeResource>(_ type: View.Type, _ id: String, isForced: Bool = false) throws -> Bool {
-        let query = isForced ? [(name: "force", value: "true")] : []
-        return try unlessMissing { try send("DELETE", [View.name + "s", id], query: query) } != nil
+    package func delete<View: VolumeResource>(_ type: View.Type, _ id: ResourceID<View.Kind>, isForced: Bool = false)
+        throws -> Bool
+    {
+        let query = DeleteVolumeQuery { $0.force = isForced }.parameters
+        return try unlessMissing { try send("DELETE", [View.name + "s", id.text], query: query) } != nil
     }
 
     /// Starts to delete a volume in any status together with its snapshots, unless it is gone.
-    package func purge(volume id: String) throws {
-        _ = try unlessMissing { try send("DELETE", ["volumes", id], query: [("force", "true"), ("cascade", "true")]) }
+    package func purge(volume id: VolumeID) throws {
+        var query = DeleteVolumeQuery()
+        query.force = true
+        query.cascade = true
+        _ = try unlessMissing { try send("DELETE", ["volumes", id.text], query: query.parameters) }
     }
 
     /// Starts to back a snapshot up. The service chooses the id, so a repeated call makes a second backup.
     package func backUp(
-        snapshot: String, of volume: String, named name: String, to target: String?, isIncremental: Bool
+        snapshot: SnapshotID, of volume: VolumeID, named name: String, to target: String?, isIncremental: Bool
     )
         throws
     {
-        let fields: JSONValue = [
-            "volume_id": .string(volume), "snapshot_id": .string(snapshot), "name": .string(name),
-            "container": JSONValue(target), "incremental": .bool(isIncremental),
-        ]
-        try send("POST", ["backups"], body: ["backup": fields])
+        var request = NewVolumeBackup(volumeID: volume, name: name, target: target)
+        request.snapshotID = snapshot
+        request.incremental = isIncremental
+        _ = try backUp(request)
     }
 
     /// Starts to grow a volume to a size in GiB.
-    package func extend(_ volume: String, to size: Int) throws {
-        try send("POST", ["volumes", volume, "action"], body: ["os-extend": ["new_size": .integer(size)]])
+    package func extend(_ volume: VolumeID, to size: Int) throws {
+        try act(on: volume, ExtendVolumeRequest { $0.newSize = size })
     }
 
-    package func reset(_ volume: String, to status: VolumeStatus) throws {
-        try send("POST", ["volumes", volume, "action"], body: ["os-reset_status": ["status": status.stored]])
+    package func reset(_ volume: VolumeID, to status: VolumeStatus) throws {
+        try act(on: volume, ResetVolumeRequest { $0.status = status })
     }
 
     /// Lets a project have any amount of volumes, snapshots and backups.
     package func liftQuotas(of project: String) throws {
-        let limits = unlimited("volumes", "snapshots", "gigabytes", "backups", "backup_gigabytes")
-        try send("PUT", ["os-quota-sets", project], body: ["quota_set": limits])
+        var request = VolumeQuotaRequest()
+        for name in ["volumes", "snapshots", "gigabytes", "backups", "backup_gigabytes"] {
+            request.quotas[name] = Quotas.unlimited
+        }
+        try send("PUT", ["os-quota-sets", project], body: request.requestBody())
     }
 
     /// The caller's volume types, to be passed on to a user.
-    package func types() throws -> [JSONValue] { try send("GET", ["types"]).read([JSONValue].self, "volume_types") }
+    package func types() throws -> [VolumeTypeView] { try send("GET", ["types"]).view() }
 
     /// Says where an attachment is used. A volume is `attaching` until `complete`.
-    package func connect(attachment: String, host: String?, device: String) throws {
-        let connector: JSONValue = ["host": JSONValue(host), "mountpoint": .string(device)]
-        try send("PUT", ["attachments", attachment], body: ["attachment": ["connector": connector]])
+    package func connect(attachment: AttachmentID, host: String?, device: String) throws {
+        var request = ConnectAttachmentRequest()
+        request.connector.host = host
+        request.connector.mountpoint = device
+        try send("PUT", ["attachments", attachment.text], body: request.requestBody())
     }
 
-    package func complete(attachment: String) throws {
-        try send("POST", ["attachments", attachment, "action"], body: ["os-complete": .null])
+    package func complete(attachment: AttachmentID) throws {
+        try send("POST", ["attachments", attachment.text, "action"], body: Ignored().requestBody(in: "os-complete"))
     }
 
     /// Starts to copy a volume into an image that waits for its bytes. Only for services.
-    package func upload(_ volume: String, to image: String, format: String) throws {
-        let request: JSONValue = ["image_id": .string(image), "image_name": "", "disk_format": .string(format)]
-        try send("POST", ["volumes", volume, "action"], body: ["os-volume_upload_image": request])
+    package func upload(_ volume: VolumeID, to image: ImageID, format: String) throws {
+        var request = UploadVolumeRequest()
+        request.imageID = image
+        request.diskFormat = format
+        try act(on: volume, request)
     }
 
     /// The volume must not be open.
-    package func apply(_ exchange: DiskExchange, to volume: String) throws {
-        try send("PUT", ["volumes", volume, "exchange"], body: ["exchange": exchange.stored])
+    package func apply(_ exchange: DiskExchange, to volume: VolumeID) throws {
+        try send("PUT", ["volumes", volume.text, "exchange"], body: exchange.requestBody())
     }
 
     /// Whether a volume type with this name or id exists for the caller.
     package func hasType(_ name: String) throws -> Bool {
-        struct VolumeType: Decodable { let id, name: String }
-        return try send("GET", ["types"]).read([VolumeType].self, "volume_types").contains {
-            $0.id == name || $0.name == name
-        }
+        try types().contains { $0.id.text == name || $0.name == name }
     }
 
-    /// Why the last operation on a volume has failed.
-    package func problem(of volume: String) throws -> String? {
-        struct Message: Decodable { let userMessage: String }
-        let reply = try send("GET", ["messages"], query: [("resource_uuid", volume)])
-        return try reply.read([Message].self, "messages").first?.userMessage
+    /// Why the last operation on a volume, a snapshot or a backup has failed.
+    package func problem<Kind>(of id: ResourceID<Kind>) throws -> String? {
+        let query = VolumeMessageQuery { $0.resourceUUID = [id.text] }
+        return try send("GET", ["messages"], query: query.parameters).view([VolumeMessageView].self).first?.userMessage
+    }
+
+    private func act(on volume: VolumeID, _ action: some Document) throws {
+        try send("POST", ["volumes", volume.text, "action"], body: action.requestBody())
     }
 
     @discardableResult

@@ -1,78 +1,214 @@
 package import PlatformKit
 
 /// The request that creates a resource of the block storage service.
-package protocol NewVolumeResource: Encodable, Sendable {
+package protocol NewVolumeResource: Document {
     associatedtype View: VolumeResource
-    /// The caller chooses it.
-    var id: String { get }
+    /// Only another service may choose the id.
+    var chosenID: ResourceID<View.Kind>? { get }
 }
 
 /// A volume that is blank, or has one of the sources.
 package struct NewVolume: NewVolumeResource {
     package typealias View = VolumeView
+    package static let envelope: Envelope = "volume"
+    package static let unknownMembers: UnknownMembers? = .refusedSince(53)
 
-    private enum CodingKeys: String, ExactKey {
-        case id, name, size, metadata
-        case volumeType = "volume_type"
-        case imageID = "imageRef"
-        case snapshotID = "snapshot_id"
-        case sourceVolumeID = "source_volid"
-        case backupID = "backup_id"
-        case restorePoint = "restore_point"
-    }
-
-    package let id, name: String
+    package var id: VolumeID?
+    @Field([.alias("display_name"), .volumeText]) package var name: String?
+    @Field([.alias("display_description"), .volumeText]) package var description: String?
     /// In GiB.
-    package let size: Int
-    package var volumeType, imageID, snapshotID, sourceVolumeID, backupID: String?
-    package var metadata: [String: String]?
+    @Field(.volumeSize) package var size: Int?
+    /// A name or an id.
+    @Field(.emptyIsNil) package var volumeType: String?
+    @Field(.emptyIsNil) package var availabilityZone: String?
+    @Field(.volumeMetadata) package var metadata: [String: String]?
+    @Field(["imageRef", .emptyIsNil]) package var imageID: ImageID?
+    @Field(.emptyIsNil) package var snapshotID: SnapshotID?
+    @Field(["source_volid", .emptyIsNil]) package var sourceVolumeID: VolumeID?
+    @Field(.emptyIsNil) package var backupID: BackupID?
+    /// Only from the compute service.
     package var restorePoint: RestorePointDisk?
+    /// Not an alias, since it also counts beside an empty `imageRef`.
+    @Field(["image_id", .emptyIsNil]) private var otherImageID: ImageID?
+    @Field(.emptyIsNil) private var groupID: String?
+    @Field(.emptyIsNil) private var consistencygroupID: String?
+    private var multiattach: Bool?
 
-    package init(id: String, name: String, size: Int, volumeType: String? = nil) {
+    package init() {}
+
+    package init(id: VolumeID? = nil, name: String, size: Int, volumeType: String? = nil) {
+        self.init()
         self.id = id
         self.name = name
         self.size = size
         self.volumeType = volumeType
     }
+
+    package var chosenID: VolumeID? { id }
+
+    package mutating func validate(_ coding: Coding) throws {
+        imageID = imageID ?? otherImageID
+        let sources = [snapshotID?.text, sourceVolumeID?.text, imageID?.text, backupID?.text]
+        guard sources.count(where: { $0 != nil }) <= 1 else {
+            throw Fault.invalid("Invalid input received: May specify only one of snapshot, image, volume or backup.")
+        }
+        if let group = groupID ?? consistencygroupID {
+            throw Fault(404, "Group \(group.prefix(255)) could not be found.")
+        }
+        guard multiattach != true else { throw Fault.invalid("Multiattach is not supported.") }
+    }
 }
 
-/// A snapshot of a volume, even if that is attached.
+/// A snapshot of a volume.
 package struct NewSnapshot: NewVolumeResource {
     package typealias View = SnapshotView
+    package static let envelope: Envelope = "snapshot"
 
-    package let id, volumeID, name: String
-    private let force = true
+    package var id: SnapshotID?
+    /// Cinder takes null for a volume that does not exist.
+    @Field([.required, .textOrNumber]) package var volumeID: VolumeID?
+    @Field([.alias("display_name"), .volumeText]) package var name: String?
+    @Field(.volumeText) package var description: String?
+    @Field([.ignoresNull, .volumeMetadata]) package var metadata: [String: String] = [:]
+    package var force: Bool?
 
-    package init(id: String, volumeID: String, name: String) {
+    package init() {}
+
+    /// Even if the volume is attached.
+    package init(id: SnapshotID, volumeID: VolumeID, name: String) {
+        self.init()
         self.id = id
         self.volumeID = volumeID
         self.name = name
+        force = true
+    }
+
+    package var chosenID: SnapshotID? { id }
+}
+
+/// A backup of a volume, or of one of its snapshots.
+package struct NewVolumeBackup: Document {
+    package static let envelope: Envelope = "backup"
+
+    @Field package var volumeID: VolumeID
+    @Field(.emptyIsNil) package var snapshotID: SnapshotID?
+    @Field(.volumeText) package var name: String?
+    @Field(.volumeText) package var description: String?
+    /// The name of a backup target.
+    @Field([.volumeText, .emptyIsNil]) package var container: String?
+    @Field(.emptyIsNil) package var availabilityZone: String?
+    @Field([.ignoresNull, .volumeMetadata]) package var metadata: [String: String] = [:]
+    @Field(.ignoresNull) package var incremental = false
+    @Field(.ignoresNull) package var force = false
+
+    package init() {}
+
+    package init(volumeID: VolumeID, name: String, target: String? = nil) {
+        self.init()
+        self.volumeID = volumeID
+        self.name = name
+        container = target
     }
 }
 
-/// Reserves a volume for a server.
-package struct NewAttachment: NewVolumeResource {
-    package typealias View = AttachmentView
+/// Makes a volume larger.
+package struct ExtendVolumeRequest: Document {
+    package static let envelope: Envelope = "os-extend"
 
-    package let id: String
-    private let volumeUUID, instanceUUID: String
+    @Field(.volumeSize) package var newSize: Int
 
-    package init(id: String, volumeID: String, serverID: String) {
-        self.id = id
-        volumeUUID = volumeID
-        instanceUUID = serverID
+    package init() {}
+}
+
+/// Gives a volume another type.
+package struct RetypeVolumeRequest: Document {
+    /// Whether the volume may be copied to another backend.
+    package enum Policy: String, FieldChoice {
+        case never
+        case onDemand = "on-demand"
     }
+
+    package static let envelope: Envelope = "os-retype"
+
+    /// A name or an id.
+    @Field package var newType: String
+    package var migrationPolicy: Policy?
+
+    package init() {}
+}
+
+/// Sets or clears a volume's read-only flag.
+package struct ReadOnlyVolumeRequest: Document {
+    package static let envelope: Envelope = "os-update_readonly_flag"
+
+    @Field package var readonly: Bool
+
+    package init() {}
+}
+
+/// An administrator's correction of a volume's state.
+package struct ResetVolumeRequest: Document {
+    /// Whether the volume has attachments.
+    package enum AttachStatus: String, FieldChoice {
+        case attached, detached
+    }
+
+    package static let envelope: Envelope = "os-reset_status"
+
+    package var status: VolumeStatus?
+    package var attachStatus: AttachStatus?
+    @Field(.volumeText) package var migrationStatus: String?
+
+    package init() {}
+
+    package func validate(_ coding: Coding) throws {
+        guard status == nil, attachStatus == nil, migrationStatus == nil else { return }
+        throw Fault.invalid("Must specify 'status', 'attach_status' or 'migration_status' for update.")
+    }
+}
+
+/// Copies a volume into an image.
+package struct UploadVolumeRequest: Document {
+    package static let envelope: Envelope = "os-volume_upload_image"
+
+    @Field(.required) package var imageName = ""
+    /// An image that the compute service has created for the volume's bytes.
+    package var imageID: ImageID?
+    @Field([.emptyIsNil, .ignoresNull, .oneOf(["raw", "qcow2", "vmdk", "vdi", "vhd", "vhdx"])])
+    package var diskFormat = "raw"
+    @Field([.emptyIsNil, .ignoresNull, .oneOf(["bare"])]) package var containerFormat = "bare"
+    @Field([.emptyIsNil, .ignoresNull]) package var visibility = "private"
+    @Field(.ignoresNull) package var protected = false
+    @Field(.ignoresNull) package var force = false
+
+    package init() {}
+}
+
+/// A new volume with what another held at a moment in its rewind window.
+package struct RewindVolumeRequest: Document {
+    package static let envelope: Envelope = "rewind"
+
+    /// As the user has written it; see `Moment.instant`.
+    @Field package var time: String
+    @Field(.volumeText) package var name: String?
+    @Field(.volumeText) package var description: String?
+
+    package init() {}
 }
 
 /// Whether a volume is to have the disk that a spare volume was created with, or its own.
-package struct DiskExchange: StoredValue {
+package struct DiskExchange: Document {
+    package static let envelope: Envelope = "exchange"
     /// Another operation is using the volume's disk.
     package static let busy = FaultCode("exchange.busy")
 
-    package let spareID: String
-    package let isExchanged: Bool
+    @Field package var spareID: VolumeID
+    @Field package var isExchanged: Bool
 
-    package init(spareID: String, isExchanged: Bool) {
+    package init() {}
+
+    package init(spareID: VolumeID, isExchanged: Bool) {
+        self.init()
         self.spareID = spareID
         self.isExchanged = isExchanged
     }

@@ -1,7 +1,7 @@
 package import PlatformKit
 
 /// What a volume is doing.
-package enum VolumeStatus: String, StoredValue {
+package enum VolumeStatus: String, FieldChoice {
     case creating, available, reserved, attaching, detaching, maintenance, deleting, extending, retyping
     case uploading, downloading, reverting, error
     case inUse = "in-use"
@@ -14,27 +14,28 @@ package enum VolumeStatus: String, StoredValue {
 }
 
 /// What a snapshot is doing.
-package enum SnapshotStatus: String, StoredValue {
+package enum SnapshotStatus: String, FieldChoice {
     case creating, available, deleting, restoring, error
     case backingUp = "backing-up"
     case errorDeleting = "error_deleting"
 }
 
 /// What a backup is doing.
-package enum BackupStatus: String, StoredValue {
+package enum BackupStatus: String, FieldChoice {
     case creating, available, restoring, deleting, error
     case errorDeleting = "error_deleting"
 }
 
 /// A resource of the block storage service.
-package protocol VolumeResource: Decodable, Sendable {
+package protocol VolumeResource: Document {
+    associatedtype Kind
     /// Its member in requests and responses. The plural is its path.
     static var name: String { get }
+    var id: ResourceID<Kind> { get }
 }
 
 /// A volume, a snapshot or a backup. The signal `.volume` is raised when an operation on it ends.
 package protocol VolumeData: VolumeResource {
-    var id: String { get }
     var condition: VolumeCondition { get }
 }
 
@@ -47,35 +48,79 @@ package enum VolumeCondition: Sendable {
     case taken
 }
 
-/// A volume, as other services see it.
+/// A volume or a backup in a list without details.
+package struct VolumeDataSummary<View: VolumeData>: Document {
+    package static var envelope: Envelope { View.envelope }
+
+    @Field package var id: ResourceID<View.Kind>
+    package var name: String?
+    package var links: [LinkView] = []
+
+    package init() {}
+}
+
+/// A volume.
 package struct VolumeView: VolumeData {
     /// An attachment that is complete.
-    package struct Attachment: Decodable, Sendable {
-        package let attachmentID: String
-        package let serverID, device: String?
-    }
+    package struct Attachment: Document {
+        /// That of the volume, as in Cinder.
+        @Field package var id: VolumeID
+        @Field package var attachmentID: AttachmentID
+        @Field package var volumeID: VolumeID
+        package var serverID: ServerID?
+        package var hostName, device: String?
+        package var attachedAt: Moment?
 
-    private enum CodingKeys: String, CodingKey {
-        case id, name, description, status, size, bootable, metadata, attachments, createdAt, availabilityZone
-        case volumeType, volumeTypeID, snapshotID, volumeImageMetadata
-        case projectID = "os-vol-tenant-attr:tenant_id"
+        package init() {}
     }
 
     package static let name = "volume"
+    package static let envelope: Envelope = "volume"
 
-    package let id: String
-    package let name, description: String?
-    package let status: VolumeStatus
+    @Field package var id: VolumeID
+    package var name, description: String?
+    package var links: [LinkView] = []
+    @Field package var status: VolumeStatus
     /// In GiB.
-    package let size: Int
-    package let bootable: Bool
-    package let metadata: [String: String]
-    package let attachments: [Attachment]
-    package let createdAt, availabilityZone: String
-    package let volumeType, volumeTypeID, snapshotID: String?
-    /// The response to its creation has neither of these.
-    package let projectID: String?
-    package let volumeImageMetadata: [String: String]?
+    @Field package var size: Int
+    @Field("bootable") private var bootableText = "false"
+    package var metadata: [String: String] = [:]
+    package var attachments: [Attachment] = []
+    package var availabilityZone = ""
+    package var userID = ""
+    @Field package var createdAt: Moment
+    package var updatedAt: Moment?
+    package var volumeType: String?
+    @Field(.since(63)) package var volumeTypeID: VolumeTypeID?
+    package var snapshotID: SnapshotID?
+    @Field("source_volid") package var sourceVolumeID: VolumeID?
+    @Field(.adminView) package var migrationStatus: String?
+    @Field([.since(21), .adminView]) package var providerID: String?
+
+    // The responses to a creation and an update lack these.
+    @Field(["os-vol-tenant-attr:tenant_id", .omitsNil]) package var projectID: String?
+    @Field(.omitsNil) package var volumeImageMetadata: [String: String]?
+    @Field(["os-vol-host-attr:host", .adminView, .omitsUnset]) package var host: String?
+    @Field(["os-vol-mig-status-attr:migstat", .adminView, .omitsUnset]) package var migstat: String?
+    @Field(["os-vol-mig-status-attr:name_id", .adminView, .omitsUnset]) package var nameID: Null
+
+    // The same for every volume.
+    package var encrypted = false
+    package var multiattach = false
+    package var replicationStatus = Null()
+    package var consistencygroupID = Null()
+    @Field(.since(13)) package var groupID: Null
+    @Field(.since(48)) package var serviceUUID: Null
+    @Field(.since(48)) package var sharedTargets = false
+    @Field([.since(61), .adminView]) package var clusterName: Null
+    @Field(.since(65)) package var consumesQuota = true
+
+    package init() {}
+
+    package var bootable: Bool {
+        get { bootableText == "true" }
+        set { bootableText = "\(newValue)" }
+    }
 
     package var isReadOnly: Bool { metadata["readonly"] == "True" }
 
@@ -90,15 +135,27 @@ package struct VolumeView: VolumeData {
     }
 }
 
-/// A snapshot, as other services see it.
+/// A snapshot of a volume.
 package struct SnapshotView: VolumeData {
     package static let name = "snapshot"
+    package static let envelope: Envelope = "snapshot"
 
-    package let id, volumeID, createdAt: String
-    package let name, description: String?
-    package let status: SnapshotStatus
+    @Field package var id: SnapshotID
+    package var name, description: String?
+    @Field package var volumeID: VolumeID
+    @Field package var status: SnapshotStatus
     /// In GiB.
-    package let size: Int
+    @Field package var size: Int
+    package var metadata: [String: String] = [:]
+    @Field package var createdAt: Moment
+    package var updatedAt: Moment?
+    @Field(.since(14)) package var groupSnapshotID: Null
+    @Field(.since(41)) package var userID = ""
+    @Field(.since(65)) package var consumesQuota = true
+    @Field(["os-extended-snapshot-attributes:project_id", .omitsNil]) package var projectID: String?
+    @Field(["os-extended-snapshot-attributes:progress", .omitsNil]) package var progress: String?
+
+    package init() {}
 
     package var condition: VolumeCondition {
         switch status {
@@ -110,15 +167,31 @@ package struct SnapshotView: VolumeData {
     }
 }
 
-/// A backup, as other services see it.
+/// A backup of a volume.
 package struct BackupView: VolumeData {
     package static let name = "backup"
+    package static let envelope: Envelope = "backup"
 
-    package let id: String
-    package let status: BackupStatus
+    @Field package var id: BackupID
+    package var name, description, container, failReason: String?
+    package var links: [LinkView] = []
+    @Field package var status: BackupStatus
     /// Of its volume, in GiB.
-    package let size: Int
-    package let failReason: String?
+    @Field package var size: Int
+    @Field package var volumeID: VolumeID
+    package var snapshotID: SnapshotID?
+    package var availabilityZone = ""
+    package var objectCount = 0
+    package var isIncremental = false
+    package var hasDependentBackups = false
+    @Field package var dataTimestamp: Moment
+    @Field package var createdAt: Moment
+    package var updatedAt: Moment?
+    @Field(["os-backup-project-attr:project_id", .since(18)]) package var projectID = ""
+    @Field(.since(43)) package var metadata: [String: String] = [:]
+    @Field(.since(56)) package var userID = ""
+
+    package init() {}
 
     package var condition: VolumeCondition {
         switch status {
@@ -130,26 +203,35 @@ package struct BackupView: VolumeData {
     }
 }
 
-/// An attachment, as other services see it.
-package struct AttachmentView: VolumeResource {
-    package static let name = "attachment"
+/// Why something has failed after its request was accepted.
+package struct VolumeMessageView: Document {
+    package static let envelope: Envelope = "message"
 
-    package let id: String
+    @Field package var id: ResourceID<VolumeMessageView>
+    package var requestID = ""
+    package var eventID = ""
+    package var messageLevel = "ERROR"
+    package var resourceType = ""
+    package var resourceUUID = ""
+    @Field package var userMessage: String
+    @Field package var createdAt: Moment
+    @Field package var guaranteedUntil: Moment
+    package var links: [LinkView] = []
+
+    package init() {}
 }
 
 /// What users learn about a backup target.
-package struct BackupTargetView: StoredValue {
+package struct BackupTargetView: Document {
+    package static let envelope: Envelope = "backup_target"
     /// Stands for this store.
     package static let local = "local"
 
-    package let name: String
-    package let isDefault, isEncrypted: Bool
+    package var name = local
+    package var isDefault = false
+    package var isEncrypted = false
 
-    package init(name: String, isDefault: Bool, isEncrypted: Bool) {
-        self.name = name
-        self.isDefault = isDefault
-        self.isEncrypted = isEncrypted
-    }
+    package init() {}
 
     /// Server backups leave this store only encrypted.
     package static func missingKey(_ name: String) -> Fault {

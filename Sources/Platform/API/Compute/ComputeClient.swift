@@ -14,87 +14,57 @@ package struct ComputeClient: Sendable {
     }
 
     /// `nil` if there is none, or the caller may not see it.
-    package func find(server id: String) throws -> ServerView? {
-        try unlessMissing { try send("GET", ["servers", id]).read(ServerView.self, "server") }
+    package func find(server id: ServerID) throws -> ServerView? {
+        try unlessMissing { try send("GET", ["servers", id.text]).view(ServerView.self) }
     }
 
     /// The servers of the caller's project that have a tag.
     package func servers(tagged tag: String) throws -> [ServerView] {
-        try send("GET", ["servers", "detail"], query: [("tags", tag)]).read([ServerView].self, "servers")
+        try send("GET", ["servers", "detail"], query: ServerQuery { $0.tags = [tag] }.parameters).view()
     }
 
     /// Starts to build a server, in a server group if one is given.
-    package func create(_ server: NewServer, in group: String?) throws {
-        let body: JSONValue = ["server": ValueEncoder.encode(server, omittingNil: true)]
-        let hints = group.map { [JSONMember("os:scheduler_hints", ["group": .string($0)])] } ?? []
-        try send("POST", ["servers"], body: body.with(hints))
+    package func create(_ server: CreateServerRequest, in group: ServerGroupID?) throws {
+        try send("POST", ["servers"], body: CreateServerBody(server, in: group).requestBody())
     }
 
     /// A server's action log, newest first.
-    package func actions(of server: String) throws -> [ServerActionView] {
-        try send("GET", ["servers", server, "os-instance-actions"]).read([ServerActionView].self, "instanceActions")
+    package func actions(of server: ServerID) throws -> [ServerActionView] {
+        try send("GET", ["servers", server.text, "os-instance-actions"]).view()
     }
 
     /// Starts to attach a volume.
-    package func attach(volume: String, to server: String) throws {
-        let body: JSONValue = ["volumeAttachment": ["volumeId": .string(volume)]]
-        try send("POST", ["servers", server, "os-volume_attachments"], body: body)
+    package func attach(volume: VolumeID, to server: ServerID) throws {
+        let request = AttachServerVolumeRequest { $0.volumeID = volume }
+        try send("POST", ["servers", server.text, "os-volume_attachments"], body: request.requestBody())
     }
 
     /// Starts to detach a volume.
-    package func detach(volume: String, from server: String) throws {
-        try send("DELETE", ["servers", server, "os-volume_attachments", volume])
+    package func detach(volume: VolumeID, from server: ServerID) throws {
+        try send("DELETE", ["servers", server.text, "os-volume_attachments", volume.text])
     }
 
-    /// Starts an action, such as `os-stop`.
-    package func act(on server: String, _ action: String, _ arguments: some Encodable = JSONValue.null) throws {
-        try send(
-            "POST", ["servers", server, "action"], body: [action: ValueEncoder.encode(arguments, omittingNil: true)])
+    /// Starts an action.
+    package func act(on server: ServerID, _ action: some ServerActionRequest) throws {
+        try send("POST", ["servers", server.text, "action"], body: action.requestBody())
+    }
+
+    package func act(on server: ServerID, _ action: BareServerAction) throws {
+        try send("POST", ["servers", server.text, "action"], body: action.requestBody())
     }
 
     /// Starts to delete a server, unless it is gone.
-    package func delete(server id: String) throws { _ = try unlessMissing { try send("DELETE", ["servers", id]) } }
+    package func delete(server id: ServerID) throws {
+        _ = try unlessMissing { try send("DELETE", ["servers", id.text]) }
+    }
 
     /// Has a server's guest see that one of its volumes has grown. Only for services.
-    package func report(extended volume: String, of server: String) throws {
-        let event: JSONValue = ["name": "volume-extended", "server_uuid": .string(server), "tag": .string(volume)]
-        try send("POST", ["os-server-external-events"], body: ["events": [event]])
-    }
-
-    /// `nil` if there is none, or the caller may not see it.
-    package func find(flavor id: String) throws -> FlavorView? {
-        guard !id.isEmpty, id != "detail" else { return nil }
-        return try unlessMissing { try send("GET", ["flavors", id]).read(FlavorView.self, "flavor") }
-    }
-
-    /// The first page of the flavors that the caller may see.
-    package func flavors() throws -> [FlavorView] {
-        try send("GET", ["flavors", "detail"]).read([FlavorView].self, "flavors")
-    }
-
-    package func zones() throws -> [ComputeZoneView] {
-        try send("GET", ["os-availability-zone"]).read([ComputeZoneView].self, "availabilityZoneInfo")
-    }
-
-    /// Those of the caller's project.
-    package func serverGroups() throws -> [ServerGroupView] {
-        try send("GET", ["os-server-groups"]).read([ServerGroupView].self, "server_groups")
-    }
-
-    package func createServerGroup(named name: String, policy: String) throws -> ServerGroupView {
-        let body: JSONValue = ["server_group": ["name": .string(name), "policy": .string(policy)]]
-        return try send("POST", ["os-server-groups"], body: body).read(ServerGroupView.self, "server_group")
-    }
-
-    /// Deletes a server group, unless it is gone.
-    package func delete(serverGroup id: String) throws {
-        _ = try unlessMissing { try send("DELETE", ["os-server-groups", id]) }
-    }
-
-    /// Lets a project have any number of servers and server groups.
-    package func liftQuotas(of project: String) throws {
-        let limits = unlimited("instances", "cores", "ram", "server_groups", "server_group_members")
-        try send("PUT", ["os-quota-sets", project], body: ["quota_set": limits])
+    package func report(extended volume: VolumeID, of server: ServerID) throws {
+        var event = ExternalServerEvent()
+        event.name = .volumeExtended
+        event.serverID = server
+        event.tag = volume.text
+        try send("POST", ["os-server-external-events"], body: [event].requestBody())
     }
 
     @discardableResult

@@ -3,26 +3,6 @@ package import PlatformKit
 
 /// The backups of the database API, as schedules use them. Calls block.
 package struct DatabaseClient: Sendable {
-    /// An instance or a backup in a list.
-    package struct Entry: Decodable, Sendable {
-        package let id, name: String
-    }
-
-    /// A backup.
-    package struct Backup: Decodable, Sendable {
-        private let status: String
-        package let fault: String?
-
-        package var condition: VolumeCondition {
-            switch status {
-            case "COMPLETED": .available
-            case "NEW", "SAVING": .busy
-            case "DELETING": .deleting
-            default: .failed
-            }
-        }
-    }
-
     private let service: LocalService
     private let caller: Caller
     private let requestID: String
@@ -34,33 +14,38 @@ package struct DatabaseClient: Sendable {
     }
 
     /// All of the project's.
-    package func instances() throws -> [Entry] {
-        try allPages(marker: \.id) { try send("GET", ["instances"], query: $0).read([Entry].self, "instances") }
+    package func instances() throws -> [DatabaseInstanceView] {
+        try allPages(marker: \.id.text) { try send("GET", ["instances"], query: $0).view([DatabaseInstanceView].self) }
     }
 
     /// The newest ones.
-    package func backups(of instance: String) throws -> [Entry] {
-        try send("GET", ["backups"], query: [("instance_id", instance)]).read([Entry].self, "backups")
+    package func backups(of instance: DatabaseInstanceID) throws -> [DatabaseBackupView] {
+        try send("GET", ["backups"], query: DatabaseBackupQuery { $0.instanceID = instance }.parameters).view()
     }
 
-    package func backUp(_ instance: String, named name: String, to target: String?) throws -> Entry {
-        let fields: JSONValue = [
-            "instance": .string(instance), "name": .string(name), "incremental": true, "target": JSONValue(target),
-        ]
-        return try send("POST", ["backups"], body: ["backup": fields]).read(Entry.self, "backup")
+    package func backUp(_ instance: DatabaseInstanceID, named name: String, to target: String?) throws
+        -> DatabaseBackupView
+    {
+        var request = CreateDatabaseBackupRequest()
+        request.instance = instance
+        request.name = name
+        request.incremental = true
+        request.target = target
+        return try send("POST", ["backups"], body: request.requestBody()).view()
     }
 
     /// The project's quota.
     package func maxBackups() throws -> Int {
-        struct Limits: Decodable { let maxBackups: Int }
-        return try send("GET", ["limits"]).read([Limits].self, "limits").first?.maxBackups ?? Quotas.unlimited
+        try send("GET", ["limits"]).view([DatabaseLimitsView].self).first?.maxBackups ?? Quotas.unlimited
     }
 
-    package func find(backup id: String) throws -> Backup? {
-        try unlessMissing { try send("GET", ["backups", id]).read(Backup.self, "backup") }
+    package func find(backup id: DatabaseBackupID) throws -> DatabaseBackupView? {
+        try unlessMissing { try send("GET", ["backups", id.text]).view(DatabaseBackupView.self) }
     }
 
-    package func delete(backup id: String) throws { _ = try unlessMissing { try send("DELETE", ["backups", id]) } }
+    package func delete(backup id: DatabaseBackupID) throws {
+        _ = try unlessMissing { try send("DELETE", ["backups", id.text]) }
+    }
 
     private func send(
         _ method: String, _ path: [String], query: [(name: String, value: String)] = [], body: JSONValue = .null

@@ -1,20 +1,16 @@
 package import JSON
-import PlatformKit
+package import PlatformKit
 
 /// A notification in the form of oslo.messaging, which `Event.notification` writes.
 package struct EventEnvelope: EventPart {
-    private enum CodingKeys: String, ExactKey {
-        case messageID = "message_id"
-        case eventType = "event_type"
-        case timestamp, payload
-    }
-
-    package let messageID: String
+    @Field package var messageID: String
     /// Such as `volume.create.end`.
-    package let eventType: String
+    @Field package var eventType: String
     /// A date, or seconds since 1970.
-    package let timestamp: JSONValue
-    private let payload: JSONValue
+    @Field package var timestamp: JSONValue
+    @Field var payload: JSONValue
+
+    package init() {}
 
     /// The first word of the type, such as `volume`.
     package var kind: String { String(eventType.prefix { $0 != "." }) }
@@ -30,25 +26,17 @@ package struct EventEnvelope: EventPart {
         let subject = subject
         return subject[kind == "compute" ? "instance_id" : "\(kind)_id"]?.string ?? subject["id"]?.string
     }
+
+    /// The notification in a broker's message, with or without oslo.messaging's wrapper; `nil` if it is malformed.
+    package static func notification(in body: [UInt8]) -> JSONValue? {
+        guard let outer = try? JSONValue(parsing: body) else { return nil }
+        guard let wrapper = MessageWrapper(event: outer) else { return outer }
+        return wrapper.version.wrappedValue == "2.0" ? try? JSONValue(parsing: Array(wrapper.message.utf8)) : nil
+    }
 }
 
-/// What the subjects of all services' events have in common.
-package struct EventSubject: EventPart {
-    private enum CodingKeys: String, ExactKey {
-        case tenantID = "tenant_id"
-        case projectID = "project_id"
-        case userID = "user_id"
-        case owner, state, status
-    }
-
-    @Lenient private var tenantID: String?
-    @Lenient private var projectID: String?
-    @Lenient private var owner: String?
-    @Lenient package var userID: String?
-    /// Compute and databases say `state`, and the others `status`.
-    @Lenient package var state: String?
-    @Lenient package var status: String?
-
-    /// The project that owns the resource.
-    package var project: String? { tenantID ?? projectID ?? owner }
+/// What oslo.messaging wraps the text of a notification in.
+private struct MessageWrapper: EventPart {
+    @Field("oslo.message") var message: String
+    @Field("oslo.version") var version = Lenient<String>()
 }

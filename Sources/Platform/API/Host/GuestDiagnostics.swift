@@ -2,34 +2,40 @@ package import Hypervisor
 import PlatformKit
 
 /// A guest's counters, as the compute API shows them.
-package struct GuestDiagnostics: StoredValue {
+package struct GuestDiagnostics: Document {
     /// In MiB.
-    package struct Memory: StoredValue {
-        package let maximum, used: Int
+    package struct Memory: Document {
+        package var maximum = 0
+        var used = 0
+
+        package init() {}
     }
 
     /// Of all vCPUs together, in nanoseconds.
-    package struct CPU: StoredValue {
+    package struct CPU: Document {
         var id, utilisation: Int?
-        package let time: Int
+        package var time = 0
+
+        package init() {}
     }
 
-    private struct Disk: StoredValue {
-        let readBytes, readRequests, errorsCount, writeBytes, writeRequests: Int
+    private struct Disk: Document {
+        var readBytes, readRequests, errorsCount, writeBytes, writeRequests: Int?
     }
 
-    private struct Interface: StoredValue {
-        let macAddress: String
-        let rxOctets, rxPackets, rxErrors, rxDrop, txOctets, txPackets, txErrors, txDrop: Int
-        var rxRate, txRate: Int?
+    private struct Interface: Document {
+        var macAddress = ""
+        var rxOctets, rxPackets, rxErrors, rxDrop, txOctets, txPackets, txErrors, txDrop, rxRate, txRate: Int?
     }
 
-    private let hypervisor: String
-    private let uptime, numCpus, numDisks, numNics: Int
-    package let memoryDetails: Memory
-    package let cpuDetails: [CPU]
-    private let diskDetails: [Disk]
-    private let nicDetails: [Interface]
+    private var hypervisor = ""
+    private var uptime, numCpus, numDisks, numNics: Int?
+    package var memoryDetails = Memory()
+    package var cpuDetails: [CPU] = []
+    private var diskDetails: [Disk] = []
+    private var nicDetails: [Interface] = []
+
+    package init() {}
 
     package init(_ counters: GuestStatistics, hypervisor: String) {
         self.hypervisor = hypervisor
@@ -37,8 +43,9 @@ package struct GuestDiagnostics: StoredValue {
         numCpus = counters.vcpus
         numDisks = counters.disks.count
         numNics = counters.interfaces.count
-        memoryDetails = Memory(maximum: counters.memoryMiB, used: counters.usedMemoryMiB)
-        cpuDetails = [CPU(time: counters.cpuNanoseconds)]
+        memoryDetails.maximum = counters.memoryMiB
+        memoryDetails.used = counters.usedMemoryMiB
+        cpuDetails = [CPU { $0.time = counters.cpuNanoseconds }]
         diskDetails = counters.disks.map {
             Disk(
                 readBytes: $0.readBytes, readRequests: $0.readRequests, errorsCount: $0.errors,

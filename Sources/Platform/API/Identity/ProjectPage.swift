@@ -1,20 +1,24 @@
+package import PlatformKit
+
 /// The response to `GET /v3/projects`.
-package struct ProjectPage: Decodable, Sendable {
-    /// One project.
-    package struct Entry: Decodable, Sendable {
-        package let id: String
+package struct ProjectPage: Document {
+    /// One project, which is also the response to `GET /v3/projects/{id}`.
+    package struct Entry: Document {
+        package static let envelope: Envelope = "project"
+        @Field package var id: String
+
+        package init() {}
     }
 
     /// The URLs of other pages.
-    package struct Links: Decodable, Sendable {
-        package let next: String?
+    package struct Links: Document {
+        package var next: String?
+
+        package init() {}
     }
 
-    package let projects: [Entry]
-    package let links: Links?
-}
+    @Field package var projects: [Entry]
+    package var links: Links?
 
-/// The response to `GET /v3/projects/{id}`.
-package struct ProjectResponse: Decodable, Sendable {
-    package let project: ProjectPage.Entry
+    package init() {}
 }

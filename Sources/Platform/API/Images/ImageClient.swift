@@ -25,13 +25,14 @@ package struct ImageClient: Sendable {
                 case minRAM = "min_ram"
             }
 
-            let id, createdAt, updatedAt: String
+            let id: ImageID
+            let createdAt, updatedAt: String
             let status: Status
             let name, diskFormat, containerFormat, osHashValue, checksum: String?
             let size, virtualSize, minDisk, minRAM: Int?
         }
 
-        package let id: String
+        package let id: ImageID
         package let name: String?
         package let status: Status
         package let createdAt, updatedAt: String
@@ -55,12 +56,12 @@ package struct ImageClient: Sendable {
         package var isEmpty: Bool { size == 0 }
 
         /// For the image of a volume-backed server, which has no bytes: the volume snapshot with its root disk.
-        package var bootSnapshotID: String? {
+        package var bootSnapshotID: SnapshotID? {
             guard isEmpty, let text = fields["block_device_mapping"],
                 let mappings = try? JSONValue(parsing: Array(text.utf8)).array
             else { return nil }
             let root = mappings.first { $0["source_type"]?.string == "snapshot" && $0["boot_index"]?.integer == 0 }
-            return root?["snapshot_id"]?.string
+            return root?["snapshot_id"]?.string.map { SnapshotID($0) }
         }
 
         /// The disks of an OVA, of which the first has a file. Empty for any other image.
@@ -138,10 +139,10 @@ package struct ImageClient: Sendable {
     }
 
     /// Throws a 404 `Fault` if there is no such image, or the caller may not see it.
-    package func show(_ id: String) throws -> Image { try send("GET", [id]).read() }
+    package func show(_ id: ImageID) throws -> Image { try send("GET", [id.text]).read() }
 
     /// `nil` if there is no such image, or the caller may not see it.
-    package func find(_ id: String) throws -> Image? { try unlessMissing { try show(id) } }
+    package func find(_ id: ImageID) throws -> Image? { try unlessMissing { try show(id) } }
 
     /// The images with these values of fields or properties, newest first.
     package func list(_ filters: [(name: String, value: String)], limit: Int = 1000) throws -> [Image] {
@@ -149,13 +150,13 @@ package struct ImageClient: Sendable {
     }
 
     /// Sets some of an image's properties, and removes others.
-    package func change(_ id: String, setting properties: [String: String], removing names: [String]) throws {
+    package func change(_ id: ImageID, setting properties: [String: String], removing names: [String]) throws {
         func path(_ name: String) -> JSONValue {
             .string("/" + name.replacing("~", with: "~0").replacing("/", with: "~1"))
         }
         let additions: [JSONValue] = properties.map { ["op": "add", "path": path($0.key), "value": .string($0.value)] }
         let removals: [JSONValue] = names.map { ["op": "remove", "path": path($0)] }
-        _ = try send("PATCH", [id], body: .array(additions + removals))
+        _ = try send("PATCH", [id.text], body: .array(additions + removals))
     }
 
     /// Creates an image that waits for its bytes.
@@ -173,22 +174,22 @@ package struct ImageClient: Sendable {
     }
 
     /// Lets a project use an image whose visibility is `shared`.
-    package func share(_ id: String, with project: String) throws {
-        _ = try send("POST", [id, "members"], body: ["member": .string(project)])
+    package func share(_ id: ImageID, with project: String) throws {
+        _ = try send("POST", [id.text, "members"], body: ["member": .string(project)])
     }
 
     /// Hands the bytes of an image, or of one file in an OVA, to `receive`, in order.
     package func download(
-        _ id: String, only file: OVADisk.File? = nil, _ receive: @escaping (ByteBuffer) throws -> Void
+        _ id: ImageID, only file: OVADisk.File? = nil, _ receive: @escaping (ByteBuffer) throws -> Void
     ) throws {
         try download(id, range: file.map { $0.offset..<$0.offset + $0.length }, receive)
     }
 
     /// The same for a range, or with `nil` all.
-    package func download(_ id: String, range: Range<Int>?, _ receive: @escaping (ByteBuffer) throws -> Void) throws {
+    package func download(_ id: ImageID, range: Range<Int>?, _ receive: @escaping (ByteBuffer) throws -> Void) throws {
         let query = range.map { [(name: "range", value: "bytes=\($0.lowerBound)-\($0.upperBound - 1)")] } ?? []
         let reply = try service.send(
-            "GET", ["v2", "images", id, "file"], query: query, as: caller, requestID: requestID)
+            "GET", ["v2", "images", id.text, "file"], query: query, as: caller, requestID: requestID)
         guard let stream = reply.stream else {
             throw Fault.conflict("Image \(id) has no data.")
         }
@@ -196,26 +197,26 @@ package struct ImageClient: Sendable {
     }
 
     /// Stores the bytes that `next` returns until it returns `nil`.
-    package func upload(_ id: String, _ next: @escaping () throws -> ByteBuffer?) throws {
-        _ = try service.send("PUT", ["v2", "images", id, "file"], upload: next, as: caller, requestID: requestID)
+    package func upload(_ id: ImageID, _ next: @escaping () throws -> ByteBuffer?) throws {
+        _ = try service.send("PUT", ["v2", "images", id.text, "file"], upload: next, as: caller, requestID: requestID)
     }
 
     /// Gives an image the present contents of a virtual disk, without copying them.
-    package func pin(_ id: String, toDisk disk: String, policy: Int) throws {
-        _ = try send("PUT", [id, "disk"], body: ["disk": ["id": .string(disk), "policy": .integer(policy)]])
+    package func pin(_ id: ImageID, toDisk disk: String, policy: Int) throws {
+        _ = try send("PUT", [id.text, "disk"], body: ["disk": ["id": .string(disk), "policy": .integer(policy)]])
     }
 
     /// Deletes an image, unless it is gone or protected.
     /// Whoever waits for the image finds `problem` in the 404 that they get from then on.
-    package func delete(_ id: String, because problem: String? = nil) throws {
+    package func delete(_ id: ImageID, because problem: String? = nil) throws {
         let query = problem.map { [(name: "problem", value: HostDetail.removed(from: $0))] } ?? []
-        do { _ = try send("DELETE", [id], query: query) } catch let fault as Fault
+        do { _ = try send("DELETE", [id.text], query: query) } catch let fault as Fault
             where [403, 404].contains(fault.status)
         {}
     }
 
     /// Deletes an image, or throws why not.
-    package func remove(_ id: String) throws { _ = try send("DELETE", [id]) }
+    package func remove(_ id: ImageID) throws { _ = try send("DELETE", [id.text]) }
 
     private func send(
         _ method: String, _ path: [String], query: [(name: String, value: String)] = [], body: JSONValue = .null

@@ -1,30 +1,27 @@
-/// The statuses in which an image has its data in the store.
-private let storedStatuses: Set<String?> = ["active", "deactivated"]
-
-/// The subject of `image.*`.
-package struct ImageEvent: EventPart {
-    @Lenient package var status: String?
-    /// In bytes.
-    @Lenient package var size: Int?
-
-    /// What the image occupies in the store.
-    package var storedBytes: Int { storedStatuses.contains(status) ? size ?? 0 : 0 }
-}
+package import PlatformKit
 
 /// What an image in a response occupies, and for whom.
-package struct ImageUsage: Decodable, Sendable {
-    package let id: String
-    package let owner: String?
-    private let status: String
-    private let size: Int?
+package struct ImageUsage: Document {
+    @Field package var id: ImageID
+    package var owner: String?
+    @Field var status: String
+    var size: Int?
+
+    package init() {}
 
     /// What the image occupies in the store.
-    package var storedBytes: Int { storedStatuses.contains(status) ? size ?? 0 : 0 }
+    package var storedBytes: Int { Self.storedBytes(status: status, size: size) }
+
+    static func storedBytes(status: String?, size: Int?) -> Int {
+        status == "active" || status == "deactivated" ? size ?? 0 : 0
+    }
 }
 
 /// The response to `GET /v2/images`.
-package struct ImageUsagePage: Decodable, Sendable {
-    package let images: [ImageUsage]
+package struct ImageUsagePage: Document {
+    @Field package var images: [ImageUsage]
     /// The path of the next page, if there is one.
-    package let next: String?
+    package var next: String?
+
+    package init() {}
 }

@@ -1,12 +1,8 @@
-package import JSON
+import JSON
 package import PlatformKit
 
 /// The networking API, as other services use it. Calls block.
 package struct NetworkClient: Sendable {
-    private struct Binding: Decodable {
-        let host, status, vifType: String
-    }
-
     /// Values of one filter in one request.
     private static let batchSize = 100
 
@@ -24,92 +20,92 @@ package struct NetworkClient: Sendable {
     package var isAvailable: Bool { service != nil }
 
     /// `nil` if there is none, or the caller may not see it.
-    package func find<View: NetworkResource>(_ type: View.Type, _ id: String) throws -> View? {
-        guard UUIDText.isOne(id) else { return nil }
-        return try unlessMissing { try send("GET", [View.collection, id]).read(type, View.name) }
+    package func find<View: NetworkResource>(_ type: View.Type, _ id: ResourceID<View.IDKind>) throws -> View? {
+        guard UUIDText.isOne(id.text) else { return nil }
+        return try unlessMissing { try send("GET", [View.path, id.text]).view(type) }
     }
 
-    /// The resources that pass all filters.
-    package func list<View: NetworkResource>(_ type: View.Type, _ filters: [(name: String, value: String)] = []) throws
-        -> [View]
+    /// The resources that have the values that `filter` assigns, as in `{ $0.shared = true }`.
+    package func list<View: NetworkResource>(_ type: View.Type, matching filter: (inout View) throws -> Void = { _ in })
+        throws -> [View]
     {
-        guard isAvailable else { return [] }
-        return try send("GET", [View.collection], query: filters).read([View].self, View.name + "s")
+        try list(type, query: View(filter).filters)
     }
 
     /// The resources whose `field` has one of the values.
-    package func list<View: NetworkResource>(_ type: View.Type, where field: String, in values: some Sequence<String>)
-        throws -> [View]
-    {
-        let values = Set(values).sorted()
-        return try stride(from: 0, to: values.count, by: Self.batchSize).flatMap { start in
-            try list(type, values[start...].prefix(Self.batchSize).map { (name: field, value: $0) })
+    package func list<View: NetworkResource, Value: FieldValue>(
+        _ type: View.Type, where field: WritableKeyPath<View, Value>, in values: [Value]
+    ) throws -> [View] {
+        let names = View { $0[keyPath: field] = .blank }.filters.map(\.name)
+        let coding = Coding(.stored)
+        let texts = Set(values.map { $0.json(coding).filterText }).sorted()
+        return try stride(from: 0, to: texts.count, by: Self.batchSize).flatMap { start in
+            let batch = texts[start...].prefix(Self.batchSize)
+            return try list(type, query: names.flatMap { name in batch.map { (name: name, value: $0) } })
         }
     }
 
-    package func create<Fields: NetworkFields>(_ fields: Fields) throws -> Fields.View {
-        try create(Fields.View.self, passing: ValueEncoder.encode(fields, omittingNil: true))
-    }
-
-    @discardableResult
-    package func update<Fields: NetworkFields>(_ id: String, _ fields: Fields) throws -> Fields.View {
-        try update(Fields.View.self, id, passing: ValueEncoder.encode(fields, omittingNil: true))
-    }
-
-    /// Passes on a user's own request.
-    package func create<View: NetworkResource>(_ type: View.Type, passing fields: JSONValue) throws -> View {
-        try send("POST", [View.collection], body: [View.name: fields]).read(type, View.name)
-    }
-
-    /// Passes on a user's own request.
-    package func update<View: NetworkResource>(_ type: View.Type, _ id: String, passing fields: JSONValue) throws
-        -> View
+    private func list<View: NetworkResource>(_ type: View.Type, query: [(name: String, value: String)]) throws -> [View]
     {
-        try send("PUT", [View.collection, id], body: [View.name: fields]).read(type, View.name)
+        guard isAvailable else { return [] }
+        return try send("GET", [View.path], query: query).view([View].self)
+    }
+
+    /// Sends the fields that have been assigned and are not `nil`.
+    package func create<View: NetworkResource>(_ fields: View) throws -> View {
+        try send("POST", [View.path], body: fields.requestBody()).view()
+    }
+
+    /// Sends the fields that have been assigned, and `nil` as null.
+    @discardableResult
+    package func update<View: NetworkResource>(_ id: ResourceID<View.IDKind>, _ fields: View) throws -> View {
+        try send("PUT", [View.path, id.text], body: Update(fields).requestBody()).view()
     }
 
     /// Deletes a resource, unless it is gone.
-    package func delete<View: NetworkResource>(_ type: View.Type, _ id: String) throws {
-        _ = try unlessMissing { try send("DELETE", [View.collection, id]) }
+    package func delete<View: NetworkResource>(_ type: View.Type, _ id: ResourceID<View.IDKind>) throws {
+        _ = try unlessMissing { try send("DELETE", [View.path, id.text]) }
     }
 
     /// The id of the project's automatically allocated network; `nil` if the cloud cannot make one.
-    package func autoAllocatedNetwork(of project: String) throws -> String? {
-        struct Topology: Decodable { let id: String }
-        return try unlessMissing { try send("GET", ["auto-allocated-topology", project]) }?
-            .read(Topology.self, "auto_allocated_topology").id
+    package func autoAllocatedNetwork(of project: String) throws -> NetworkID? {
+        try unlessMissing { try send("GET", ["auto-allocated-topology", project]) }?
+            .view(AutomaticTopologyView.self).id
     }
 
     /// Lets a project have any number of ports, floating IPs, security groups and rules.
     package func liftQuotas(of project: String) throws {
-        let limits = unlimited("port", "floatingip", "security_group", "security_group_rule")
-        try send("PUT", ["quotas", project], body: ["quota": limits])
+        var request = NetworkQuotaRequest()
+        for name in [PortView.name, FloatingIPView.name, SecurityGroupView.name, SecurityGroupRuleView.name] {
+            request.limits[name] = Quotas.unlimited
+        }
+        try send("PUT", ["quotas", project], body: request.requestBody())
     }
 
     // MARK: Bindings for live migration. All are safe to repeat.
 
-    package func addBinding(of port: String, to host: String) throws {
+    package func addBinding(of port: PortID, to host: String) throws {
         guard try binding(of: port, on: host) == nil else { return }
-        try send("POST", ["ports", port, "bindings"], body: ["binding": ["host": .string(host)]])
+        try send("POST", ["ports", port.text, "bindings"], body: PortBindingView { $0.host = host }.requestBody())
     }
 
-    package func activateBinding(of port: String, on host: String) throws {
-        guard try binding(of: port, on: host)?.status == "INACTIVE" else { return }
-        try send("PUT", ["ports", port, "bindings", host, "activate"])
+    package func activateBinding(of port: PortID, on host: String) throws {
+        guard try binding(of: port, on: host)?.status == .inactive else { return }
+        try send("PUT", ["ports", port.text, "bindings", host, "activate"])
     }
 
-    package func deleteInactiveBinding(of port: String, on host: String) throws {
-        guard try binding(of: port, on: host)?.status == "INACTIVE" else { return }
-        try send("DELETE", ["ports", port, "bindings", host])
+    package func deleteInactiveBinding(of port: PortID, on host: String) throws {
+        guard try binding(of: port, on: host)?.status == .inactive else { return }
+        try send("DELETE", ["ports", port.text, "bindings", host])
     }
 
     /// Whether the host cannot carry the port's network, or has no network agent while others have.
-    package func hasFailedBinding(of port: String, on host: String) throws -> Bool {
-        try binding(of: port, on: host)?.vifType == "binding_failed"
+    package func hasFailedBinding(of port: PortID, on host: String) throws -> Bool {
+        try binding(of: port, on: host)?.vifType == .failed
     }
 
-    private func binding(of port: String, on host: String) throws -> Binding? {
-        try unlessMissing { try send("GET", ["ports", port, "bindings"]) }?.read([Binding].self, "bindings")
+    private func binding(of port: PortID, on host: String) throws -> PortBindingView? {
+        try unlessMissing { try send("GET", ["ports", port.text, "bindings"]) }?.view([PortBindingView].self)
             .first { $0.host == host }
     }
 
@@ -123,5 +119,15 @@ package struct NetworkClient: Sendable {
 }
 
 extension NetworkResource {
-    fileprivate static var collection: String { name.replacing("_", with: "-") + "s" }
+    fileprivate static var path: String { collection.replacing("_", with: "-") }
+
+    /// The assigned fields as the parameters of a list.
+    fileprivate var filters: [(name: String, value: String)] {
+        fieldValues.filter(\.isGiven).map { (name: $0.field.name, value: $0.value.filterText) }
+    }
+}
+
+extension JSONValue {
+    /// An empty filter finds null.
+    fileprivate var filterText: String { self == .null ? "" : string ?? text }
 }

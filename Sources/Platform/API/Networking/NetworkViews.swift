@@ -1,143 +1,116 @@
-package import JSON
+package import Addressing
+import JSON
 package import PlatformKit
 
-/// A resource of the networking service.
-package protocol NetworkResource: Decodable, Sendable {
-    /// Its member in requests and responses. The plural, with hyphens, is its path.
-    static var name: String { get }
-    var id: String { get }
-}
-
-/// Refusals of the networking service.
-package enum NetworkFault {
-    package static let overQuota = FaultCode("networking.OverQuota")
-    package static let ruleExists = FaultCode("networking.SecurityGroupRuleExists")
-
-    /// The code of an error that has this type in Neutron.
-    package static func code(of type: String) -> FaultCode { FaultCode("networking.\(type)") }
-}
-
-/// A network, as other services see it.
+/// A layer-2 network.
 package struct NetworkView: NetworkResource {
-    private enum CodingKeys: String, CodingKey {
-        case id, name, projectID, mtu, subnets, shared, adminStateUp, portSecurityEnabled
-        case hasExternalDHCP = "external_dhcp"
-        case isExternal = "router:external"
+    /// How its frames travel between hosts. Go clients send an empty string or zero for what they leave out.
+    package struct Segment: Document, Equatable {
+        @Field(["provider:network_type", .emptyIsNil]) package var type: SegmentType?
+        @Field(["provider:physical_network", .emptyIsNil, .maxLength(64), .word(or: "-_")]) package var physicalNetwork:
+            String?
+        @Field(["provider:segmentation_id", .reads(0, as: .null), .range(1...0xFFFF_FFFF)]) package var id: Int?
+
+        package init() {}
     }
+
+    /// A kind of tunnel or physical network.
+    package enum SegmentType: String, NeutronChoice { case geneve, vlan, flat, gre }
 
     package static let name = "network"
+    package static let mtuRange = 68...9216
 
-    package let id, name, projectID: String
-    package let mtu: Int
-    package let subnets: [String]
-    package let shared, isExternal, adminStateUp, portSecurityEnabled: Bool
-    /// Whether its guests get their addresses from outside the cloud. `nil` from a release up to 0.11.
-    package let hasExternalDHCP: Bool?
+    @Field(.assignedID) package var id: NetworkID
+    @Field(.inline) package var common: StandardAttributes
+    @Field(.text) package var name = ""
+    @Field package var adminStateUp = true
+    @Field(.readOnly) package var status = NetworkStatus.active
+    @Field(.admin) package var shared = false
+    @Field(.canonicalID) package var qosPolicyID: QoSPolicyID?
+    @Field(["router:external", .admin]) package var isExternal = false
+    @Field(.admin) package var isDefault = false
+    /// Null asks for the largest that the hosts can carry.
+    @Field(["mtu", .transient, .reads(0, as: .null), .range(NetworkView.mtuRange)]) package var requestedMTU: Int?
+    @Field(.readOnly) package var mtu: Int
+    @Field package var portSecurityEnabled = true
+    /// Whether its guests get their addresses from outside the cloud.
+    @Field(["external_dhcp", .admin, .fixed]) package var hasExternalDHCP = false
+    @Field([.inline, .admin, .adminView]) package var segment: Segment
+    @Field([.entries(upTo: 16), .admin, .transient]) package var segments: [Segment] = []
+    @Field(.plainName) package var dnsDomain = ""
+    @Field([.entries(upTo: 1), .fixed]) package var availabilityZoneHints: [NetworkZone] = []
+    @Field(.hidden) package var greTag: Int?
+    @Field(.hidden) package var isAutomatic = false
+    @Field(.computed) package var subnets: [SubnetID] = []
+    @Field(.computed) package var availabilityZones: [NetworkZone] = []
+    @Field(["ipv4_address_scope", .computed]) package var ipv4AddressScope: AddressScopeID?
+    @Field(["ipv6_address_scope", .computed]) package var ipv6AddressScope: AddressScopeID?
+
+    package init() {}
 }
 
-/// A subnet, as other services see it.
+/// An address range of a network, with its DHCP settings.
 package struct SubnetView: NetworkResource {
-    /// A route that guests are given.
-    package struct HostRoute: Decodable, Sendable {
-        package let destination, nexthop: String
+    /// A route that guests are given, or that a router has.
+    package struct HostRoute: Document, Hashable {
+        @Field package var destination: IPPrefix
+        @Field package var nexthop: IPAddress
+
+        package init() {}
     }
 
-    private enum CodingKeys: String, CodingKey {
-        case id, networkID, cidr, gatewayIP, enableDHCP, dnsNameservers, hostRoutes
-        case ipv6AddressMode = "ipv6_address_mode"
+    /// Addresses that ports get without naming them.
+    package struct AllocationPool: Document, Equatable {
+        @Field package var start: IPAddress
+        @Field package var end: IPAddress
+
+        package init() {}
+
+        package init(start: IPAddress, end: IPAddress) {
+            self.init()
+            self.start = start
+            self.end = end
+        }
+    }
+
+    /// How ports get their IPv6 addresses.
+    package enum IPv6Mode: String, NeutronChoice {
+        case slaac
+        case stateful = "dhcpv6-stateful"
+        case stateless = "dhcpv6-stateless"
     }
 
     package static let name = "subnet"
 
-    package let id, networkID, cidr: String
-    package let gatewayIP, ipv6AddressMode: String?
-    package let enableDHCP: Bool
-    package let dnsNameservers: [String]
-    package let hostRoutes: [HostRoute]
+    @Field(.assignedID) package var id: SubnetID
+    @Field(.inline) package var common: StandardAttributes
+    @Field(.text) package var name = ""
+    @Field([.canonicalID, .fixed]) package var networkID: NetworkID
+    @Field([.range(4...6), .fixed]) package var ipVersion: Int
+    @Field([.derived, .ignoresNull, .fixed]) package var cidr: IPPrefix
+    @Field package var gatewayIP: IPAddress?
+    @Field(.entries(upTo: 100)) package var allocationPools: [AllocationPool] = []
+    @Field package var enableDHCP = true
+    @Field(.entries(upTo: 5)) package var dnsNameservers: [IPAddress] = []
+    @Field(.routeList) package var hostRoutes: [HostRoute] = []
+    @Field(["ipv6_ra_mode", .fixed]) package var ipv6RAMode: IPv6Mode?
+    @Field(["ipv6_address_mode", .fixed]) package var ipv6AddressMode: IPv6Mode?
+    @Field([.canonicalID, .fixed]) package var subnetpoolID: SubnetPoolID?
+    @Field([.notNull, .range(0...128), .fixed, .transient]) package var prefixlen: Int?
+    @Field([.fixed, .transient]) package var useDefaultSubnetpool = false
+    @Field([.entries(upTo: 20), .each(.text)]) package var serviceTypes: [String] = []
+    @Field(["router:external", .computed]) package var isExternal = false
+
+    package init() {}
 }
 
-/// A port, as other services see it.
-package struct PortView: NetworkResource {
-    package enum Status: String, StoredValue {
-        case active = "ACTIVE"
-        case down = "DOWN"
-        case build = "BUILD"
-        case error = "ERROR"
-    }
+/// The network that a project gets on request.
+package struct AutomaticTopologyView: Document {
+    package static let envelope: Envelope = "auto_allocated_topology"
 
-    /// One of its addresses.
-    package struct FixedIP: StoredValue, Equatable {
-        package let subnetID, ipAddress: String
-    }
+    @Field package var id: NetworkID
+    package var projectID = ""
+    package var tenantID = ""
 
-    /// The trunk whose parent the port is.
-    package struct Trunk: Decodable, Sendable {
-        package let trunkID: String
-    }
-
-    private enum CodingKeys: String, CodingKey {
-        case id, name, projectID, networkID, macAddress, deviceID, deviceOwner, dnsName, status, adminStateUp
-        case description, portSecurityEnabled, securityGroups, trunkDetails, observedAddress
-        case fixedIPs = "fixed_ips"
-        case host = "binding:host_id"
-        case profile = "binding:profile"
-    }
-
-    package static let name = "port"
-
-    package let id, name, description, projectID, networkID, macAddress, deviceID, deviceOwner, dnsName: String
-    package let status: Status
-    package let adminStateUp, portSecurityEnabled: Bool
-    package let fixedIPs: [FixedIP]
-    package let securityGroups: [String]
-    /// Only administrators and services see it. Empty while the port is unbound.
-    package let host: String?
-    package let profile: JSONValue?
-    package let trunkDetails: Trunk?
-    /// On a network with external DHCP: what the guest was last seen with. The guest can choose it.
-    package let observedAddress: String?
-
-    package var addresses: [String] { fixedIPs.map(\.ipAddress) }
-}
-
-/// A floating IP, as other services see it.
-package struct FloatingIPView: NetworkResource {
-    private enum CodingKeys: String, CodingKey {
-        case id, floatingNetworkID, portID, portForwardings
-        case address = "floating_ip_address"
-        case fixedAddress = "fixed_ip_address"
-    }
-
-    package static let name = "floatingip"
-
-    package let id, address, floatingNetworkID: String
-    package let portID, fixedAddress: String?
-    package let portForwardings: [PortForwardingView]
-}
-
-/// A security group, as other services see it.
-package struct SecurityGroupView: NetworkResource {
-    package static let name = "security_group"
-
-    package let id, name, description, projectID: String
-    package let securityGroupRules: [SecurityGroupRuleView]
-}
-
-/// A rule of a security group, as other services see it.
-package struct SecurityGroupRuleView: NetworkResource {
-    package enum Direction: String, StoredValue { case ingress, egress }
-
-    private enum CodingKeys: String, CodingKey {
-        case id, description, securityGroupID, direction, `protocol`, remoteGroupID, portRangeMin, portRangeMax
-        case remotePrefix = "remote_ip_prefix"
-    }
-
-    package static let name = "security_group_rule"
-
-    package let id, description, securityGroupID: String
-    package let direction: Direction
-    /// A name or a number.
-    package let `protocol`: JSONValue?
-    package let remoteGroupID, remotePrefix: String?
-    package let portRangeMin, portRangeMax: Int?
+    package init() {}
 }

@@ -4,14 +4,15 @@ package import SQL
 /// A row of a table as a struct: each stored property is a column, and `id` is the primary key.
 package protocol Record: StoredValue {
     static var table: String { get }
-    var id: String { get }
+    associatedtype ID: RecordID
+    var id: ID { get }
 }
 
 extension SQLRow {
     /// One column as the property of a `Record` has it, for queries that do not read whole records.
     package func value<Value: Decodable>(_ column: String, as type: Value.Type = Value.self) throws -> Value {
         var json = integer(column).map { .integer(Int($0)) } ?? JSONValue(text(column))
-        if type != String.self, let text = json.string, text.hasPrefix("{") || text.hasPrefix("[") {
+        if let text = json.string, text.hasPrefix("{") || text.hasPrefix("["), !(type is any RecordID.Type) {
             json = try JSONValue(parsing: Array(text.utf8))
         }
         do { return try ValueDecoder.decode(type, from: json, named: column, source: .lenientRequest) } catch {
@@ -34,8 +35,8 @@ extension Record {
     }
 
     /// The record with this id, if there is one.
-    package static func find(_ id: String, in rows: SQLConnection) throws -> Self? {
-        try all(where: "id = ?", [.text(id)], in: rows).first
+    package static func find(_ id: ID, in rows: SQLConnection) throws -> Self? {
+        try all(where: "id = ?", [id.sql], in: rows).first
     }
 
     /// All records that meet a condition, which may end with `ORDER BY` or `LIMIT`.
@@ -62,23 +63,15 @@ extension Record {
     package func update(in rows: SQLConnection) throws {
         let columns = columns.filter { $0.name != "id" }
         let assignments = columns.map { "\($0.name) = ?" }.joined(separator: ", ")
-        try rows.run("UPDATE \(Self.table) SET \(assignments) WHERE id = ?", columns.map(\.value) + [.text(id)])
+        try rows.run("UPDATE \(Self.table) SET \(assignments) WHERE id = ?", columns.map(\.value) + [id.sql])
     }
 
     /// Removes the record from its table.
     package func delete(in rows: SQLConnection) throws {
-        try rows.run("DELETE FROM \(Self.table) WHERE id = ?", [.text(id)])
+        try rows.run("DELETE FROM \(Self.table) WHERE id = ?", [id.sql])
     }
 
     private var columns: [(name: String, value: SQLValue)] {
-        (stored.members ?? []).map { member in
-            switch member.value {
-            case .null: (member.name, .null)
-            case .bool(let value): (member.name, SQLValue(value))
-            case .integer(let value): (member.name, .integer(Int64(value)))
-            case .string(let text): (member.name, .text(text))
-            case .number, .array, .object: (member.name, .text(member.value.text))
-            }
-        }
+        (stored.members ?? []).map { ($0.name, SQLValue(json: $0.value)) }
     }
 }

@@ -113,7 +113,6 @@ private final class Node: Decoder, SingleValueDecodingContainer {
         if type == [UInt8].self {
             return try required(value.string.flatMap { ByteText.bytes(base64: Array($0.utf8)) }, "base64")
         }
-        if type == Set<String>.self { return Set(try decode([String].self)) }
         return try (type as? any DecodableCollection.Type)?.decode(from: self)
     }
 }
@@ -129,10 +128,14 @@ extension Array: DecodableCollection where Element: Decodable {
     }
 }
 
-extension Dictionary: DecodableCollection where Key == String, Value: Decodable {
+extension Set: DecodableCollection where Element: Decodable {
+    fileprivate static func decode(from node: Node) throws -> Self { Set(try [Element].decode(from: node)) }
+}
+
+extension Dictionary: DecodableCollection where Key: RecordID, Value: Decodable {
     fileprivate static func decode(from node: Node) throws -> Self {
         let pairs = try node.required(node.value.members, "object").map {
-            ($0.name, try node.child($0.value, $0.name).decode(Value.self))
+            (Key($0.name), try node.child($0.value, $0.name).decode(Value.self))
         }
         return Dictionary(pairs) { $1 }
     }
@@ -168,7 +171,7 @@ private struct Members<Key: CodingKey>: KeyedDecodingContainerProtocol {
     func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
         let child = try child(key)
         guard node.source == .row, type != String.self, let text = child.value.string,
-            text.hasPrefix("{") || text.hasPrefix("[")
+            text.hasPrefix("{") || text.hasPrefix("["), !(type is any RecordID.Type)
         else { return try child.decode(type) }
         return try node.child(JSONValue(parsing: Array(text.utf8)), child.path).decode(type)
     }

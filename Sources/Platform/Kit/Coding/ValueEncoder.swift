@@ -23,9 +23,9 @@ private protocol EncodableDictionary {
     func encoded(omittingNil: Bool) -> JSONValue
 }
 
-extension Dictionary: EncodableDictionary where Key == String, Value: Encodable {
+extension Dictionary: EncodableDictionary where Key: RecordID, Value: Encodable {
     fileprivate func encoded(omittingNil: Bool) -> JSONValue {
-        let pairs = sorted { $0.key < $1.key }
+        let pairs = map { (key: $0.key.description, value: $0.value) }.sorted { $0.key < $1.key }
         return .object(pairs.map { JSONMember($0.key, ValueEncoder.encode($0.value, omittingNil: omittingNil)) })
     }
 }

@@ -1,5 +1,5 @@
-import JSON
 import PlatformKit
+import ServiceAPI
 
 /// What `ringfort launch` was asked for. What is `nil` gets a default.
 package struct LaunchRequest {
@@ -57,12 +57,12 @@ package struct LaunchServer {
     private struct Inputs {
         let key: SSHKey?
         let userData: UserData?
-        let flavor: FlavorChoice.Flavor?
+        let flavor: FlavorView?
         let image: ImageChoice
     }
 
     /// A server that exists, but may not run yet.
-    private typealias Pending = (server: LaunchCompute.Server, key: SSHKey)
+    private typealias Pending = (server: ServerView, key: SSHKey)
 
     private let request: LaunchRequest
     private let session: CloudSession
@@ -115,7 +115,7 @@ package struct LaunchServer {
         return suffixes.map { name + $0 }
     }
 
-    private func finish(_ server: LaunchCompute.Server, _ key: SSHKey, deadline: ContinuousClock.Instant) throws
+    private func finish(_ server: ServerView, _ key: SSHKey, deadline: ContinuousClock.Instant) throws
         -> LaunchedServer
     {
         let user = request.user ?? server.metadata[Self.userKey] ?? "root"
@@ -130,27 +130,27 @@ package struct LaunchServer {
             try waitForSSH(of: server, at: address, deadline: deadline)
         }
         return LaunchedServer(
-            id: server.id, name: server.name, address: address, user: user, identityFile: key.identityFile)
+            id: server.id.text, name: server.name, address: address, user: user, identityFile: key.identityFile)
     }
 
-    private func earlierServer(named name: String) throws -> LaunchCompute.Server? {
+    private func earlierServer(named name: String) throws -> ServerView? {
         guard let server = try compute.server(named: name) else { return nil }
-        guard server.taskState == "deleting" else { return server }
+        guard server.task == .deleting else { return server }
         try compute.waitUntilDeleted(server.id, deadline: .now + request.timeout)
         return nil
     }
 
     /// Returns the server's key. Throws unless an earlier run has created the server for the same request.
-    private func resume(_ server: LaunchCompute.Server, _ inputs: Inputs) throws -> SSHKey {
+    private func resume(_ server: ServerView, _ inputs: Inputs) throws -> SSHKey {
         let choice = inputs.image
         func conflict(_ difference: String) -> LaunchError {
             LaunchError("a server named \(server.name) exists, \(difference); choose another --name")
         }
-        let hasImage = choice.existingID.map { server.image["id"]?.string == $0 } == true
+        let hasImage = choice.existingID.map { server.imageID?.text == $0 } == true
         guard let identity = server.metadata[Self.imageKey], identity == choice.identity || hasImage else {
             throw conflict("but was not launched from \(choice.name) by this command")
         }
-        if let flavor = inputs.flavor, server.flavor["original_name"]?.string != flavor.name {
+        if let flavor = inputs.flavor, server.flavor.originalName != flavor.name {
             throw conflict("with another flavor")
         }
         if let size = request.size, server.metadata[Self.sizeKey] != size.description {
@@ -183,24 +183,26 @@ package struct LaunchServer {
         var metadata = [Self.imageKey: inputs.image.identity, Self.userKey: user ?? "root"]
         metadata[Self.sizeKey] = request.size?.description
         metadata[Self.userDataKey] = inputs.userData?.digest
-        var fields: JSONValue = [
-            "imageRef": .string(image.id), "flavorRef": .string(flavor.id), "key_name": .string(pair),
-            "networks": [["uuid": .string(network.id)]], "metadata": metadata.stored,
-        ]
-        if let data = inputs.userData { fields = fields.with([JSONMember("user_data", .string(data.base64))]) }
-        if network.portSecurityEnabled != false {
-            let groups: JSONValue = [["name": "default"], ["name": .string(try networking.securityGroup())]]
-            fields = fields.with([JSONMember("security_groups", groups)])
+        var fields = CreateServerRequest()
+        fields.imageRef = ImageID(image.id)
+        fields.flavorRef = flavor.id.text
+        fields.keyName = pair
+        fields.networks = .first([CreateServerRequest.Network(uuid: network.id)])
+        fields.metadata = metadata
+        fields.userData = inputs.userData?.base64
+        if network.portSecurityEnabled {
+            fields.securityGroups = ["default", try networking.securityGroup().text].map(GroupName.init(name:))
         }
         return try names.map { name in
             log.step("Creating the server \(name) with the flavor \(flavor.name)")
-            let body: JSONValue = ["server": fields.with([JSONMember("name", .string(name))])]
-            let created: Identified = try session.send(.compute, "POST", "/servers", body).decoded("server")
-            return (try compute.server(created.id), key)
+            fields.name = name
+            let created: CreatedServerView = try session.submit(.compute, "POST", "/servers", CreateServerBody(fields))
+                .view()
+            return (try session.server(id: created.id), key)
         }
     }
 
-    private func waitForSSH(of server: LaunchCompute.Server, at address: String, deadline: ContinuousClock.Instant)
+    private func waitForSSH(of server: ServerView, at address: String, deadline: ContinuousClock.Instant)
         throws
     {
         log.step("Waiting for SSH at \(address)")
@@ -210,7 +212,7 @@ package struct LaunchServer {
             if SSHProbe.isGreeted(by: address) { return true }
             guard ContinuousClock.now >= nextStatus else { return nil }
             nextStatus = .now + Self.statusInterval
-            let status = try compute.server(server.id).status
+            let status = try session.server(id: server.id).status
             guard status != "SHUTOFF", status != "ERROR" else {
                 throw LaunchError("the server \(server.name) has become \(status) before its SSH answered. \(hint)")
             }

@@ -37,11 +37,21 @@ package struct BlockStorageConfiguration: Sendable {
         caller: @escaping @Sendable (String) throws -> Caller?, publish: @escaping @Sendable (JSONValue) -> Bool,
         work: @escaping LongWork, copying: LongWork? = nil, world: World
     ) {
-        (self.database, self.directory, self.nodeID, self.hostName) = (database, directory, nodeID, hostName)
+        self.database = database
+        self.directory = directory
+        self.nodeID = nodeID
+        self.hostName = hostName
         self.compute = compute
         self.copying = copying ?? work
-        (self.clusterKey, self.policies, self.disks, self.backups) = (clusterKey, policies, disks, backups)
-        (self.images, self.caller, self.publish, self.work, self.world) = (images, caller, publish, work, world)
+        self.clusterKey = clusterKey
+        self.policies = policies
+        self.disks = disks
+        self.backups = backups
+        self.images = images
+        self.caller = caller
+        self.publish = publish
+        self.work = work
+        self.world = world
     }
 
     static func fileDirectory(in directory: String) -> String { "\(directory)/volumes" }

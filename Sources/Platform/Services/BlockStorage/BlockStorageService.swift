@@ -22,16 +22,15 @@ package final class BlockStorageService: Sendable {
 
     /// The routes and how errors look.
     package var service: Service {
+        var dialect = Dialect()
+        dialect.toleratesSpelling = true
+        dialect.hidesOtherVersionsActions = true
         var service = Service(
-            name: "volume", routes: Routes(context: context).all, caller: context.configuration.caller,
-            challenge: { _ in "Keystone" }, countsLastSlash: true
-        ) { fault, _ in
-            [
-                Self.faultNames[fault.status] ?? "computeFault": [
-                    "code": .integer(Int(fault.status)), "message": .string(fault.message),
-                ]
-            ]
-        }
+            name: "volume", routes: Routes(context: context).all, dialect: dialect,
+            caller: context.configuration.caller, challenge: { _ in "Keystone" },
+            fault: { fault, _ in FaultView.body(of: fault) })
+        service.countsLastSlash = true
+        service.errors = [406, 413]
         service.versions = Versions.all
         return service
     }
@@ -48,8 +47,18 @@ package final class BlockStorageService: Sendable {
 
     /// Starts no more operations, and stops renewing this node's leases.
     package func close() { context.close() }
+}
 
-    private static let faultNames: [UInt16: String] = [
+/// An error. The body has it under a name that depends on its status.
+private struct FaultView: Document {
+    var code = 0
+    var message = ""
+
+    static func body(of fault: Fault) -> [String: FaultView] {
+        [names[fault.status] ?? "computeFault": FaultView(code: Int(fault.status), message: fault.message)]
+    }
+
+    private static let names: [UInt16: String] = [
         400: "badRequest", 401: "unauthorized", 403: "forbidden", 404: "itemNotFound", 405: "badMethod",
         406: "notAcceptable", 409: "conflictingRequest", 413: "overLimit", 503: "serviceUnavailable",
     ]

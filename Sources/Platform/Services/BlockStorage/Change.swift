@@ -18,7 +18,7 @@ struct Change {
         publisher = "volume.\(host)"
     }
 
-    func newID() -> String { world.newID() }
+    func newID<ID: RecordID>() -> ID { ID(world.newID()) }
 
     func newDisk(in backend: Backend) -> Disk { Disk(id: newID(), backend: backend) }
 
@@ -31,12 +31,7 @@ struct Change {
     }
 
     func notify<Item: Resource>(_ event: String, of item: Item) throws {
-        let payload: JSONValue = [
-            "\(Item.table)_id": .string(item.id), "tenant_id": .string(item.projectID), "user_id": .string(item.userID),
-            "display_name": JSONValue(item.name), "created_at": Timestamp.view(item.createdAt),
-            "availability_zone": .string(HostService.zone),
-        ]
-        try notify(Event("\(Item.table).\(event)", payload.with(item.usage.members ?? [])))
+        try notify(Event("\(Item.table).\(event)", item.event.stored))
     }
 
     func notify(_ event: Event) throws { try Outbox.add(event, from: publisher, world, in: rows) }
@@ -74,8 +69,8 @@ protocol Resource: Owned {
     var jobID: String? { get set }
     var createdAt: Int64 { get }
     var updatedAt: Int64? { get set }
-    /// The members of a notification that depend on the kind.
-    var usage: JSONValue { get }
+    /// The payload of its notifications.
+    var event: any Document { get }
 }
 
 /// A disk or snapshot that waits to be deleted.
@@ -85,13 +80,4 @@ struct Garbage: Record {
     let id: String
     let disk: Disk
     let isSnapshot: Bool
-}
-
-enum Timestamp {
-    /// As Cinder writes times: UTC, with microseconds and without a zone.
-    static func view(_ microseconds: Int64?) -> JSONValue {
-        guard let microseconds else { return .null }
-        let fraction = String(1_000_000 + microseconds % 1_000_000).dropFirst()
-        return .string("\(Moment.text(microseconds / 1_000_000).dropLast()).\(fraction)")
-    }
 }

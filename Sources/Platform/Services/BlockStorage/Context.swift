@@ -48,7 +48,7 @@ final class Context: Sendable {
 
     /// A write to one volume and its attachments.
     @discardableResult
-    func write<Result: Sendable>(volume id: String, _ body: (Change) throws -> Result) throws -> Result {
+    func write<Result: Sendable>(volume id: VolumeID, _ body: (Change) throws -> Result) throws -> Result {
         try write(expecting: [Volume.lock(id)], body)
     }
 
@@ -59,14 +59,15 @@ final class Context: Sendable {
     }
 
     /// Records an operation in the transaction that prepares it, and starts it.
-    func start(_ prepare: (Change) throws -> (operation: (any VolumeOperation)?, reply: Reply)) throws -> Reply {
-        var reply = Reply.accepted
+    func start<View>(_ prepare: (Change) throws -> (operation: (any VolumeOperation)?, view: View)) throws -> View {
+        var view: View?
         try operations.beginAll(expecting: []) { rows, locks in
             let prepared = try prepare(change(in: rows, locks: locks))
-            reply = prepared.reply
+            view = prepared.view
             return prepared.operation.map { [$0.plan(in: self)] } ?? []
         }
-        return reply
+        guard let view else { throw Fault(500, "The operation was not prepared.") }
+        return view
     }
 
     func hasHappened(_ signal: Signal) throws -> Bool {

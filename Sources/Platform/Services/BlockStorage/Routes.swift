@@ -10,12 +10,12 @@ struct Routes {
             volumes + snapshots + backups + attachments + TypeHandlers(context: context).routes
             + QosHandlers(context: context).routes + QuotaHandlers(context: context).routes
             + MessageHandlers(context: context).routes + HostHandlers(context: context).routes
-            + TransferHandlers(context: context).routes("/os-volume-transfer", since: nil)
-            + TransferHandlers(context: context).routes("/volume-transfers", since: Microversion(3, 55))
+            + TransferHandlers(context: context).routes("/os-volume-transfer", since: 0)
+            + TransferHandlers(context: context).routes("/volume-transfers", since: 55)
             + descriptions + RewindHandlers(context: context).routes
         let discovery = [
-            Route("GET", "/", .open) { Versions.list($0, status: 300) },
-            Route("GET", "/v3", .open) { Versions.list($0, status: 200) },
+            Route(.get, "/", .open, 300, run: Versions.list),
+            Route(.get, "/v3", .open, run: Versions.list),
         ]
         let forCompute =
             RestorePointHandlers(context: context).routes + RewindHandlers(context: context).serverRoutes
@@ -34,10 +34,8 @@ struct Routes {
 
     private var descriptions: [Route] {
         [
-            Route("GET", "/extensions", .anybody("volume:extensions"), Versions.extensions),
-            Route(
-                "GET", "/resource_filters", .reader("volume:resource_filters"), since: Microversion(3, 33),
-                ResourceFilters.list),
+            Route(.get, "/extensions", .anybody("volume:extensions"), run: Versions.extensions),
+            Route(.get, "/resource_filters", .reader("volume:resource_filters"), .since(33), run: ResourceFilters.list),
         ]
     }
 
@@ -47,14 +45,14 @@ struct Routes {
             VolumeActions(context: context).all + Attaching(context: context).volumeActions
             + Reimaging(context: context).actions
         return [
-            Route("GET", "/volumes", .reader("volume:get_all")) { try handlers.list($0, inDetail: false) },
-            Route("GET", "/volumes/detail", .reader("volume:get_all")) { try handlers.list($0, inDetail: true) },
-            Route("GET", "/volumes/summary", .reader("volume:get_all"), since: Microversion(3, 12), handlers.summary),
-            Route("POST", "/volumes", .member("volume:create"), handlers.create),
-            Route("GET", "/volumes/{id}", .reader("volume:get"), handlers.show),
-            Route("PUT", "/volumes/{id}", .member("volume:update"), handlers.update),
-            Route("DELETE", "/volumes/{id}", .member("volume:delete")) { try handlers.delete($0) },
-            Route("POST", "/volumes/{id}/action", .reader("volume:get"), actions: actions),
+            Route(.get, "/volumes", .reader("volume:get_all"), run: handlers.list),
+            Route(.get, "/volumes/detail", .reader("volume:get_all"), run: handlers.listInDetail),
+            Route(.get, "/volumes/summary", .reader("volume:get_all"), .since(12), run: handlers.summary),
+            Route(.post, "/volumes", .member("volume:create"), 202, run: handlers.create),
+            Route(.get, "/volumes/{id}", .reader("volume:get"), run: handlers.show),
+            Route(.put, "/volumes/{id}", .member("volume:update"), run: handlers.update),
+            Route(.delete, "/volumes/{id}", .member("volume:delete"), 202, run: handlers.delete(_:_:)),
+            Route("/volumes/{id}/action", .reader("volume:get"), actions: actions),
         ]
             + MetadataHandlers<Volume>(context: context).routes(
                 "/volumes/{id}", read: .reader("volume:get_volume_metadata"),
@@ -65,15 +63,15 @@ struct Routes {
         let handlers = SnapshotHandlers(context: context)
         let list = Rule.reader("volume:get_all_snapshots")
         return [
-            Route("GET", "/snapshots", list) { try handlers.list($0, inDetail: false) },
-            Route("GET", "/snapshots/detail", list) { try handlers.list($0, inDetail: true) },
-            Route("POST", "/snapshots", .member("volume:create_snapshot"), handlers.create),
-            Route("GET", "/snapshots/{id}", .reader("volume:get_snapshot"), handlers.show),
-            Route("PUT", "/snapshots/{id}", .member("volume:update_snapshot"), handlers.update),
-            Route("DELETE", "/snapshots/{id}", .member("volume:delete_snapshot")) {
+            Route(.get, "/snapshots", list, run: handlers.list),
+            Route(.get, "/snapshots/detail", list, run: handlers.listInDetail),
+            Route(.post, "/snapshots", .member("volume:create_snapshot"), 202, run: handlers.create),
+            Route(.get, "/snapshots/{id}", .reader("volume:get_snapshot"), run: handlers.show),
+            Route(.put, "/snapshots/{id}", .member("volume:update_snapshot"), run: handlers.update),
+            Route(.delete, "/snapshots/{id}", .member("volume:delete_snapshot"), 202) {
                 try handlers.delete($0, isForced: false)
             },
-            Route("POST", "/snapshots/{id}/action", .reader("volume:get_snapshot"), actions: handlers.actions),
+            Route("/snapshots/{id}/action", .reader("volume:get_snapshot"), actions: handlers.actions),
         ]
             + MetadataHandlers<Snapshot>(context: context).routes(
                 "/snapshots/{id}", read: .reader("volume:get_snapshot_metadata"),
@@ -81,34 +79,36 @@ struct Routes {
     }
 
     private var backups: [Route] {
-        let (handlers, records) = (BackupHandlers(context: context), BackupRecords(context: context))
+        let handlers = BackupHandlers(context: context)
+        let records = BackupRecords(context: context)
         return [
-            Route("GET", "/backups", .reader("backup:get_all")) { try handlers.list($0, inDetail: false) },
-            Route("GET", "/backups/detail", .reader("backup:get_all")) { try handlers.list($0, inDetail: true) },
-            Route("GET", "/os-backup-targets", .reader("backup:get_all"), handlers.targets),
-            Route("POST", "/backups", .member("backup:create"), handlers.create),
-            Route("GET", "/backups/{id}", .reader("backup:get"), handlers.show),
-            Route("PUT", "/backups/{id}", .member("backup:update"), since: Microversion(3, 9), handlers.update),
-            Route("DELETE", "/backups/{id}", .member("backup:delete")) { try handlers.delete($0, isForced: false) },
-            Route("POST", "/backups/{id}/restore", .member("backup:restore"), handlers.restore),
-            Route("POST", "/backups/{id}/action", .reader("backup:get"), actions: handlers.actions),
-            Route("GET", "/backups/{id}/export_record", .admin("backup:export-import"), records.export),
-            Route("POST", "/backups/import_record", .admin("backup:backup-import"), records.import),
+            Route(.get, "/backups", .reader("backup:get_all"), run: handlers.list),
+            Route(.get, "/backups/detail", .reader("backup:get_all"), run: handlers.listInDetail),
+            Route(.get, "/os-backup-targets", .reader("backup:get_all"), run: handlers.targets),
+            Route(.post, "/backups", .member("backup:create"), 202, run: handlers.create),
+            Route(.get, "/backups/{id}", .reader("backup:get"), run: handlers.show),
+            Route(.put, "/backups/{id}", .member("backup:update"), .since(9), run: handlers.update),
+            Route(.delete, "/backups/{id}", .member("backup:delete"), 202) { try handlers.delete($0, isForced: false) },
+            Route(.post, "/backups/{id}/restore", .member("backup:restore"), 202, run: handlers.restore),
+            Route("/backups/{id}/action", .reader("backup:get"), actions: handlers.actions),
+            Route(.get, "/backups/{id}/export_record", .admin("backup:export-import"), run: records.export),
+            Route(.post, "/backups/import_record", .admin("backup:backup-import"), 201, run: records.import),
         ]
     }
 
     private var attachments: [Route] {
         let handlers = Attaching(context: context)
-        let (read, version) = (Rule.reader("volume:attachment_get"), Microversion(3, 27))
-        let complete = Action("os-complete", .member("volume:attachment_complete"), since: 44, handlers.complete)
+        let read = Rule.reader("volume:attachment_get")
+        let complete = RouteAction(
+            "os-complete", .member("volume:attachment_complete"), .since(44), run: handlers.complete)
         return [
-            Route("GET", "/attachments", read, since: version) { try handlers.list($0, inDetail: false) },
-            Route("GET", "/attachments/detail", read, since: version) { try handlers.list($0, inDetail: true) },
-            Route("POST", "/attachments", .member("volume:attachment_create"), since: version, handlers.create),
-            Route("GET", "/attachments/{id}", read, since: version, handlers.show),
-            Route("PUT", "/attachments/{id}", .member("volume:attachment_update"), since: version, handlers.update),
-            Route("DELETE", "/attachments/{id}", .member("volume:attachment_delete"), since: version, handlers.delete),
-            Route("POST", "/attachments/{id}/action", read, since: version, actions: [complete]),
+            Route(.get, "/attachments", read, .since(27), run: handlers.list),
+            Route(.get, "/attachments/detail", read, .since(27), run: handlers.listInDetail),
+            Route(.post, "/attachments", .member("volume:attachment_create"), .since(27), run: handlers.create),
+            Route(.get, "/attachments/{id}", read, .since(27), run: handlers.show),
+            Route(.put, "/attachments/{id}", .member("volume:attachment_update"), .since(27), run: handlers.update),
+            Route(.delete, "/attachments/{id}", .member("volume:attachment_delete"), .since(27), run: handlers.delete),
+            Route("/attachments/{id}/action", read, .since(27), actions: [complete]),
         ]
     }
 }

@@ -1,54 +1,43 @@
 import JSON
 import PlatformKit
-import ServiceAPI
 
-/// Version discovery, and what each microversion has added to responses.
+/// Version discovery.
 enum Versions {
-    static let newest = Microversion(3, 70)
+    /// The one version of the API.
+    struct VersionView: Document {
+        /// How its documents are written.
+        struct MediaType: Document {
+            var base = "application/json"
+            var type = "application/vnd.openstack.volume+json;version=3"
+        }
 
-    static let all = Microversions(
-        of: "volume", Microversion(3, 0)...newest,
-        [
-            shows(["visibility", "protected"], of: ["os-volume_upload_image"], since: 1),
-            shows(["cluster"], of: ["services"], since: 7),
-            shows(["group_id"], of: volumes, since: 13),
-            shows(["group_snapshot_id"], of: snapshots, since: 14),
-            shows(["os-backup-project-attr:project_id"], of: backups, since: 18),
-            shows(["provider_id"], of: volumes, since: 21),
-            shows(["metadata"], of: ["volume-summary"], since: 36),
-            shows(["user_id"], of: snapshots, since: 41),
-            shows(["metadata"], of: backups, since: 43),
-            shows(["service_uuid", "shared_targets"], of: volumes, since: 48),
-            shows(["no_snapshots"], of: transfers, since: 55),
-            shows(["user_id"], of: backups, since: 56),
-            shows(["source_project_id", "destination_project_id", "accepted"], of: transfers, since: 57),
-            shows(["cluster_name"], of: volumes, since: 61),
-            shows(["volume_type_id"], of: volumes, since: 63),
-            shows(["consumes_quota"], of: volumes.union(snapshots), since: 65),
-        ])
+        static let envelope: Envelope = "version"
 
-    private static let volumes: Set = ["volume", "volumes"]
-    private static let snapshots: Set = ["snapshot", "snapshots"]
-    private static let backups: Set = ["backup", "backups"]
-    private static let transfers: Set = ["transfer", "transfers"]
-
-    private static func shows(_ members: Set<String>, of names: Set<String>, since minor: Int) -> Microversions.Change {
-        Microversions.Change(
-            in: Microversion(3, minor), of: names,
-            reply: { document in document.members.map { .object($0.filter { !members.contains($0.name) }) } ?? document
-            })
+        var id = "v3.0"
+        var status = "CURRENT"
+        var version = "\(all.known.upperBound)"
+        var minVersion = "\(all.known.lowerBound)"
+        var updated = "2022-03-30T00:00:00Z"
+        var links: [LinkView] = []
+        @Field("media-types") var mediaTypes = [MediaType()]
     }
 
-    static func list(_ call: Call, status: UInt16) -> Reply {
-        let version: JSONValue = [
-            "id": "v3.0", "status": "CURRENT", "version": .string("\(newest)"), "min_version": "3.0",
-            "updated": "2022-03-30T00:00:00Z", "links": [["rel": "self", "href": .string("\(call.base)/v3/")]],
-            "media-types": [["base": "application/json", "type": "application/vnd.openstack.volume+json;version=3"]],
-        ]
-        return Reply(status, ["versions": [version]])
+    /// A part of the API that Cinder has as an extension.
+    struct ExtensionView: Document {
+        static let envelope: Envelope = "extension"
+
+        var alias = ""
+        var name = ""
+        var description = ""
+        var updated = "2022-03-30T00:00:00+00:00"
+        var links: [LinkView] = []
     }
 
-    static func extensions(_ call: Call) -> Reply {
+    static let all = Microversions(of: "volume", Microversion(3, 0)...Microversion(3, 70))
+
+    static func list(_ call: Call) -> [VersionView] { [VersionView(links: [LinkView("self", "\(call.base)/v3/")])] }
+
+    static func extensions(_ call: Call) -> [ExtensionView] {
         let extensions = [
             ("backups", "Backups"), ("capabilities", "Capabilities"), ("os-admin-actions", "AdminActions"),
             ("os-availability-zone", "AvailabilityZones"),
@@ -63,12 +52,6 @@ enum Versions {
             ("os-volume-type-access", "VolumeTypeAccess"), ("qos-specs", "Qos_specs_manage"),
             ("scheduler-stats", "Scheduler_stats"),
         ]
-        let views = extensions.map { alias, name -> JSONValue in
-            [
-                "alias": .string(alias), "name": .string(name), "description": "",
-                "updated": "2022-03-30T00:00:00+00:00", "links": [],
-            ]
-        }
-        return Reply(200, ["extensions": .array(views)])
+        return extensions.map { ExtensionView(alias: $0, name: $1) }
     }
 }

@@ -127,7 +127,7 @@ private struct VolumeRestore {
                 let size: Int64
                 do { size = try library.size(of: id) } catch DiskError.notFound { continue }
                 var volume = Volume(
-                    id: try Volume.find(id, in: merge.rows) == nil ? id : UUIDText.make(),
+                    id: VolumeID(try Volume.find(VolumeID(id), in: merge.rows) == nil ? id : UUIDText.make()),
                     projectID: restoration.adminProject, userID: "ringfort", name: "found-\(id.prefix(8))",
                     size: Int((size + 1.gibibytes - 1) / 1.gibibytes), status: .available,
                     typeID: type?.id ?? VolumeType.defaultID, createdAt: restoration.now)
@@ -135,7 +135,7 @@ private struct VolumeRestore {
                 volume.disk = Disk(id: id, backend: Backend(driver: .store, policy: policy))
                 try volume.insert(in: merge.rows)
                 try merge.rows.run("INSERT OR IGNORE INTO used_policy VALUES (?)", [.integer(Int64(policy))])
-                adopted.append(volume.id)
+                adopted.append(volume.id.text)
             }
         }
         try restoration.list(adopted, of: Volume.table, as: "volume", .found, in: merge)

@@ -1,5 +1,4 @@
 package import Hypervisor
-import JSON
 package import Logging
 package import PlatformKit
 import SQL
@@ -17,15 +16,14 @@ package final class ComputeService: Sendable {
     /// The routes and how errors look.
     package var service: Service {
         var service = Service(
-            name: "compute", routes: Routes(context: context).all, caller: context.configuration.caller,
-            challenge: { _ in "Keystone" }, countsLastSlash: true
+            name: "compute", routes: Routes(context: context).all, dialect: Dialect { $0.toleratesSpelling = true },
+            caller: context.configuration.caller, challenge: { _ in "Keystone" }, countsLastSlash: true
         ) { fault, _ in
-            let error: JSONValue = [
-                "code": .integer(Int(fault.status)), "message": .string(HostDetail.removed(from: fault.message)),
-            ]
-            return [Self.faultNames[fault.status] ?? "computeFault": error]
+            let view = ComputeFaultView(code: Int(fault.status), message: HostDetail.removed(from: fault.message))
+            return [Self.faultNames[fault.status] ?? "computeFault": view]
         }
-        (service.versions, service.path) = (Versions.all, { Versions.resolve($0) })
+        service.versions = Versions.all
+        service.path = { Versions.resolve($0) }
         return service
     }
 
@@ -63,4 +61,10 @@ package final class ComputeService: Sendable {
         406: "notAcceptable", 409: "conflictingRequest", 413: "overLimit", 501: "notImplemented",
         503: "serviceUnavailable",
     ]
+}
+
+/// An error, under the name that its status has.
+private struct ComputeFaultView: Document {
+    var code = 0
+    var message = ""
 }

@@ -1,5 +1,4 @@
 import Cryptography
-import JSON
 import Logging
 import ServiceAPI
 import PlatformKit
@@ -56,6 +55,18 @@ final class Context: Sendable {
     /// The server in the path of a request.
     func server(_ call: Call) throws -> Server { try read { try call.server(in: $0) } }
 
+    /// Changes the server in the path of a request, and returns it.
+    @discardableResult
+    func update(_ call: Call, event: String = "update", _ body: (inout Server, Change) throws -> Void) throws -> Server
+    {
+        try write(locking: [.server(call.serverID)]) { change in
+            var server = try call.server(in: change.rows)
+            try body(&server, change)
+            try change.save(&server, event: event)
+            return server
+        }
+    }
+
     /// Changes the server in the path of a request, starts the operation that `prepare` returns, and returns its id.
     /// `then` runs at the end of the same transaction.
     @discardableResult
@@ -64,7 +75,7 @@ final class Context: Sendable {
         then: (SQLConnection) throws -> Void = { _ in }
     ) throws -> String {
         var id = ""
-        try operations.begin(locking: [Lock.server(call["id"]).name]) { rows in
+        try operations.begin(locking: [Lock.server(call.serverID).name]) { rows in
             var server = try call.server(in: rows)
             try rows.lock(Lock.project(server.projectID).name)
             let change = change(in: rows)
@@ -153,6 +164,7 @@ struct Change {
     }
 
     func newID() -> String { world.newID() }
+    func newID<Kind>() -> ResourceID<Kind> { ResourceID(world.newID()) }
 
     /// Stores a changed server. `event` is the end of a notification's type, such as `create.end`.
     func save(_ server: inout Server, event: String? = nil) throws {
@@ -163,7 +175,7 @@ struct Change {
     }
 
     func notify(_ event: String, of server: Server) throws {
-        let event = Event("compute.instance.\(event)", server.notification, isError: event.hasSuffix(".error"))
+        let event = Event("compute.instance.\(event)", ServerEvent(server).stored, isError: event.hasSuffix(".error"))
         try Outbox.add(event, from: publisher, world, in: rows)
     }
 
@@ -174,21 +186,6 @@ struct Change {
         try rows.run("INSERT INTO counter VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET n = counter.n + 1", name)
         return Int(try rows.row("SELECT n FROM counter WHERE name = ?", name)?.integer("n") ?? 0)
     }
-}
-
-/// Times are microseconds since 1970.
-enum Timestamp {
-    static let second: Int64 = 1_000_000
-
-    /// With microseconds and without a zone, as most of Nova's resources have it.
-    static func view(_ time: Int64?) -> JSONValue {
-        guard let time else { return .null }
-        let fraction = (time % second + second) % second
-        return .string(Moment.textWithoutZone((time - fraction) / second, microseconds: Int(fraction)))
-    }
-
-    /// In whole seconds and with a zone, as servers have it.
-    static func brief(_ time: Int64?) -> JSONValue { .string(Moment.text((time ?? 0) / second)) }
 }
 
 extension Array {

@@ -5,7 +5,7 @@ import SQL
 /// The periodic work of the service. Any node may run it at any time.
 struct Housekeeping: Sendable {
     /// For how long deleted servers count in usage reports, and history is kept.
-    private static let retention = 400 * 86400 * Timestamp.second
+    private static let retention = 400 * 86400 * Moment.second
 
     /// Servers whose passwords are encrypted in one transaction.
     private static let passwordBatch = 100
@@ -57,8 +57,8 @@ struct Housekeeping: Sendable {
         }
         try ScheduleRunner(context: context).resumeStalled()
         var failure: (any Error)?
-        let condition = "deleted_at IS NULL AND last_job_id IS NULL AND disks LIKE ?"
-        for server in try context.read({ try Server.all(where: condition, ["%\"state\": \"discarded\"%"], in: $0) }) {
+        let condition = "deleted_at IS NULL AND last_job_id IS NULL AND json_contains(disks, ?)"
+        for server in try context.read({ try Server.all(where: condition, [#"[{"state": "discarded"}]"#], in: $0) }) {
             guard goesOn() else { return }
             let disks = Array(server.disks.filter { $0.state == .discarded })
             do { try ServerResources(context: context, server: server).release(disks) } catch {

@@ -11,7 +11,9 @@ struct Routes {
     var all: [Route] {
         let groups: [[Route]] = [
             Versions.extensionRoutes, ServerHandlers(context: context).routes, ServerDetails(context: context).routes,
-            DeviceHandlers(context: context).routes, ConsoleHandlers(context: context).routes,
+            ServerLabels(context: context).routes, VolumeAttachments(context: context).routes,
+            PortAttachments(context: context).routes, DiagnosticsHandlers(context: context).routes,
+            ConsoleHandlers(context: context).routes,
             ActionHistory(context: context).routes, MigrationHandlers(context: context).routes,
             FlavorHandlers(context: context).routes, KeyPairHandlers(context: context).routes,
             GroupHandlers(context: context).routes, HostHandlers(context: context).routes,
@@ -23,11 +25,14 @@ struct Routes {
             RestorePointKind.allCases.flatMap { RestorePointHandlers(context: context, kind: $0).routes },
             RollbackHandlers(context: context).routes, RootDiskHandlers(context: context).routes,
             ScheduleHandlers(context: context).routes, TaskHandlers(context: context).routes,
-            [Route("POST", "/servers/{id}/action", .reader("servers:show"), actions: serverActions)],
+            HypervisorHandlers(context: context).routes, ImageProxies(context: context).routes,
+            [Route("/servers/{id}/action", .reader("servers:show"), actions: serverActions)],
         ]
         let below = groups.flatMap { $0 }.map { route in
             route.prefixed("") { call in
-                try Validation.number(call.query.count, "number of query parameters", max: Self.maxParameters)
+                guard call.query.count <= Self.maxParameters else {
+                    throw Fault.invalid("number of query parameters", "It must be from 0 to \(Self.maxParameters).")
+                }
                 var reply = try route.handler(call)
                 reply.headers.append(("x-compute-request-id", call.id))
                 return reply
@@ -46,9 +51,10 @@ struct Routes {
             }
     }
 
-    private var serverActions: [Action] {
-        let groups: [[Action]] = [
+    private var serverActions: [RouteAction] {
+        let groups: [[RouteAction]] = [
             PowerActions(context: context).all, ImageActions(context: context).all,
+            SnapshotActions(context: context).all,
             MigrationActions(context: context).all, ConsoleHandlers(context: context).actions,
             ServerDetails(context: context).actions, NetworkProxies(context: context).actions,
         ]

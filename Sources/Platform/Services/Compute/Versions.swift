@@ -1,28 +1,16 @@
-import JSON
 import PlatformKit
 
-/// Version discovery. What a microversion changes is stated where the document is read or written, with
-/// `Call.request` and `Call.versioned`.
+/// Version discovery. What a microversion changes is declared by the routes and documents that it concerns.
 enum Versions {
     static let newest = Microversion(2, 96)
 
     static let all = Microversions(
-        of: "compute", Microversion(2, 1)...newest, [], oldHeader: "X-OpenStack-Nova-API-Version")
+        of: "compute", Microversion(2, 1)...newest, oldHeader: "X-OpenStack-Nova-API-Version")
 
     static var routes: [Route] {
-        [Route("GET", "/", .open) { Reply(200, ["versions": [version("v2", $0), version("v2.1", $0)]]) }]
-            + ["v2", "v2.1"].map { path in
-                Route("GET", "/\(path)", .open) { call in
-                    let type = "application/vnd.openstack.compute+json;version=\(path.dropFirst())"
-                    return Reply(
-                        200,
-                        [
-                            "version": version(path, call) + [
-                                "media-types": [["base": "application/json", "type": type.stored]]
-                            ]
-                        ])
-                }
-            }
+        let paths = ["v2", "v2.1"]
+        let list = Route(.get, "/", .open) { (call: Call) in paths.map { VersionView($0, call) } }
+        return [list] + paths.map { path in Route(.get, "/\(path)", .open) { (call: Call) in show(path, call) } }
     }
 
     /// Version 2.0 is the same as microversion 2.1.
@@ -31,31 +19,27 @@ enum Versions {
     }
 
     static var extensionRoutes: [Route] {
-        [
-            Route("GET", "/extensions", .anybody("os_compute_api:extensions")) { _ in
-                Reply(200, ["extensions": .array(extensions.map(view))])
-            },
-            Route("GET", "/extensions/{id}", .anybody("os_compute_api:extensions")) { call in
-                guard extensions.contains(call["id"]) else { throw Fault.notFound("Extension", call["id"]) }
-                return Reply(200, ["extension": view(call["id"])])
-            },
-        ]
-    }
-
-    private static func version(_ path: String, _ call: Call) -> JSONValue {
-        let old: JSONValue = ["id": "v2.0", "status": "SUPPORTED", "version": "", "min_version": ""]
-        let new: JSONValue = ["id": "v2.1", "status": "CURRENT", "version": .string("\(newest)"), "min_version": "2.1"]
-        let link: JSONValue = ["rel": "self", "href": .string("\(call.base)/\(path)/")]
-        return (path == "v2" ? old : new) + ["updated": "2013-07-23T11:33:21Z", "links": [link]]
-    }
-
-    private static func view(_ alias: String) -> JSONValue {
-        let name = alias.split(separator: "-").dropFirst().map { $0.prefix(1).uppercased() + String($0.dropFirst()) }
-            .joined()
+        let rule = Rule.anybody("os_compute_api:extensions")
         return [
-            "alias": .string(alias), "name": .string(name), "description": "", "links": [],
-            "namespace": "http://docs.openstack.org/compute/ext/fake_xml", "updated": "2014-12-03T00:00:00Z",
+            Route(.get, "/extensions", rule) { (_: Call) in extensions.map(view) },
+            Route(.get, "/extensions/{id}", rule, run: showExtension),
         ]
+    }
+
+    private static func show(_ path: String, _ call: Call) -> VersionView {
+        var view = VersionView(path, call)
+        view.mediaTypes = [.init(type: "application/vnd.openstack.compute+json;version=\(path.dropFirst())")]
+        return view
+    }
+
+    private static func showExtension(_ call: Call) throws -> ExtensionView {
+        guard extensions.contains(call["id"]) else { throw Fault.notFound("Extension", call["id"]) }
+        return view(call["id"])
+    }
+
+    private static func view(_ alias: String) -> ExtensionView {
+        let words = alias.split(separator: "-").dropFirst().map { $0.prefix(1).uppercased() + String($0.dropFirst()) }
+        return ExtensionView(alias: alias, name: words.joined())
     }
 
     private static let extensions = """
@@ -69,4 +53,46 @@ enum Versions {
         os-server-groups os-server-password os-server-start-stop os-services os-shelve os-simple-tenant-usage \
         os-suspend-server os-used-limits os-user-data os-user-quotas os-volumes
         """.split(separator: " ").map(String.init)
+}
+
+/// A major version of the API.
+private struct VersionView: Document {
+    struct MediaType: Document {
+        var base = "application/json"
+        var type = ""
+    }
+
+    static let envelope: Envelope = "version"
+
+    var id = "v2.0"
+    var status = "SUPPORTED"
+    var version = ""
+    var minVersion = ""
+    var updated = "2013-07-23T11:33:21Z"
+    var links: [LinkView] = []
+    @Field(["media-types", .omitsNil]) var mediaTypes: [MediaType]?
+}
+
+extension VersionView {
+    init(_ path: String, _ call: Call) {
+        self.init()
+        links = [LinkView("self", "\(call.base)/\(path)/")]
+        guard path != "v2" else { return }
+        id = path
+        status = "CURRENT"
+        version = "\(Versions.newest)"
+        minVersion = "2.1"
+    }
+}
+
+/// An extension of version 2.0, all of which are a part of 2.1.
+private struct ExtensionView: Document {
+    static let envelope: Envelope = "extension"
+
+    var alias = ""
+    var name = ""
+    var description = ""
+    var links: [LinkView] = []
+    var namespace = "http://docs.openstack.org/compute/ext/fake_xml"
+    var updated = "2014-12-03T00:00:00Z"
 }

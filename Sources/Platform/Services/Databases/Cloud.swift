@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import ServiceAPI
 
@@ -25,10 +24,13 @@ struct Cloud: Sendable {
     }
 
     /// The external network that a router connects a network to.
-    func externalNetwork(behind network: String) throws -> String {
-        let filters = [("network_id", network), ("device_owner", "network:router_interface")]
-        for port in try networks.list(PortView.self, filters) {
-            if let gateway = try networks.find(RouterView.self, port.deviceID)?.externalGatewayInfo {
+    func externalNetwork(behind network: NetworkID) throws -> NetworkID {
+        let interfaces = try networks.list(PortView.self) {
+            $0.networkID = network
+            $0.deviceOwner = "network:router_interface"
+        }
+        for port in interfaces {
+            if let gateway = try networks.find(RouterView.self, RouterID(port.deviceID))?.externalGatewayInfo {
                 return gateway.networkID
             }
         }
@@ -54,17 +56,21 @@ func ignoring<Result>(_ statuses: UInt16..., body: () throws -> Result) throws -
 
 /// What an instance keeps of its flavor, which may be deleted.
 struct Flavor: StoredValue {
-    let id, name: String
+    let id: FlavorID
+    let name: String
     let ram, vcpus, ephemeral: Int
 
     /// Looks up an id or a URL, and checks that an engine can run in the flavor.
-    init(_ reference: JSONValue, for engine: Engine, _ cloud: Cloud) throws {
-        let text = reference.string ?? reference.integer.map { "\($0)" } ?? ""
-        let key = String(text.split(separator: "/").last ?? "")
+    init(_ reference: String, for engine: Engine, _ cloud: Cloud) throws {
+        let key = FlavorID(idOrURL: reference)
         guard let found = try cloud.compute.find(flavor: key) else {
-            throw Fault.invalid("Flavor \(key.prefix(255)) cannot be found.")
+            throw Fault.invalid("Flavor \(key.text.prefix(255)) cannot be found.")
         }
-        (id, name, ram, vcpus, ephemeral) = (found.id, found.name, found.ram, found.vcpus, found.ephemeral)
+        id = found.id
+        name = found.name
+        ram = found.ram
+        vcpus = found.vcpus
+        ephemeral = found.ephemeral
         guard ram >= engine.minRAM else {
             throw Fault.invalid("The datastore needs a flavor with at least \(engine.minRAM) MiB of memory.")
         }

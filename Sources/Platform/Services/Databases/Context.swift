@@ -4,6 +4,7 @@ import JSON
 import Logging
 import PlatformKit
 import SQL
+import ServiceAPI
 import Synchronization
 
 /// What handlers, operations and the monitor share: the tables, the engine and the other services.
@@ -16,12 +17,13 @@ final class Context: Sendable {
     /// Encrypts the first passwords of an instance for as long as it is being built.
     let box: SealedBox
     /// The instances whose probe is running or waiting on this node.
-    let probing = Mutex<Set<String>>([])
+    let probing = Mutex<Set<DatabaseInstanceID>>([])
     /// By project.
     let guestRequests = Mutex<[String: Int]>([:])
 
     init(_ configuration: DatabaseServiceConfiguration, logger: Logger) throws {
-        (self.configuration, self.logger) = (configuration, logger)
+        self.configuration = configuration
+        self.logger = logger
         box = SealedBox(key: configuration.clusterKey.derive("database passwords"))
         database = try Database(path: configuration.database, migrations: Schema.migrations)
         leases = try Leases(database: database, node: configuration.nodeID, world: configuration.world)
@@ -55,14 +57,15 @@ final class Context: Sendable {
     static func locks(of project: String?) -> [String] { project.map { ["project \($0)"] } ?? [] }
 
     /// An instance as it is now.
-    func instance(_ id: String) throws -> Instance { try read { try Instance.require(id, in: $0) } }
+    func instance(_ id: DatabaseInstanceID) throws -> Instance { try read { try Instance.require(id, in: $0) } }
 
     /// Records the operations that `prepare` returns, together with what it changes, and has them run.
     func start(in project: String?, _ prepare: (SQLConnection) throws -> [any InstanceOperation]) throws {
         try operations.beginAll(locking: Self.locks(of: project)) { try prepare($0).map { $0.plan(in: self) } }
     }
 
-    func notify(_ event: String, _ payload: JSONValue, in rows: SQLConnection) throws {
+    func notify(_ event: String, _ subject: some Document, in rows: SQLConnection) throws {
+        let payload = subject.json(Coding(.response, dialect: .trove))
         try Outbox.add(Event("trove.\(event)", payload), from: "trove.\(configuration.hostName)", world, in: rows)
     }
 
@@ -71,10 +74,4 @@ final class Context: Sendable {
         guard let caller = call.caller else { throw Fault.unauthorized }
         return Cloud(context: self, caller: caller, requestID: call.id)
     }
-}
-
-/// Times in milliseconds.
-enum Time {
-    /// In whole seconds and without a zone.
-    static func view(_ time: Int) -> JSONValue { .string(String(Moment.text(Int64(time / 1000)).dropLast())) }
 }

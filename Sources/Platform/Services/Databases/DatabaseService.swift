@@ -33,9 +33,17 @@ package struct DatabaseServiceConfiguration: Sendable {
         publish: @escaping @Sendable (JSONValue) -> Bool, work: @escaping LongWork, probes: @escaping LongWork,
         world: World, objectStore: @escaping ObjectStore
     ) {
-        (self.database, self.nodeID, self.hostName, self.clusterKey) = (database, nodeID, hostName, clusterKey)
-        (self.service, self.caller, self.publish, self.objectStore) = (service, caller, publish, objectStore)
-        (self.work, self.probes, self.world) = (work, probes, world)
+        self.database = database
+        self.nodeID = nodeID
+        self.hostName = hostName
+        self.clusterKey = clusterKey
+        self.service = service
+        self.caller = caller
+        self.publish = publish
+        self.objectStore = objectStore
+        self.work = work
+        self.probes = probes
+        self.world = world
     }
 }
 
@@ -51,12 +59,16 @@ package final class DatabaseService: Sendable {
     /// The routes and how errors look.
     package var service: Service {
         var service = Service(
-            name: "database", routes: Routes(context: context).all, caller: context.configuration.caller,
+            name: "database", routes: Routes(context: context).all, dialect: .trove,
+            caller: context.configuration.caller,
             challenge: { _ in "Keystone" }
         ) { fault, _ in
-            let error: JSONValue = ["code": .integer(Int(fault.status)), "message": .string(fault.message)]
-            return [Self.faultNames[fault.status] ?? "instanceFault": error]
+            [
+                Self.faultNames[fault.status] ?? "instanceFault": ErrorView(
+                    code: Int(fault.status), message: fault.message)
+            ]
         }
+        service.errors = [413, 422, 501, 502]
         service.path = { Routes.resolve($0) }
         return service
     }
@@ -94,4 +106,10 @@ package final class DatabaseService: Sendable {
         409: "conflict", 413: "overLimit", 422: "unprocessableEntity", 429: "rateLimit", 501: "notImplemented",
         503: "serviceUnavailable",
     ]
+}
+
+/// An error. A body has it under the name of its kind.
+private struct ErrorView: Document {
+    var code = 0
+    var message = ""
 }

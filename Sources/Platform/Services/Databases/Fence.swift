@@ -1,5 +1,6 @@
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Writes for work that holds leases. Once another node has taken one of them over, a write throws `Lease.Lost`.
 struct Fence: Sendable {
@@ -33,7 +34,7 @@ struct Fence: Sendable {
     }
 
     /// Changes an instance, unless it is gone.
-    func update(_ id: String, _ change: (inout Instance) throws -> Void) throws {
+    func update(_ id: DatabaseInstanceID, _ change: (inout Instance) throws -> Void) throws {
         try write { rows in
             guard var instance = try Instance.find(id, in: rows) else { return }
             try change(&instance)

@@ -1,6 +1,6 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// What a project uses, counted from its rows, and whether more fits.
 enum Usage {
@@ -20,55 +20,68 @@ enum Usage {
 
     /// Throws 413 unless the amounts fit.
     static func require(_ requested: [String: Int], in project: String, _ rows: SQLConnection) throws {
-        let (quotas, used) = (try Quotas(of: project, builtIn: builtInLimits, in: rows), try of(project, in: rows))
+        let quotas = try Quotas(of: project, builtIn: builtInLimits, in: rows)
+        let used = try of(project, in: rows)
         do { try quotas.require(requested, used: used) } catch {
             throw Fault(413, "Quota exceeded for resources: ['\(error.resource)'].")
         }
     }
 }
 
+/// One quota of a project.
+struct QuotaView: Document {
+    static let envelope: Envelope = "quota"
+
+    var resource = ""
+    var limit = 0
+    var inUse = 0
+    var reserved = 0
+}
+
+/// New limits by resource. The response repeats them.
+struct QuotaChanges: Document {
+    static let unknownMembers: UnknownMembers? = .ignored
+
+    @Field([.keys(.oneOf(Usage.builtInLimits.keys.sorted())), .each(.range(Quotas.unlimited...Int(Int32.max)))])
+    var quotas: [String: Int]
+}
+
+/// Shows and sets the quotas of projects.
 struct QuotaHandlers: Sendable {
     let context: Context
 
     var routes: [Route] {
         let show = Rule("quota:show") { $1["id"] == $0.project?.id && Rule.reader("").allows($0, $1) }
         return [
-            Route("GET", "/limits", .reader("limits:index"), limits),
-            Route("GET", "/mgmt/quotas/{id}", show, self.show),
-            Route("PUT", "/mgmt/quotas/{id}", .admin("quota:update"), update),
+            Route(.get, "/limits", .reader("limits:index"), run: limits),
+            Route(.get, "/mgmt/quotas/{id}", show, run: self.show),
+            Route(.put, "/mgmt/quotas/{id}", .admin("quota:update"), run: update),
         ]
     }
 
-    private func limits(_ call: Call) throws -> Reply {
+    private func limits(_ call: Call) throws -> [DatabaseLimitsView] {
         let quotas = try context.read { try Quotas(of: call.projectID, builtIn: Usage.builtInLimits, in: $0) }
-        let members = Usage.builtInLimits.keys.sorted().map { JSONMember("max_\($0)", .integer(quotas[$0])) }
-        return call.list("limits", [.object([JSONMember("verb", "ABSOLUTE")] + members)])
+        var view = DatabaseLimitsView()
+        view.maxBackups = quotas["backups"]
+        view.maxInstances = quotas["instances"]
+        view.maxRAM = quotas["ram"]
+        view.maxVolumes = quotas["volumes"]
+        return [view]
     }
 
-    private func show(_ call: Call) throws -> Reply {
+    private func show(_ call: Call) throws -> [QuotaView] {
         try context.read { rows in
             let quotas = try Quotas(of: call["id"], builtIn: Usage.builtInLimits, in: rows)
             let used = try Usage.of(call["id"], in: rows)
-            let views = Usage.builtInLimits.keys.sorted().map { name -> JSONValue in
-                [
-                    "resource": name.stored, "limit": quotas[name].stored, "in_use": (used[name] ?? 0).stored,
-                    "reserved": 0,
-                ]
+            return Usage.builtInLimits.keys.sorted().map {
+                QuotaView(resource: $0, limit: quotas[$0], inUse: used[$0] ?? 0)
             }
-            return call.list("quotas", views)
         }
     }
 
-    private func update(_ call: Call) throws -> Reply {
-        var limits: [String: Int] = [:]
-        for member in try call.object("quotas").members ?? [] {
-            guard Usage.builtInLimits[member.name] != nil else {
-                throw Fault.invalid(member.name, "There is no such quota.")
-            }
-            limits[member.name] = try Validation.number(
-                Validation.decode(member.value, member.name), member.name, in: Quotas.unlimited...Int(Int32.max))
-        }
-        try context.write { try Quotas.set(limits, of: Validation.name(call["id"], "project"), in: $0) }
-        return Reply(200, ["quotas": .object(limits.sorted { $0.key < $1.key }.map { JSONMember($0, .integer($1)) })])
+    private func update(_ call: Call, _ request: QuotaChanges) throws -> QuotaChanges {
+        let project = try FieldOption.troveName.check(call["id"], named: "project", in: .trove)
+        try context.write { try Quotas.set(request.quotas, of: project, in: $0) }
+        return request
     }
 }

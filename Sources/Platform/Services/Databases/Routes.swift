@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 
 /// The whole API.
@@ -31,16 +30,21 @@ struct Routes {
             }
             return route
         }
-        return scoped + [
-            Route("GET", "/", .open) { Reply(200, ["versions": [Self.version($0)]]) },
-            Route("GET", "/v1.0", .open) { Reply(200, ["version": Self.version($0)]) },
-        ]
+        return scoped + [Route(.get, "/", .open, run: versions), Route(.get, "/v1.0", .open, run: version)]
     }
 
-    private static func version(_ call: Call) -> JSONValue {
-        let link: JSONValue = ["rel": "self", "href": .string("\(call.base)/v1.0/")]
-        return ["id": "v1.0", "status": "CURRENT", "updated": "2012-08-01T00:00:00Z", "links": [link]]
-    }
+    private func versions(_ call: Call) -> [VersionView] { [version(call)] }
+    private func version(_ call: Call) -> VersionView { VersionView(links: [LinkView("self", "\(call.base)/v1.0/")]) }
+}
+
+/// The one version of the API.
+private struct VersionView: Document {
+    static let envelope: Envelope = "version"
+
+    var id = "v1.0"
+    var status = "CURRENT"
+    var updated = "2012-08-01T00:00:00Z"
+    var links: [LinkView] = []
 }
 
 extension Rule {

@@ -44,20 +44,3 @@ enum Schema {
         """,
     ]
 }
-
-/// The limits that Documentation/databases.md lists.
-enum Limits {
-    static let page = 1000
-    /// Databases, users or grants in one request, and address ranges of one instance.
-    static let listItems = 100
-    static let guestPage = 200
-    static let replicas = 10
-    static let volumeSize = 16384
-    static let configurationGroups = 100
-    static let failedInstances = 100
-    /// Requests of one project that wait for guests at the same time, on one node.
-    static let guestRequests = 6
-    /// The same for all projects: fewer than there are request threads.
-    static let allGuestRequests = 12
-    static let publishedLogBytes = 1 << 20
-}

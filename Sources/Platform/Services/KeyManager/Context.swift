@@ -1,19 +1,17 @@
 import Cryptography
-import JSON
 import PlatformKit
 import SQL
 
 /// The database, and what the routes of secrets and containers share.
 struct Context: Sendable {
-    typealias Condition = (sql: String, values: [SQLValue])
-
     let database: Database
     /// Encrypts payloads.
     let box: SealedBox
     let world: World
 
     /// An item that the caller may read.
-    func readable<Value: Item>(_ type: Value.Type, _ id: String, _ call: Call, in rows: SQLConnection) throws -> Value {
+    func readable<Value: Item>(_ type: Value.Type, _ id: Value.ID, _ call: Call, in rows: SQLConnection) throws -> Value
+    {
         guard let item = try Value.find(id, in: rows), item.expiresAt ?? .max > world.now else {
             throw Fault(404, "The \(Value.table) was not found.")
         }
@@ -64,82 +62,43 @@ struct Context: Sendable {
         return (project.id, caller.user.id)
     }
 
-    /// Stores a new item within its project's quota, and responds with its address.
-    func create<Value: Item>(_ item: Value, _ call: Call, checking: (SQLConnection) throws -> Void) throws -> Reply {
+    /// Stores a new item within its project's quota.
+    func create<Value: Item>(_ item: Value, checking: (SQLConnection) throws -> Void) throws {
         try database.write(locking: ["project \(item.projectID)"]) { rows in
             try checking(rows)
             let used = try Value.count(where: "project_id = ?", [.text(item.projectID)], in: rows)
             try QuotaRoutes.requireRoom(for: Value.collection, used: used, in: item.projectID, rows)
             try item.insert(in: rows)
         }
-        return Reply(
-            201, .object([JSONMember("\(Value.table)_ref", item.url(call))]),
-            headers: [("Location", Value.url(of: item.id, call))])
     }
 
-    /// One page of the project's items, or with `acl_only` of those that are shared with the caller.
-    func list<Value: Item>(_ type: Value.Type, _ call: Call, where filters: [Condition], order: String = "") throws
-        -> Reply
-    {
-        let (owner, window) = (try owner(call), try Window(call))
-        var conditions = filters
-        if call.isWanted("acl_only") {
-            // A list has no other quoted words than users' ids and the names of its members.
-            conditions.append(("acl LIKE ?", [.text("%\"\(owner.user)\"%")]))
+    /// Deletes the item in the path.
+    func delete<Value: Item>(_ type: Value.Type, _ call: Call) throws -> NoContent {
+        try write(type, call) { try owned(type, call, in: $0).delete(in: $0) }
+        return .done
+    }
+
+    /// One page of the items that match both `query` and `filter`.
+    func list<Value: Item>(
+        _ type: Value.Type, _ call: Call, _ query: ItemQuery, where filter: Page.Filter, order: [String] = []
+    ) throws -> WindowView<Value.View> {
+        let owner = try owner(call)
+        var filter = filter
+        filter.require("name", toEqual: query.name)
+        if query.aclOnly {
+            filter.add("json_contains(acl, ?)", [SQLValue(json: ["users": [owner.user]].stored)])
         } else {
-            conditions.append(("project_id = ?", [.text(owner.project)]))
-            if call.caller?.isAdmin != true {
-                conditions.append(("(is_private = 0 OR creator_id = ?)", [.text(owner.user)]))
-            }
+            filter.add("project_id = ?", [.text(owner.project)])
+            if call.caller?.isAdmin != true { filter.add("is_private = 0 OR creator_id = ?", [.text(owner.user)]) }
         }
-        let (sql, values) = (conditions.map(\.sql).joined(separator: " AND "), conditions.flatMap(\.values))
+        let sorting = (order + ["created_at", "id"]).joined(separator: ", ")
+        let range = " ORDER BY \(sorting) LIMIT \(query.window.limit) OFFSET \(query.window.offset)"
         return try database.read { rows in
-            let range = " ORDER BY \(order)created_at, id LIMIT \(window.limit) OFFSET \(window.offset)"
-            let items = try Value.all(where: sql + range, values, in: rows).filter {
+            let items = try Value.all(where: filter.sql + range, filter.values, in: rows).filter {
                 call.caller.map($0.mayBeRead) == true
             }
-            let total = try Value.count(where: sql, values, in: rows)
-            return window.reply(Value.collection, items.map { $0.view(for: call) }, total: total, call)
+            let total = try Value.count(where: filter.sql, filter.values, in: rows)
+            return query.window.page(items.map { $0.view(for: call) }, total: total, call)
         }
-    }
-}
-
-/// The part of a list that a request asks for.
-struct Window {
-    let offset, limit: Int
-
-    private static let (usualLimit, maxLimit) = (10, 100)
-
-    init(_ call: Call) throws {
-        func number(_ name: String) throws -> Int? {
-            try call.query(name).map { text in
-                guard let value = Int32(text) else { throw Fault.invalid("\(name) must be a number.") }
-                return Int(value)
-            }
-        }
-        offset = max(0, try number("offset") ?? 0)
-        limit = min(max(1, try number("limit") ?? Self.usualLimit), Self.maxLimit)
-    }
-
-    func reply(_ name: String, _ page: [JSONValue], total: Int, _ call: Call) -> Reply {
-        func link(_ name: String, _ start: Int) -> JSONMember {
-            JSONMember(name, .string(call.url(with: [("limit", "\(limit)"), ("offset", "\(start)")])))
-        }
-        var members = [JSONMember(name, .array(page)), JSONMember("total", .integer(total))]
-        if offset > 0 { members.append(link("previous", max(0, offset - limit))) }
-        if offset + limit < total { members.append(link("next", offset + limit)) }
-        return Reply(200, .object(members))
-    }
-
-    /// For a list that is in memory.
-    func reply(_ name: String, from all: [JSONValue], _ call: Call) -> Reply {
-        reply(name, Array(all.dropFirst(offset).prefix(limit)), total: all.count, call)
-    }
-}
-
-extension Call {
-    /// The whole body as a typed request.
-    func request<Request: Decodable>(_ type: Request.Type, named name: String) throws -> Request {
-        try ValueDecoder.decode(type, from: body, named: name)
     }
 }

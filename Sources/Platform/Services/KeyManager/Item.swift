@@ -1,11 +1,11 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// What secrets and containers have in common.
 protocol Item: Record {
-    /// The members that a consumer has.
-    static var consumerFields: [String] { get }
+    associatedtype View: Document
+    associatedtype ConsumerFields: Document, Equatable
 
     var projectID: String { get }
     var creatorID: String { get }
@@ -16,9 +16,9 @@ protocol Item: Record {
     var acl: AccessList? { get set }
     /// Other members of the project than its creator have no access.
     var isPrivate: Bool { get set }
-    var consumers: [Consumer] { get set }
+    var consumers: [Consumer<ConsumerFields>] { get set }
 
-    func view(for call: Call) -> JSONValue
+    func view(for call: Call) -> View
 }
 
 /// The users who may read an item, whatever their project.
@@ -29,32 +29,26 @@ struct AccessList: StoredValue {
 }
 
 /// Something that has registered as using an item.
-struct Consumer: StoredValue {
-    let fields: [String: String]
+struct Consumer<Fields: Document>: StoredValue {
+    let fields: Fields
     let createdAt: Int64
 }
 
 extension Item {
     static var collection: String { table + "s" }
 
-    static func url(of id: String, _ call: Call) -> String { "\(call.base)/v1/\(collection)/\(id)" }
+    static func url(of id: ID, _ call: Call) -> String { "\(call.base)/v1/\(collection)/\(id)" }
 
     /// The id in the path. openstacksdk sends the whole address of an item that it has listed.
-    static func id(in call: Call) -> String {
+    static func id(in call: Call) -> ID {
         let parts = call["id"].split(separator: "/").suffix(3)
-        return parts.dropLast().elementsEqual(["v1", collection[...]]) ? String(parts.last ?? "") : call["id"]
+        guard let last = parts.last, parts.dropLast().elementsEqual(["v1", collection[...]]) else {
+            return ID(call["id"])
+        }
+        return ID(String(last))
     }
 
-    func url(_ call: Call) -> JSONValue { .string(Self.url(of: id, call)) }
-
-    /// The members that the views of both kinds have.
-    func commonView(for call: Call) -> [JSONMember] {
-        [
-            JSONMember("\(Self.table)_ref", url(call)), JSONMember("status", "ACTIVE"),
-            JSONMember("creator_id", .string(creatorID)), JSONMember("created", time(createdAt)),
-            JSONMember("updated", time(updatedAt)), JSONMember("consumers", consumers.map(\.fields).stored),
-        ]
-    }
+    func url(_ call: Call) -> String { Self.url(of: id, call) }
 
     /// An administrator has no access to other projects' items.
     func mayBeChanged(by caller: Caller) -> Bool {
@@ -71,14 +65,30 @@ extension Caller {
     var isMember: Bool { !roles.isDisjoint(with: ["member", "manager"]) }
 }
 
-/// In UTC, without a zone.
-func time(_ microseconds: Int64) -> JSONValue {
-    .string(Moment.textWithoutZone(microseconds / 1_000_000, microseconds: 0))
+/// What the queries for secrets and containers have in common.
+struct ItemQuery: Query {
+    var name: [String] = []
+    /// Lists what is shared with the caller, instead of the project's items.
+    @Field(.trueUnlessNo) var aclOnly = false
+    @Field(.inline) var window: Window
 }
 
-/// Throws unless these texts of a request are short enough to store.
-func requireShort(_ texts: [String: String?]) throws {
-    for (name, text) in texts where (text?.utf8.count ?? 0) > 255 {
-        throw Fault.invalid("\(name.prefix(80)) has at most 255 bytes.")
+extension Page.Filter {
+    /// A condition for each value that is not empty.
+    mutating func require(_ column: String, toEqual values: [String]) {
+        for value in values where !value.isEmpty { add("\(column) = ?", [.text(value)]) }
+    }
+}
+
+extension Moment {
+    /// The API's times have no fractions.
+    init(wholeSecondsOf microseconds: Int64) { self.init(seconds: microseconds / Moment.second) }
+}
+
+extension KeyManagerState {
+    init(created: Int64, updated: Int64) {
+        self.init()
+        self.created = Moment(wholeSecondsOf: created)
+        self.updated = Moment(wholeSecondsOf: updated)
     }
 }

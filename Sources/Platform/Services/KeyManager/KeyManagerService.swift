@@ -1,12 +1,9 @@
 package import Cryptography
-import JSON
 package import PlatformKit
 import SQL
 
 /// OpenStack's key manager API (Barbican): secrets, and containers that group them.
 package struct KeyManagerService: Sendable {
-    private static let versions = Microversion(1, 0)...Microversion(1, 1)
-
     package let service: Service
 
     /// Secrets stay as they are now, and those that only the backup has come back.
@@ -24,42 +21,31 @@ package struct KeyManagerService: Sendable {
             box: SealedBox(key: clusterKey.derive("key manager")), world: world)
         let own =
             SecretRoutes(context: context).all + SecretMetadataRoutes(context: context).all
-            + ContainerRoutes(context: context).all + SharingRoutes<Secret>(context: context).all
-            + SharingRoutes<Container>(context: context).all + QuotaRoutes(context: context).all
-        let orders = Route("POST", "/orders", .member("orders:post")) { _ in
+            + ContainerRoutes(context: context).all + QuotaRoutes(context: context).all
+        let sharing =
+            AccessRoutes<Secret>(context: context).all + ConsumerRoutes<Secret>(context: context).all(since: 1)
+            + AccessRoutes<Container>(context: context).all + ConsumerRoutes<Container>(context: context).all(since: 0)
+        let orders = Route(.post, "/orders", .member("orders:post"), .errors(501)) { _ -> NoContent in
             throw Fault(501, "Orders are not supported. Generate the key yourself, and store it as a secret.")
         }
-        let routes = Self.discovery + (own + [orders]).map { $0.prefixed("/v1", $0.handler) }
-        var service = Service(name: "key-manager", routes: routes, caller: caller, challenge: { _ in "Keystone" }) {
-            ["code": .integer(Int($0.status)), "title": .string($1), "description": .string($0.message)]
-        }
-        service.versions = Microversions(
-            of: "key-manager", Self.versions, [.adds("consumers", to: "secrets", in: Microversion(1, 1))])
+        let routes = Versions.routes + (own + sharing + [orders]).map { $0.prefixed("/v1", $0.handler) }
+        var service = Service(
+            name: "key-manager", routes: routes, dialect: Dialect { $0.toleratesSpelling = true }, caller: caller,
+            challenge: { _ in "Keystone" },
+            fault: { FaultView(code: Int($0.status), title: $1, description: $0.message) })
+        service.versions = Microversions(of: "key-manager", Versions.known)
         self.service = service
-    }
-
-    private static var discovery: [Route] {
-        @Sendable func version(_ call: Call) -> JSONValue {
-            let links: JSONValue = [["rel": "self", "href": .string("\(call.base)/v1/")]]
-            guard call.header("openstack-api-version") != nil else {
-                return ["id": "v1", "status": "stable", "links": links]
-            }
-            return [
-                "id": "v1", "status": "CURRENT", "min_version": .string("\(versions.lowerBound)"),
-                "max_version": .string("\(versions.upperBound)"), "links": links,
-            ]
-        }
-        return [
-            // Clients that name no microversion expect the older form.
-            Route("GET", "/", .open) { call in
-                let all: JSONValue = [version(call)]
-                return Reply(300, ["versions": call.header("openstack-api-version") == nil ? ["values": all] : all])
-            },
-            Route("GET", "/v1", .open) { Reply(200, ["version": version($0)]) },
-        ]
     }
 }
 
+/// The body of an error.
+struct FaultView: Document {
+    var code = 0
+    var title = ""
+    var description = ""
+}
+
+/// The tables.
 enum Schema {
     static let migrations = [
         Quotas.migration,

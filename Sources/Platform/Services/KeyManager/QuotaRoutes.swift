@@ -1,9 +1,28 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// How many secrets and containers a project may have, and how many consumers each of them.
 struct QuotaRoutes: Sendable {
+    /// By resource; null where the default applies.
+    typealias Limits = [String: Int?]
+
+    /// A project that has limits of its own.
+    struct ProjectQuotasView: Document {
+        static let envelope = Envelope(nil, list: "project_quotas")
+
+        var projectID = ""
+        var projectQuotas: Limits = [:]
+    }
+
+    /// Replaces all limits of a project.
+    struct SetQuotasRequest: Document {
+        static let unknownMembers: UnknownMembers? = .ignored
+
+        @Field([.keys(.oneOf(defaults.keys.sorted())), .each(.atLeast(Quotas.unlimited))])
+        var projectQuotas: [String: Int]
+    }
+
     let context: Context
 
     /// Clients also set and read the last two, but there are no such resources.
@@ -18,52 +37,54 @@ struct QuotaRoutes: Sendable {
     var all: [Route] {
         let path = "/project-quotas/{project}"
         return [
-            Route("GET", "/quotas", .anybody("quotas:get")) { call in
-                let project = try context.owner(call).project
-                let quotas = try context.database.read { try Quotas(of: project, builtIn: Self.defaults, in: $0) }
-                return Reply(200, ["quotas": Self.view { quotas[$0] }])
-            },
-            Route("GET", "/project-quotas", Rule("project_quotas:get")) { call in
-                let views: [JSONValue] = try context.database.read { rows in
-                    try rows.rows("SELECT DISTINCT project_id FROM quota ORDER BY project_id").map {
-                        let project = $0.text("project_id") ?? ""
-                        return ["project_id": .string(project), "project_quotas": try own(of: project, rows)]
-                    }
-                }
-                return try Window(call).reply("project_quotas", from: views, call)
-            },
-            Route("GET", path, Rule("project_quotas:get")) { call in
-                Reply(200, ["project_quotas": try context.database.read { try own(of: call["project"], $0) }])
-            },
-            Route("PUT", path, Rule("project_quotas:put")) { call in
-                let limits: [String: Int] = try call.decode("project_quotas")
-                try requireShort(["A project's id": call["project"]])
-                guard limits.allSatisfy({ Self.defaults[$0] != nil && $1 >= Quotas.unlimited }) else {
-                    throw Fault.invalid(
-                        "The quotas are \(Self.defaults.keys.sorted().joined(separator: ", ")), each -1 or more.")
-                }
-                try context.database.write(locking: ["project \(call["project"])"]) { rows in
-                    try Quotas.reset(call["project"], in: rows)
-                    try Quotas.set(limits, of: call["project"], in: rows)
-                }
-                return .done
-            },
-            Route("DELETE", path, Rule("project_quotas:delete")) { call in
-                try context.database.write(locking: ["project \(call["project"])"]) { rows in
-                    _ = try own(of: call["project"], rows)
-                    try Quotas.reset(call["project"], in: rows)
-                }
-                return .done
-            },
+            Route(.get, "/quotas", .anybody("quotas:get"), .returns("quotas"), run: effective),
+            Route(.get, "/project-quotas", Rule("project_quotas:get"), run: list),
+            Route(.get, path, Rule("project_quotas:get"), .returns("project_quotas"), run: show),
+            Route(.put, path, Rule("project_quotas:put"), run: set),
+            Route(.delete, path, Rule("project_quotas:delete"), run: delete),
         ]
     }
 
-    private static func view(_ limit: (String) -> Int?) -> JSONValue {
-        .object(defaults.keys.sorted().map { JSONMember($0, limit($0).stored) })
+    private func effective(_ call: Call) throws -> Limits {
+        let project = try context.owner(call).project
+        let quotas = try context.database.read { try Quotas(of: project, builtIn: Self.defaults, in: $0) }
+        return Self.view { quotas[$0] }
+    }
+
+    private func list(_ call: Call, _ window: Window) throws -> WindowView<ProjectQuotasView> {
+        let views = try context.database.read { rows in
+            try rows.rows("SELECT DISTINCT project_id FROM quota ORDER BY project_id")
+                .compactMap { $0.text("project_id") }
+                .map { ProjectQuotasView(projectID: $0, projectQuotas: try own(of: $0, rows)) }
+        }
+        return window.page(of: views, call)
+    }
+
+    private func show(_ call: Call) throws -> Limits { try context.database.read { try own(of: call["project"], $0) } }
+
+    private func set(_ call: Call, _ request: SetQuotasRequest) throws -> NoContent {
+        let project = try FieldOption.keyManagerText.check(call["project"], named: "project")
+        try context.database.write(locking: ["project \(project)"]) { rows in
+            try Quotas.reset(project, in: rows)
+            try Quotas.set(request.projectQuotas, of: project, in: rows)
+        }
+        return .done
+    }
+
+    private func delete(_ call: Call) throws -> NoContent {
+        try context.database.write(locking: ["project \(call["project"])"]) { rows in
+            _ = try own(of: call["project"], rows)
+            try Quotas.reset(call["project"], in: rows)
+        }
+        return .done
+    }
+
+    private static func view(_ limit: (String) -> Int?) -> Limits {
+        Dictionary(defaults.keys.map { ($0, limit($0)) }) { $1 }
     }
 
     /// What an administrator has set for a project.
-    private func own(of project: String, _ rows: SQLConnection) throws -> JSONValue {
+    private func own(of project: String, _ rows: SQLConnection) throws -> Limits {
         let stored = try rows.rows("SELECT * FROM quota WHERE project_id = ?", [.text(project)])
         guard !stored.isEmpty else { throw Fault(404, "The project has no quotas of its own.") }
         return Self.view { name in stored.first { $0.text("resource") == name }?.integer("hard_limit").map { Int($0) } }

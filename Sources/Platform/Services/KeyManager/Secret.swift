@@ -1,27 +1,24 @@
 import Cryptography
 import Encoding
-import JSON
 import PlatformKit
+import ServiceAPI
 
 /// A password, key or certificate. Its payload is set once.
 struct Secret: Item {
-    enum Kind: String, StoredValue {
-        case symmetric, `public`, `private`, passphrase, certificate, opaque
-    }
-
     static let table = "secret"
-    static let consumerFields = ["service", "resource_type", "resource_id"]
     static let maxPayloadBytes = 64 << 10
-    static let (text, binary) = ("text/plain", "application/octet-stream")
+    static let text = "text/plain"
+    static let binary = "application/octet-stream"
 
-    let id, projectID, creatorID: String
+    let id: ResourceID<Secret>
+    let projectID, creatorID: String
     let name: String?
     let createdAt: Int64
     var updatedAt: Int64
     var acl: AccessList?
     var isPrivate = false
-    var consumers: [Consumer] = []
-    let secretType: Kind
+    var consumers: [Consumer<SecretConsumer>] = []
+    let secretType: SecretType
     let algorithm: String?
     let bitLength: Int?
     let mode: String?
@@ -31,15 +28,21 @@ struct Secret: Item {
     var sealedPayload: String?
     var metadata: [String: String] = [:]
 
-    func view(for call: Call) -> JSONValue {
-        let own: JSONValue = [
-            "name": .string(name ?? id), "secret_type": secretType.stored, "algorithm": algorithm.stored,
-            "bit_length": bitLength.stored, "mode": mode.stored, "expiration": expiresAt.map(time) ?? .null,
-        ]
-        var members = (own.members ?? []) + commonView(for: call)
-        if let contentType { members.append(JSONMember("content_types", ["default": .string(contentType)])) }
-        if !metadata.isEmpty { members.append(JSONMember("metadata", metadata.stored)) }
-        return .object(members)
+    func view(for call: Call) -> SecretView {
+        var view = SecretView()
+        view.secretRef = url(call)
+        view.name = name ?? id.text
+        view.secretType = secretType
+        view.algorithm = algorithm
+        view.mode = mode
+        view.bitLength = bitLength
+        view.expiration = expiresAt.map(Moment.init(wholeSecondsOf:))
+        view.creatorID = creatorID
+        view.state = KeyManagerState(created: createdAt, updated: updatedAt)
+        view.consumers = consumers.map(\.fields)
+        if let contentType { view.contentTypes = SecretView.ContentTypes { $0.default = contentType } }
+        view.metadata = metadata.isEmpty ? nil : metadata
+        return view
     }
 
     /// `encoding` is that of the request. What is stored is decoded.

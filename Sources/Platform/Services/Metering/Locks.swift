@@ -8,7 +8,7 @@ enum Lock {
     static func project(_ id: String) -> String { "project \(DatabaseProject.owner(of: id) ?? id)" }
 
     /// An id for a new resource. All projects share one space of ids.
-    static func resource(_ id: String) -> String { "resource \(id)" }
+    static func resource(_ id: Resource.ID) -> String { "resource \(id)" }
 
     /// The spans of a resource, which can pass from one project to another.
     static func usage(of resourceID: String) -> String { "usage \(resourceID)" }
@@ -23,7 +23,7 @@ extension WriteLocks {
     func require(_ resource: Resource, in rows: SQLConnection) throws {
         if let project = resource.projectID { return try require(Lock.project(project)) }
         let creators = try rows.rows(
-            "SELECT DISTINCT creator_project FROM metric WHERE resource_id = ?", [.text(resource.id)])
+            "SELECT DISTINCT creator_project FROM metric WHERE resource_id = ?", [resource.id.sql])
         try require((creators.compactMap { $0.text("creator_project") } + [resource.creatorProject]).map(Lock.project))
     }
 }

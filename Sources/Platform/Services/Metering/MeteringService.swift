@@ -30,8 +30,14 @@ package struct MeteringConfiguration: Sendable {
     ) {
         self.storeUsage = storeUsage
         self.world = world
-        (self.database, self.nodeID, self.version, self.interval) = (database, nodeID, version, interval)
-        (self.stores, self.caller, self.service, self.post) = (stores, caller, service, post)
+        self.database = database
+        self.nodeID = nodeID
+        self.version = version
+        self.interval = interval
+        self.stores = stores
+        self.caller = caller
+        self.service = service
+        self.post = post
     }
 }
 
@@ -48,7 +54,8 @@ package struct MeteringService: Sendable {
     /// Opens the database. Call `close` when done.
     package init(_ configuration: MeteringConfiguration, logger: Logger) throws {
         let database = try Database(path: configuration.database, migrations: Schema.migrations)
-        (self.configuration, self.logger) = (configuration, logger)
+        self.configuration = configuration
+        self.logger = logger
         archive = Archive(database: database, stores: configuration.stores, world: configuration.world)
         collector = Collector(database: database, world: configuration.world)
         actions = Actions(database: database, configuration: configuration, logger: logger)
@@ -67,7 +74,7 @@ package struct MeteringService: Sendable {
         event.isExternal = isExternal
         do {
             guard event.isStorable else { throw Fault.input("an id is too long, or a string contains NUL") }
-            guard !isExternal || event.time < world.time + Time.hour else { throw Fault.input("it is from the future") }
+            guard !isExternal || event.time < world.time + Int.hour else { throw Fault.input("it is from the future") }
             try collector.record(event)
         } catch let fault as Fault where fault.status < 500 {
             logger.warning(
@@ -115,7 +122,7 @@ package struct MeteringService: Sendable {
             try $0.rows("SELECT project_id FROM alarm UNION SELECT project_id FROM alarm_change")
         }
         for project in owners.compactMap({ $0.text("project_id") }) where goesOn() {
-            guard try identity.readIfPresent(ProjectResponse.self, ["v3", "projects", project], world) == nil else {
+            guard try identity.readIfPresent(ProjectPage.Entry.self, ["v3", "projects", project], world) == nil else {
                 continue
             }
             try archive.database.write(locking: [Lock.project(project)]) { rows in
@@ -142,66 +149,26 @@ package struct MeteringService: Sendable {
         }
     }
 
-    private static func links(_ url: String) -> JSONValue { [["rel": "self", "href": .string(url)]] }
-
     private var metric: Service {
         let database = archive.database
-        let discovery = [
-            Route("GET", "/", .open) { call in
-                let version: JSONValue = ["id": "v1.0", "status": "CURRENT", "links": Self.links("\(call.base)/v1/")]
-                return Reply(200, ["build": .string(configuration.version), "versions": [version]])
-            },
-            Route("GET", "/v1", .open) { Reply(200, ["version": "1.0", "links": Self.links("\($0.base)/v1")]) },
-            Route("GET", "/v1/capabilities", .anybody("metric:get_capabilities")) { _ in
-                Reply(200, ["aggregation_methods": JSONValue(strings: Aggregation.names)])
-            },
-        ]
         let routes: [[Route]] = [
-            discovery, PolicyHandlers(database: database).routes, MetricHandlers(archive: archive).routes,
+            MetricDiscovery.routes(build: configuration.version), PolicyHandlers(database: database).routes,
+            MetricHandlers(database: database, world: world).routes, MeasureHandlers(archive: archive).routes,
             ResourceTypeHandlers(database: database, world: world).routes,
-            ResourceHandlers(database: database, world: world).routes,
-            AggregateHandlers(archive: archive).routes,
+            ResourceHandlers(database: database, world: world).routes, AggregateHandlers(archive: archive).routes,
         ]
         let report = UsageReport(database: database, service: configuration.service, world: world)
-        return Service(
-            name: "metric", routes: routes.joined().map(Self.speakingJSON) + report.routes,
-            caller: configuration.caller,
-            challenge: { _ in "Keystone" },
-            render: { fault, title in
-                var description = JSONValue.string(fault.message)
-                if let name = fault.name, let detail = try? JSONValue(embedded: name) {
-                    description = ["cause": description, "detail": detail]
-                }
-                return ["code": .integer(Int(fault.status)), "title": .string(title), "description": description]
-            })
+        var service = Service(
+            name: "metric", routes: routes.joined().map(Self.speakingJSON) + report.routes, dialect: .metering,
+            caller: configuration.caller, challenge: { _ in "Keystone" }, fault: { MetricFaultView($0, title: $1) })
+        service.errors = [406, 415]
+        return service
     }
 
     private var alarming: Service {
-        let discovery = [
-            Route("GET", "/", .open) { call in
-                let version: JSONValue = [
-                    "id": "v2", "status": "stable", "links": Self.links("\(call.base)/v2"),
-                    "updated": "2013-02-13T00:00:00Z",
-                    "media-types": [
-                        ["base": "application/json", "type": "application/vnd.openstack.telemetry-v2+json"]
-                    ],
-                ]
-                return Reply(200, ["versions": ["values": [version]]])
-            },
-            Route("GET", "/v2/capabilities", .anybody("telemetry:get_capabilities")) { _ in
-                let features = ["query:simple", "query:complex", "history:query:simple", "history:query:complex"]
-                let api = JSONValue.object(features.map { JSONMember("alarms:\($0)", true) })
-                return Reply(200, ["api": api, "alarm_storage": ["storage:production_ready": true]])
-            },
-        ]
+        let routes = AlarmDiscovery.routes + AlarmHandlers(database: archive.database, actions: actions).routes
         return Service(
-            name: "alarming", routes: discovery + AlarmHandlers(database: archive.database, actions: actions).routes,
-            caller: configuration.caller, challenge: { _ in "Keystone" },
-            render: { fault, _ in
-                let code = JSONValue.string(fault.status < 500 ? "Client" : "Server")
-                return [
-                    "error_message": ["faultcode": code, "faultstring": .string(fault.message), "debuginfo": .null]
-                ]
-            })
+            name: "alarming", routes: routes, dialect: .metering, caller: configuration.caller,
+            challenge: { _ in "Keystone" }, fault: { fault, _ in AlarmFaultView(fault) })
     }
 }

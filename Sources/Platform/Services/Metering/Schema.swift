@@ -117,6 +117,10 @@ enum Schema {
 enum Limits {
     static let page = 1000
     static let nesting = 16
+    /// Of a time span, and of a time since 1970: about the year 2255.
+    static let seconds = 9_000_000_000
+    /// Later than any time in a row or a series.
+    static let endOfTime = (seconds + 1) * Int.second
     static let filterBytes = 8192
     static let filterTerms = 200
     static let resourcesPerProject = 10_000
@@ -138,7 +142,7 @@ enum Limits {
     static let alarmChangesPerProject = 10_000
     static let deliveriesPerProject = 1000
     static let deliveryAttempts = 5
-    static let endedResourceRetention = 31 * Time.day
-    static let usageRetention = 800 * Time.day
-    static let eventRetention = 31 * Time.day
+    static let endedResourceRetention = 31 * Int.day
+    static let usageRetention = 800 * Int.day
+    static let eventRetention = 31 * Int.day
 }

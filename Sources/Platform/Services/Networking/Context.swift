@@ -9,8 +9,8 @@ final class Context: Sendable {
     let database: Database
     let world: World
     let certificates: BalancerCertificates
-    /// See `Agents.recent`.
-    let recentAgents = Mutex<(version: [Int64?], agents: [Entity])>(([], []))
+    /// See `Agent.recent`.
+    let recentAgents = Mutex<(version: [Int64?], agents: [Agent])>(([], []))
     private let publisher: String
     /// A pipe that is readable after a change on this node.
     let changeSignal: Int32
@@ -46,14 +46,15 @@ final class Context: Sendable {
     /// `body` may run several times; see `WriteLocks`.
     @discardableResult
     func write<Result: Sendable>(
-        _ call: Call? = nil, expecting locks: [String] = [], _ body: (Transaction) throws -> Result
+        _ call: Call? = nil, expecting locks: [String] = [], certificates: [String: String] = [:],
+        _ body: (Transaction) throws -> Result
     ) throws -> Result {
         let result = try database.write(expecting: locks) { rows, locks in
             // Their writes of ports rely on all others locking the service.
             if world.hasOlderNodes() { try locks.requireWholeService() }
             var tx = transaction(rows, call)
             tx.locks = locks
-            tx.certificates = call?.parameters ?? [:]
+            tx.certificates = certificates
             let result = try body(tx)
             try tx.changedBalancers.finish(tx.elevated)
             try tx.storePending()

@@ -6,6 +6,7 @@ package import JSON
 package import Logging
 package import PlatformKit
 import SQL
+import ServiceAPI
 
 /// OpenStack's networking (Neutron) and load balancer (Octavia) APIs on OVN.
 package final class NetworkingService: Sendable {
@@ -33,24 +34,16 @@ package final class NetworkingService: Sendable {
     package func services(caller: @escaping @Sendable (_ token: String) throws -> Caller?) -> [Service] {
         let routes = Routes(context: context)
         var networking = Service(
-            name: "networking", routes: routes.networking, caller: caller, challenge: { _ in "Keystone" }
-        ) { fault, title in
-            let type = fault.name ?? (fault.status == 403 ? "PolicyNotAuthorized" : "HTTP" + title.filter(\.isLetter))
-            return ["NeutronError": ["type": .string(type), "message": .string(fault.message), "detail": ""]]
-        }
+            name: "networking", routes: routes.networking, dialect: .neutron, caller: caller,
+            challenge: { _ in "Keystone" }, fault: NeutronErrorView.of)
         // Older clients name the format. A tag may end in the same way.
         networking.path = { path in
             guard let last = path.last, last.hasSuffix(".json"), path.dropLast().last != "tags" else { return path }
             return path.dropLast() + [String(last.dropLast(5))]
         }
         var balancing = Service(
-            name: "load-balancer", routes: routes.balancing, caller: caller, challenge: { _ in "Keystone" }
-        ) { fault, _ in
-            [
-                "faultcode": fault.status < 500 ? "Client" : "Server", "faultstring": .string(fault.message),
-                "debuginfo": .null,
-            ]
-        }
+            name: "load-balancer", routes: routes.balancing, dialect: .neutron, caller: caller,
+            challenge: { _ in "Keystone" }, fault: OctaviaErrorView.of)
         balancing.path = { $0.first == "v2.0" ? ["v2"] + $0.dropFirst() : $0 }
         return [networking, balancing]
     }
@@ -94,11 +87,11 @@ package final class NetworkingService: Sendable {
         _ report: HostReport, isInCluster: (_ node: String) -> Bool = { _ in true }, controlNodes: Set<String> = []
     ) throws -> HostPlan {
         try ExternalDHCP.record(report, context)
-        return try Agents.receive(report, context, isInCluster: isInCluster, controlNodes: controlNodes)
+        return try Agent.receive(report, context, isInCluster: isInCluster, controlNodes: controlNodes)
     }
 
     /// Stores the heartbeats of the nodes whose reports have been the same as before.
-    package func noteAlive(nodes: [String]) throws { try Agents.noteAlive(nodes, context) }
+    package func noteAlive(nodes: [String]) throws { try Agent.noteAlive(nodes, context) }
 
     /// Changes with every write but heartbeats and leases. `nil` on SQLite, where other processes' writes do not show.
     package var revision: UInt64? { context.database.isOnServer ? context.database.revision : nil }
@@ -116,12 +109,12 @@ package final class NetworkingService: Sendable {
 
     /// The port that has sent a request to the metadata service.
     package func identify(_ source: MetadataSource) throws -> PortIdentity? {
-        try context.read { try Agents.identify(source, $0) }
+        try context.read { try Agent.identify(source, $0) }
     }
 
     /// What to do with a DNS query from a guest on a network.
     package func resolve(_ name: String, on network: String, from guest: IPAddress) throws -> NameLookup {
-        try context.lookUp { try PortNames.lookUp(name, on: network, from: guest, $0) }
+        try context.lookUp { try PortNames.lookUp(name, on: NetworkID(network), from: guest, $0) }
     }
 
     /// What a host needs to do the last two by itself.
@@ -149,20 +142,16 @@ package final class NetworkingService: Sendable {
     package func bind(_ port: String, to host: String) throws -> (id: String, mac: String, mtu: Int) {
         try context.write { tx in
             let found = try tx.all(Ports.self, "id = ? OR name = ?", port, port)
-            guard let entity = found.first, found.count == 1 else {
+            guard let only = found.first, found.count == 1 else {
                 throw Fault.invalid(
                     found.isEmpty ? "there is no port \(port)" : "several ports are named \(port): give an id")
             }
-            guard entity.text("device_owner").isEmpty
-            else {
-                throw Fault.conflict(
-                    "port \(port) is in use by \(entity.text("device_owner")) \(entity.text("device_id"))")
+            guard only.deviceOwner.isEmpty else {
+                throw Fault.conflict("port \(port) is in use by \(only.deviceOwner) \(only.deviceID)")
             }
-            try tx.update(Ports.self, entity, ["binding:host_id": .string(host)])
-            return (
-                entity.id, entity.text("mac_address"),
-                try tx.get(Networks.self, entity.text("network_id")).number("mtu")
-            )
+            try FieldOption.plainName.check(host, named: "binding:host_id", in: .neutron)
+            try tx.update(Ports.self, only, PortView { $0.host = host })
+            return (only.id.text, only.macAddress.description, try tx.get(Networks.self, only.networkID).mtu)
         }
     }
 

@@ -1,6 +1,6 @@
 import PlatformKit
 
-/// The tables. A resource has one column for each stored attribute of its `Kind`; lists and objects are JSON text.
+/// The tables. A resource has one column for each stored field of its document; lists and objects are JSON text.
 enum Schema {
     static let migrations = [
         Leases.migration, Outbox.migration, Quotas.migration, first, lookups, inferredSubnets, linkMTUs, ovnCluster,

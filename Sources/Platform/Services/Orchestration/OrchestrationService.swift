@@ -51,15 +51,9 @@ package final class OrchestrationService: Sendable {
     /// The routes and how errors look.
     package var service: Service {
         var service = Service(
-            name: "orchestration", routes: Routes(engine: engine).all, caller: engine.configuration.caller,
-            challenge: { _ in "Keystone" }
-        ) { fault, title in
-            let type = fault.name ?? (fault.status == 400 ? "StackValidationFailed" : title.filter { $0 != " " })
-            return [
-                "code": .integer(Int(fault.status)), "title": .string(title), "explanation": .string(fault.message),
-                "error": ["type": .string(type), "message": .string(fault.message), "traceback": .null],
-            ]
-        }
+            name: "orchestration", routes: Routes(engine: engine).all, dialect: .heat,
+            caller: engine.configuration.caller,
+            challenge: { _ in "Keystone" }, fault: { FaultView($0, title: $1) })
         service.maxBodyDepth = Limits.valueDepth
         return service
     }

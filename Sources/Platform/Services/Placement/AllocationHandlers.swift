@@ -1,59 +1,69 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
+
+/// Replaces inventories and allocations in one transaction.
+struct ReshapeRequest: Document {
+    @Field(.hasMembers) var inventories: OrderedMap<ProviderInventories>
+    @Field var allocations: OrderedMap<ClaimRequest>
+}
 
 /// What consumers hold: allocations, the reshaper, and usages by project.
 struct AllocationHandlers {
     let database: Database
     let world: World
 
-    func show(_ call: Call) throws -> Reply {
-        try database.read { rows in
-            guard let consumer = try Consumer.find(call["consumer"].lowercased(), in: rows) else {
-                return Reply(200, ["allocations": [:]])
+    func show(_ call: Call) throws -> FullResponse<ConsumerAllocationsView> {
+        let (view, time) = try database.read { rows -> (ConsumerAllocationsView, Int?) in
+            var view = ConsumerAllocationsView()
+            guard let consumer = try Consumer.of(call, in: rows) else { return (view, nil) }
+            for (id, resources) in try Allocations.held(by: consumer.id, in: rows) {
+                view.allocations[id] = try ConsumerAllocationsView.Share {
+                    $0.resources = resources
+                    $0.generation = try Provider.find(id, in: rows)?.generation ?? 0
+                }
             }
-            let amounts = try Amounts(by: "provider_id", where: "consumer_id", is: consumer.id, in: rows)
-            let members = try amounts.map { id, resources in
-                let generation = try Provider.find(id, in: rows)?.generation ?? 0
-                return JSONMember(id, view(resources).adding("generation", .integer(generation)))
-            }
-            let body = JSONValue.object([JSONMember("allocations", .object(members))])
-                .adding("project_id", .string(consumer.projectID), if: call.has(12))
-                .adding("user_id", .string(consumer.userID), if: call.has(12))
-                .adding("consumer_generation", .integer(consumer.generation), if: call.has(28))
-                .adding("consumer_type", .string(consumer.type), if: call.has(38))
-            return call.has(15) ? Reply(200, body).modified(at: consumer.updatedAt) : Reply(200, body)
+            view.projectID = consumer.projectID
+            view.userID = consumer.userID
+            view.consumerGeneration = consumer.generation
+            view.consumerType = consumer.type
+            return (view, consumer.updatedAt)
         }
+        return call.response(view, modified: time)
     }
 
-    func listOnProvider(_ call: Call) throws -> Reply {
-        try database.read { rows in
+    func listOnProvider(_ call: Call) throws -> FullResponse<ProviderAllocationsView> {
+        let (view, time) = try database.read { rows in
             let provider = try Provider.of(call, in: rows)
-            let amounts = try Amounts(by: "consumer_id", where: "provider_id", is: provider.id, in: rows)
-            let members = try amounts.map { id, resources in
-                let generation = try Consumer.find(id, in: rows)?.generation ?? 0
-                return JSONMember(
-                    id, view(resources).adding("consumer_generation", .integer(generation), if: call.has(28)))
+            var view = ProviderAllocationsView { $0.generation = provider.generation }
+            for (id, resources) in try Allocations.held(on: provider.id, in: rows) {
+                view.allocations[id] = try ProviderAllocationsView.Share {
+                    $0.resources = resources
+                    $0.consumerGeneration = try Consumer.find(id, in: rows)?.generation ?? 0
+                }
             }
-            return provider.reply(["allocations": .object(members)], to: call)
+            return (view, provider.updatedAt)
         }
+        return call.response(view, modified: time)
     }
 
-    func replace(_ call: Call) throws -> Reply {
-        let claim = try Claim(consumer: call["consumer"], Input(call.body), call, allowEmpty: call.has(28))
+    func replace(_ call: Call, _ request: ClaimRequest) throws -> NoContent {
+        let claim = try Claim(request, for: call.pathID("consumer"))
+        guard call.has(28) || !claim.amounts.isEmpty else { throw InvalidField("'allocations' must not be empty.") }
         try database.write(locking: []) { try Claim.apply([claim], at: world.seconds, in: $0) }
         return .done
     }
 
-    func replaceMany(_ call: Call) throws -> Reply {
-        let claims = try claims(Input(call.body), call, allowEmpty: false)
+    func replaceMany(_ call: Call, _ requests: OrderedMap<ClaimRequest>) throws -> NoContent {
+        let claims = try claims(requests)
+        guard !claims.isEmpty else { throw InvalidField("It does not have enough properties.") }
         try database.write(locking: []) { try Claim.apply(claims, at: world.seconds, in: $0) }
         return .done
     }
 
-    func delete(_ call: Call) throws -> Reply {
+    func delete(_ call: Call) throws -> NoContent {
         try database.write(locking: []) { rows in
-            guard let consumer = try Consumer.find(call["consumer"].lowercased(), in: rows) else {
+            guard let consumer = try Consumer.of(call, in: rows) else {
                 throw Fault(404, "No allocations for consumer '\(call["consumer"].prefix(100))'.")
             }
             // As in Placement, this makes no client's copy of a provider outdated.
@@ -62,23 +72,18 @@ struct AllocationHandlers {
         return .done
     }
 
-    /// Replaces inventories and allocations in one transaction.
-    func reshape(_ call: Call) throws -> Reply {
-        let body = try Input(call.body).allowing(["inventories", "allocations"])
-        let claims = try claims(body.required("allocations"), call, allowEmpty: true)
+    func reshape(_ call: Call, _ request: ReshapeRequest) throws -> NoContent {
+        let claims = try claims(request.allocations)
         try database.write { rows in
             var claimed = Set(claims.flatMap(\.amounts.keys))
-            for claim in claims {
-                claimed.formUnion(
-                    try Amounts(by: "provider_id", where: "consumer_id", is: claim.consumer, in: rows).keys)
-            }
-            var changed: [String: Provider] = [:]
-            for (id, inventories) in try body.required("inventories").members(allowEmpty: false) {
-                guard var provider = try Provider.find(Input.uuid(id), in: rows) else {
+            for claim in claims { claimed.formUnion(try Allocations.held(by: claim.consumer, in: rows).keys) }
+            var changed: [ProviderID: Provider] = [:]
+            for (id, inventories) in request.inventories.entries {
+                guard var provider = try Provider.find(ProviderID(id).canonicalUUID(), in: rows) else {
                     throw Fault.invalid("Resource provider \(id) in inventories not found.")
                         .coded("resource_provider.not_found")
                 }
-                try InventoryHandlers.replace(&provider, with: inventories, call, rows)
+                try provider.replaceInventories(inventories, in: rows)
                 // Placement reshapes in up to three steps, each with a generation. `Claim.apply` adds the last.
                 provider.generation += (provider.inventories.isEmpty ? 0 : 1) + (claimed.contains(provider.id) ? 1 : 0)
                 changed[provider.id] = provider
@@ -88,48 +93,34 @@ struct AllocationHandlers {
         return .done
     }
 
-    func projectUsages(_ call: Call) throws -> Reply {
-        try call.allowQuery(["project_id": 0, "user_id": 0, "consumer_type": 38])
-        guard let project = call.query("project_id"), !project.isEmpty else {
-            throw Fault.invalid("Invalid query string parameters: 'project_id' is a required property.")
-        }
-        for (name, value) in call.query where !(1...255).contains(value.unicodeScalars.count) {
-            throw Fault.invalid("Invalid query string parameters: '\(name)' must have 1 to 255 characters.")
-        }
-        var (condition, values) = ("project_id = ?", [SQLValue.text(project)])
-        if let user = call.query("user_id") {
-            (condition, values) = (condition + " AND user_id = ?", values + [.text(user)])
-        }
-        let type = call.has(38) ? call.query("consumer_type") : "all"
-        if let type, type != "all" {
-            guard type == Consumer.unknownType || NameKind.isWellFormed(type) else {
+    func projectUsages(_ call: Call, _ query: AllocationSumsQuery) throws -> AllocationSumsView {
+        var filter = Page.Filter("project_id = ?", [.text(query.projectID)])
+        if let user = query.userID { filter.add("user_id = ?", [.text(user)]) }
+        if let type = query.consumerType, type != "all" {
+            guard type == Consumer.unknownType || PlacementLimits.isWellFormed(type) else {
                 throw Fault.invalid("Invalid query string parameters: consumer_type must match [A-Z0-9_]+.")
             }
-            (condition, values) = (condition + " AND type = ?", values + [.text(type)])
+            filter.add("type = ?", [.text(type)])
         }
         let sums = try database.read { rows in
             try rows.rows(
                 """
                 SELECT type, resource_class AS name, sum(used) AS n FROM allocation JOIN consumer ON id = consumer_id
-                WHERE \(condition) GROUP BY type, resource_class
-                UNION ALL SELECT type, 'consumer_count', count(*) FROM consumer WHERE \(condition) GROUP BY type
-                """, values + values)
+                WHERE \(filter.sql) GROUP BY type, resource_class
+                UNION ALL SELECT type, 'consumer_count', count(*) FROM consumer WHERE \(filter.sql) GROUP BY type
+                """, filter.values + filter.values)
         }
-        var usages = Amounts()
-        for row in sums where call.has(38) || row.text("name") != "consumer_count" {
-            let group = type ?? row.text("type") ?? ""
-            usages[group, default: [:]][row.text("name") ?? "", default: 0] += Int(row.integer("n") ?? 0)
+        var usages: [String: ResourceAmounts] = [:]
+        for row in sums {
+            let type = try query.consumerType ?? row.requiredText("type")
+            usages[type, default: [:]][try row.requiredText("name"), default: 0] += Int(row.integer("n") ?? 0)
         }
-        let byType = JSONValue(usages) { amounts in JSONValue(amounts) { .integer($0) } }
-        return Reply(200, ["usages": call.has(38) ? byType : byType["all"] ?? [:]])
+        return AllocationSumsView { $0.usages = usages }
     }
 
-    private func claims(_ input: Input, _ call: Call, allowEmpty: Bool) throws -> [Claim] {
-        let members = try input.members(allowEmpty: allowEmpty)
-        let claims = try members.map { try Claim(consumer: $0.name, $0.value, call, allowEmpty: true) }
-        guard Set(claims.map(\.consumer)).count == claims.count else { throw input.invalid("It has a consumer twice") }
+    private func claims(_ requests: OrderedMap<ClaimRequest>) throws -> [Claim] {
+        let claims = try requests.entries.map { try Claim($0.value, for: ConsumerID($0.name)) }
+        guard Set(claims.map(\.consumer)).count == claims.count else { throw InvalidField("It has a consumer twice.") }
         return claims
     }
-
-    private func view(_ resources: [String: Int]) -> JSONValue { ["resources": JSONValue(resources) { .integer($0) }] }
 }

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -12,51 +11,53 @@ struct CandidateHandlers {
     let database: Database
     let cache: ProviderCache
 
-    func list(_ call: Call) throws -> Reply {
-        let mostFree = call.isByService ? call.query(PlacementClient.mostFreeParameter) : nil
-        var query = try parse(
-            mostFree == nil
-                ? call : call.with(query: call.query.filter { $0.name != PlacementClient.mostFreeParameter }))
+    func list(_ call: Call, _ parameters: AllocationCandidatesQuery) throws -> Direct<AllocationCandidatesView> {
+        var query = try call.coding(.query).reportingFaults { try parse(parameters, call) }
         var providers = try database.read { rows in
             for index in query.groups.indices { try query.groups[index].resolve(in: rows) }
             try NameKind.trait.check(query.rootTraits.names, in: rows)
             return try cache.providers(in: rows)
         }
-        if let mostFree { providers = Self.sorted(providers, byFree: mostFree) }
+        if let mostFree = parameters.mostFree { providers = Self.sorted(providers, byFree: mostFree) }
         let search = try CandidateSearch(query, among: providers)
         var involved = Set(search.candidates.joined())
         if call.has(29) {
-            involved.formUnion(Set(involved.map { providers[$0].root }).flatMap { search.trees[$0] ?? [] })
+            involved.formUnion(Set(involved.map { providers[$0].root.text }).flatMap { search.trees[$0] ?? [] })
         }
         let classes = call.has(27) ? nil : Set(query.groups.flatMap(\.resources).map(\.name))
-        let summaries = involved.sorted().map { JSONMember(providers[$0].id, summary(providers[$0], classes, call)) }
-        let requests = search.candidates.map { request($0, of: search, call) }
-        return Reply(200, ["allocation_requests": .array(requests), "provider_summaries": .object(summaries)])
+        let coding = call.coding(.response)
+        let summaries = involved.sorted().map { index in
+            let cached = coding.minor >= ProviderSummary.lastChange ? providers[index].cachedSummary : nil
+            return (name: providers[index].id.text, value: cached ?? providers[index].summary(of: classes, coding))
+        }
+        var view = AllocationCandidatesView()
+        view.allocationRequests = search.candidates.map { plan($0, of: search) }
+        view.providerSummaries = OrderedMap(summaries)
+        return Direct(view)
     }
 
     /// Those with the most first. The search takes trees in this order.
     private static func sorted(_ providers: [Provider], byFree name: String) -> [Provider] {
-        let free = providers.map { ($0.inventories[name]?.capacity ?? 0) - $0.used[name, default: 0] }
+        let free = providers.map { ($0.bounds[name]?.capacity ?? 0) - $0.used[name, default: 0] }
         return providers.indices.sorted { free[$0] > free[$1] }.map { providers[$0] }
     }
 
-    private func parse(_ call: Call) throws -> CandidateQuery {
-        var query = CandidateQuery(allowsNesting: call.has(29))
-        query.groups = try suffixes(call).map { try RequestGroup(call, suffix: $0) }
-        let named = Set(query.groups.map(\.suffix)).subtracting([""])
-        if let text = call.query("limit") {
-            guard let limit = Int(text), limit > 0 else { throw Fault.invalid("The limit must be a positive integer.") }
-            query.limit = min(query.limit, limit)
+    private func parse(_ parameters: AllocationCandidatesQuery, _ call: Call) throws -> CandidateQuery {
+        guard call.isByService || parameters.mostFree == nil else {
+            throw InvalidField(.unknown([AllocationCandidatesQuery.mostFreeParameter]))
         }
-        let policy = call.query("group_policy")
-        guard policy == "none" || policy == "isolate" || policy == nil && named.count < 2 else {
+        var query = CandidateQuery(allowsNesting: call.has(29))
+        query.groups = try parameters.groups(call.coding(.query)).sorted { $0.key < $1.key }.map {
+            try RequestGroup($0.value, suffix: $0.key, call)
+        }
+        let named = Set(query.groups.map(\.suffix)).subtracting([""])
+        if let limit = parameters.limit.first { query.limit = min(query.limit, limit) }
+        guard !parameters.groupPolicy.isEmpty || named.count < 2 else {
             throw Fault.invalid("group_policy must be 'none' or 'isolate', and is required with several named groups.")
         }
-        query.isolatesGroups = policy == "isolate"
-        query.rootTraits = try SetCondition(traits: call.query("root_required").map { [$0] } ?? [], call)
-        query.sameSubtrees = call.query.filter { $0.name == "same_subtree" }.map {
-            Set(RequestGroup.words($0.value[...]))
-        }
+        query.isolatesGroups = parameters.groupPolicy == [.isolate]
+        query.rootTraits = try SetCondition(traits: parameters.rootRequired, call)
+        query.sameSubtrees = parameters.sameSubtree.map { Set(RequestGroup.words($0[...])) }
         guard query.sameSubtrees.allSatisfy({ $0.isSubset(of: named) }) else {
             throw Fault.invalid("same_subtree must list suffixes of request groups.").coded("query.bad_value")
         }
@@ -78,60 +79,35 @@ struct CandidateHandlers {
         return query
     }
 
-    /// The suffixes of the request groups. Refuses parameters that the client's microversion does not have.
-    private func suffixes(_ call: Call) throws -> [String] {
-        let single = call.known(["limit": 16, "group_policy": 25, "root_required": 35])
-        let grouped = call.known(["resources": 10, "required": 17, "member_of": 21, "in_tree": 31])
-        var suffixes: Set<String> = []
-        for (name, _) in call.query where name != "same_subtree" || !call.has(36) {
-            if single.contains(name) {
-                guard call.query.count(where: { $0.name == name }) == 1 else {
-                    throw Fault.invalid("Query parameter '\(name)' may be specified only once.").coded(
-                        "query.duplicate_key")
-                }
-                continue
-            }
-            guard let prefix = grouped.first(where: { name.hasPrefix($0) }) else { throw Fault.unexpected(name) }
-            let suffix = String(name.dropFirst(prefix.count))
-            let isNumber = suffix.utf8.allSatisfy { $0 &- 48 < 10 } && !suffix.hasPrefix("0")
-            let isName = suffix.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "_-".contains($0)) }
-            guard suffix.isEmpty || suffix.count <= 64 && (call.has(25) && isNumber || call.has(33) && isName) else {
-                throw Fault.unexpected(name)
-            }
-            suffixes.insert(suffix)
-        }
-        return suffixes.sorted()
-    }
-
-    private func request(_ chosen: [Int], of search: CandidateSearch, _ call: Call) -> JSONValue {
+    private func plan(_ chosen: [Int], of search: CandidateSearch) -> AllocationPlan {
         var amounts = Amounts()
-        var mappings: [String: Set<String>] = [:]
+        var mappings: [String: [ProviderID]] = [:]
         for (slot, index) in zip(search.slots, chosen) {
             let id = search.providers[index].id
             for (name, amount) in slot.resources { amounts[id, default: [:]][name, default: 0] += amount }
-            mappings[slot.group.suffix, default: []].insert(id)
+            let known = mappings[slot.group.suffix] ?? []
+            if !known.contains(id) { mappings[slot.group.suffix] = known.isEmpty ? [id] : (known + [id]).sorted() }
         }
-        let byProvider = JSONValue(amounts) { resources in ["resources": JSONValue(resources) { .integer($0) }] }
-        guard call.has(12) else {
-            let list = (byProvider.members ?? []).map {
-                $0.value.adding("resource_provider", ["uuid": .string($0.name)])
-            }
-            return ["allocations": .array(list)]
-        }
-        let request: JSONValue = ["allocations": byProvider]
-        return request.adding("mappings", JSONValue(mappings) { JSONValue(sorted: $0) }, if: call.has(34))
+        var plan = AllocationPlan()
+        plan.allocations = amounts.mapValues { AllocationPlan.Share(resources: $0) }
+        plan.mappings = mappings
+        return plan
     }
+}
 
+extension Provider {
     /// `classes` are those to show; `nil`: all.
-    private func summary(_ provider: Provider, _ classes: Set<String>?, _ call: Call) -> JSONValue {
-        let resources = provider.inventories.compactMap { name, inventory -> JSONMember? in
-            guard classes?.contains(name) ?? true else { return nil }
-            return JSONMember(
-                name, ["capacity": .integer(inventory.capacity), "used": .integer(provider.used[name] ?? 0)])
+    func summary(of classes: Set<String>? = nil, _ coding: Coding) -> Preencoded<ProviderSummary> {
+        var summary = ProviderSummary()
+        for (name, bounds) in bounds where classes?.contains(name) ?? true {
+            summary.resources[name] = ProviderSummary.Resource {
+                $0.capacity = bounds.capacity
+                $0.used = used[name] ?? 0
+            }
         }
-        let summary: JSONValue = ["resources": .object(resources)]
-        return summary.adding("traits", .array(provider.traits.sorted().map { .string($0) }), if: call.has(17))
-            .adding("parent_provider_uuid", JSONValue(provider.parent), if: call.has(29))
-            .adding("root_provider_uuid", .string(provider.root), if: call.has(29))
+        summary.traits = traits.sorted()
+        summary.parentProviderUUID = parent
+        summary.rootProviderUUID = root
+        return Preencoded(summary, coding)
     }
 }

@@ -1,9 +1,10 @@
 import PlatformKit
+import ServiceAPI
 
 /// What `GET /allocation_candidates` asks for.
 struct CandidateQuery {
     var groups: [RequestGroup] = []
-    var rootTraits = SetCondition()
+    var rootTraits = SetCondition<String>()
     /// Whether each group with a suffix needs a provider of its own.
     var isolatesGroups = false
     /// Sets of suffixes. In each, one group's provider must be an ancestor of the others', or the same.
@@ -30,13 +31,13 @@ struct CandidateSearch {
 
     let slots: [Slot]
     let providers: [Provider]
-    /// The positions in `providers` of each tree's members, by root.
+    /// The positions in `providers` of each tree's members, by the text of its root's id, which hashes faster.
     let trees: [String: [Int]]
     /// For each candidate, the position of the provider in each slot.
     private(set) var candidates: [[Int]] = []
 
     private let query: CandidateQuery
-    /// The position of each provider's parent.
+    /// The position of each provider's parent, if the query has subtrees.
     private let parents: [Int?]
     private var seen: Set<[Int]> = []
     private var steps = 0
@@ -49,10 +50,11 @@ struct CandidateSearch {
                 Slot(group: group, resources: $0)
             }
         }
-        trees = Dictionary(grouping: providers.indices) { providers[$0].root }
-        let positions = Dictionary(uniqueKeysWithValues: providers.indices.map { (providers[$0].id, $0) })
-        parents = providers.map { $0.parent.flatMap { positions[$0] } }
-        var sharing: [String: [Int]] = [:]
+        trees = Dictionary(grouping: providers.indices) { providers[$0].root.text }
+        let related = query.sameSubtrees.isEmpty ? [] : providers
+        let positions = Dictionary(uniqueKeysWithValues: related.indices.map { (related[$0].id, $0) })
+        parents = related.map { $0.parent.flatMap { positions[$0] } }
+        var sharing: [AggregateID: [Int]] = [:]
         for index in providers.indices where providers[index].traits.contains("MISC_SHARES_VIA_AGGREGATE") {
             try spend(providers[index].aggregates.count)
             for aggregate in providers[index].aggregates { sharing[aggregate, default: []].append(index) }
@@ -78,8 +80,8 @@ struct CandidateSearch {
     }
 
     /// The members of a tree, and then the providers that share with it. `sharing` has those by aggregate.
-    private mutating func pool(of root: Provider, sharing: [String: [Int]]) throws -> [Int] {
-        let tree = trees[root.id] ?? []
+    private mutating func pool(of root: Provider, sharing: [AggregateID: [Int]]) throws -> [Int] {
+        let tree = trees[root.id.text] ?? []
         guard !sharing.isEmpty else { return tree }
         var shared: Set<Int> = []
         for aggregate in tree.lazy.flatMap({ [providers] in providers[$0].aggregates }) {
@@ -91,10 +93,11 @@ struct CandidateSearch {
     }
 
     private func fits(_ index: Int, _ slot: Slot, root: Provider) -> Bool {
-        let (provider, group) = (providers[index], slot.group)
+        let provider = providers[index]
+        let group = slot.group
         guard group.suffix.isEmpty else { return group.isMet(by: provider) }
         guard slot.resources.allSatisfy({ provider.hasRoom(for: $0.amount, of: $0.name) }),
-            (group.tree ?? provider.root) == provider.root,
+            group.tree == nil || group.tree == provider.root,
             !group.traits.forbidden.contains(where: provider.traits.contains)
         else { return false }
         // The aggregates of a root count for its whole tree.
@@ -123,7 +126,8 @@ struct CandidateSearch {
             return false
         }
         guard query.groups.count > 1 else { return true }
-        let (slot, earlier) = (slots[chosen.count], zip(slots, chosen).filter { $1 == index }.map(\.0))
+        let slot = slots[chosen.count]
+        let earlier = zip(slots, chosen).filter { $1 == index }.map(\.0)
         if query.isolatesGroups, !slot.group.suffix.isEmpty, earlier.contains(where: { !$0.group.suffix.isEmpty }) {
             return false
         }

@@ -1,60 +1,67 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
+
+/// One inventory of a provider, as it is shown and replaced.
+struct ProviderInventory: Document {
+    @Field(.inline) var inventory: ResourceInventory
+    @Field("resource_provider_generation") var generation: Int
+}
+
+/// One more inventory for a provider.
+struct CreateInventoryRequest: Document {
+    @Field(.placementName) var resourceClass: String
+    @Field(.inline) var inventory: ResourceInventory
+    @Field(["resource_provider_generation", .notNull]) var generation: Int?
+}
 
 /// The inventories of a provider. One may shrink below what is allocated, but not disappear.
 struct InventoryHandlers {
-    private static let generation = "resource_provider_generation"
-
     let database: Database
     let world: World
 
-    func list(_ call: Call) throws -> Reply { all(of: try database.read { try Provider.of(call, in: $0) }, call) }
-
-    func show(_ call: Call) throws -> Reply {
-        let provider = try database.read { try Provider.of(call, in: $0) }
-        guard let inventory = provider.inventories[call["class"]] else { throw missing(call, status: 404) }
-        return provider.reply(inventory.json, to: call)
+    func list(_ call: Call) throws -> FullResponse<ProviderInventories> {
+        all(of: try database.read { try Provider.of(call, in: $0) }, call)
     }
 
-    func create(_ call: Call) throws -> Reply {
-        let body = try Input(call.body).allowing(Inventory.fields + [Self.generation, "resource_class"])
-        let (name, inventory) = (try body.required("resource_class").string(), try Self.inventory(body, call))
+    func show(_ call: Call) throws -> FullResponse<ProviderInventory> {
+        let provider = try database.read { try Provider.of(call, in: $0) }
+        guard let inventory = provider.inventories[call["class"]] else { throw missing(call, status: 404) }
+        return call.response(view(inventory, of: provider), modified: provider.updatedAt)
+    }
+
+    func create(_ call: Call, _ request: CreateInventoryRequest) throws -> FullResponse<ProviderInventory> {
+        let name = request.resourceClass
         let provider = try Provider.change(call, world, in: database) { provider, rows in
-            if body.optional(Self.generation) != nil { try provider.checkGeneration(in: body) }
+            if let generation = request.generation { try provider.check(generation: generation) }
             try NameKind.resourceClass.check([name], in: rows)
-            guard provider.inventories.updateValue(inventory, forKey: name) == nil else {
+            guard provider.inventories.updateValue(request.inventory, forKey: name) == nil else {
                 throw Fault.conflict("Update conflict: the provider already has an inventory of \(name).")
                     .coded("concurrent_update")
             }
         }
-        var reply = provider.reply(inventory.json, to: call)
-        reply.status = 201
-        reply.headers.append(("Location", "\(call.base)/resource_providers/\(provider.id)/inventories/\(name)"))
-        return reply
+        let path = "\(provider.path)/inventories/\(name)"
+        return call.response(view(request.inventory, of: provider), modified: provider.updatedAt, location: path)
     }
 
-    func update(_ call: Call) throws -> Reply {
-        let body = try Input(call.body).allowing(Inventory.fields + [Self.generation])
-        let inventory = try Self.inventory(body, call)
+    func update(_ call: Call, _ request: ProviderInventory) throws -> FullResponse<ProviderInventory> {
         let provider = try Provider.change(call, world, in: database) { provider, _ in
-            try provider.checkGeneration(in: body)
-            guard provider.inventories.updateValue(inventory, forKey: call["class"]) != nil else {
+            try provider.check(generation: request.generation)
+            guard provider.inventories.updateValue(request.inventory, forKey: call["class"]) != nil else {
                 throw missing(call, status: 400)
             }
         }
-        return provider.reply(inventory.json, to: call)
+        return call.response(view(request.inventory, of: provider), modified: provider.updatedAt)
     }
 
-    func replace(_ call: Call) throws -> Reply {
-        all(
-            of: try Provider.change(call, world, in: database) {
-                try Self.replace(&$0, with: Input(call.body), call, $1)
-            },
-            call)
+    func replace(_ call: Call, _ request: Deferred<ProviderInventories>) throws -> FullResponse<ProviderInventories> {
+        let provider = try Provider.change(call, world, in: database) {
+            try $0.replaceInventories(request.decode(), in: $1)
+        }
+        return all(of: provider, call)
     }
 
-    func delete(_ call: Call) throws -> Reply {
+    func delete(_ call: Call) throws -> NoContent {
         _ = try Provider.change(call, world, in: database) { provider, _ in
             guard provider.inventories.removeValue(forKey: call["class"]) != nil else {
                 throw missing(call, status: 404)
@@ -63,33 +70,23 @@ struct InventoryHandlers {
         return .done
     }
 
-    func clear(_ call: Call) throws -> Reply {
+    func clear(_ call: Call) throws -> NoContent {
         _ = try Provider.change(call, world, in: database) { provider, _ in provider.inventories = [:] }
         return .done
     }
 
-    /// Replaces all inventories of a provider, without saving it.
-    static func replace(_ provider: inout Provider, with body: Input, _ call: Call, _ rows: SQLConnection) throws {
-        let members = try body.allowing(["inventories", generation]).required("inventories").members()
-        try NameKind.resourceClass.check(members.map(\.name), in: rows)
-        provider.inventories = [:]
-        for (name, input) in members {
-            provider.inventories[name] = try inventory(input.allowing(Inventory.fields), call)
-        }
-        try provider.checkGeneration(in: body)
+    private func view(_ inventory: ResourceInventory, of provider: Provider) -> ProviderInventory {
+        var view = ProviderInventory()
+        view.inventory = inventory
+        view.generation = provider.generation
+        return view
     }
 
-    private static func inventory(_ input: Input, _ call: Call) throws -> Inventory {
-        let inventory = try Inventory(input)
-        guard inventory.reserved < inventory.total || inventory.reserved == inventory.total && call.has(26) else {
-            let relation = call.has(26) ? "greater than" : "greater than or equal to"
-            throw Fault.invalid("Invalid inventory. The reserved value is \(relation) total.")
-        }
-        return inventory
-    }
-
-    private func all(of provider: Provider, _ call: Call) -> Reply {
-        provider.reply(["inventories": JSONValue(provider.inventories) { $0.json }], to: call)
+    private func all(of provider: Provider, _ call: Call) -> FullResponse<ProviderInventories> {
+        var view = ProviderInventories()
+        view.inventories = provider.inventories
+        view.generation = provider.generation
+        return call.response(view, modified: provider.updatedAt)
     }
 
     private func missing(_ call: Call, status: UInt16) -> Fault {

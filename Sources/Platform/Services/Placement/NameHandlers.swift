@@ -1,6 +1,6 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Traits and resource classes are both names: standard ones, and custom ones that an administrator has created.
 enum NameKind: String {
@@ -8,11 +8,6 @@ enum NameKind: String {
     case resourceClass = "resource class"
 
     private var standard: Set<String> { self == .trait ? StandardNames.traits : StandardNames.resourceClasses }
-
-    /// Whether a name consists of capitals, digits and underscores.
-    static func isWellFormed(_ name: String) -> Bool {
-        (1...255).contains(name.utf8.count) && name.utf8.allSatisfy { $0 &- 65 < 26 || $0 &- 48 < 10 || $0 == 95 }
-    }
 
     func all(in rows: SQLConnection) throws -> [String] {
         let custom = try rows.rows("SELECT name FROM custom_name WHERE kind = ? ORDER BY name", [.text(rawValue)])
@@ -30,7 +25,7 @@ enum NameKind: String {
 
     /// Returns false if the name exists already.
     func create(_ name: String, in rows: SQLConnection) throws -> Bool {
-        guard Self.isWellFormed(name), name.hasPrefix("CUSTOM_"), name != "CUSTOM_" else {
+        guard PlacementLimits.isWellFormed(name), name.hasPrefix("CUSTOM_"), name != "CUSTOM_" else {
             throw Fault.invalid(
                 "A custom \(rawValue) starts with CUSTOM_, goes on with A-Z, 0-9 and _, and has at most 255 characters."
             )
@@ -48,16 +43,35 @@ enum NameKind: String {
     private func key(_ name: String) -> [SQLValue] { [.text(rawValue), .text(name)] }
 }
 
+/// Which traits to list.
+struct TraitQuery: Query {
+    /// `in:A,B` or `startswith:A`.
+    var name: String?
+    @Field(.oneOf(["true", "false"], ignoringCase: true)) var associated: String?
+}
+
+/// The name of a new or renamed resource class.
+struct ResourceClassRequest: Document {
+    @Field(.placementName) var name: String
+}
+
+/// A resource class.
+struct ResourceClassView: Document {
+    static let envelope = Envelope(nil, list: "resource_classes")
+
+    var name = ""
+    var links: [LinkView] = []
+}
+
 /// `/traits` and `/resource_classes`.
 struct NameHandlers {
     let database: Database
     let world: World
     let cache: ProviderCache
 
-    func listTraits(_ call: Call) throws -> Reply {
-        try call.allowQuery(["name": 0, "associated": 0])
+    func listTraits(_ call: Call, _ query: TraitQuery) throws -> [String] {
         var names = try database.read { try NameKind.trait.all(in: $0) }
-        if let filter = call.query("name") {
+        if let filter = query.name {
             if filter.hasPrefix("in:") {
                 let wanted = Set(filter.dropFirst(3).split(separator: ",").map(String.init))
                 names = names.filter(wanted.contains)
@@ -67,77 +81,73 @@ struct NameHandlers {
                 throw Fault.invalid("Badly formatted name parameter. Use name=in:A,B or name=startswith:A.")
             }
         }
-        if let associated = call.query("associated")?.lowercased() {
-            guard let isWanted = Bool(associated) else {
-                throw Fault.invalid("The query parameter \"associated\" only accepts \"true\" or \"false\".")
-            }
+        if let isWanted = query.associated.flatMap({ Bool($0) }) {
             let used = Set(try database.read(cache.providers).flatMap(\.traits))
             names = names.filter { used.contains($0) == isWanted }
         }
-        return Reply(200, ["traits": JSONValue(sorted: names)])
+        return names.sorted()
     }
 
-    func showTrait(_ call: Call) throws -> Reply {
+    func showTrait(_ call: Call) throws -> NoContent {
         try database.read { try NameKind.trait.check([call["name"]], status: 404, in: $0) }
         return .done
     }
 
-    func putTrait(_ call: Call) throws -> Reply {
-        let reply = try put(.trait, call["name"], at: "\(call.base)/traits")
-        return call.has(15) ? reply.modified(at: world.seconds) : reply
+    func putTrait(_ call: Call) throws -> FullResponse<NoContent> {
+        let status: UInt16 = try create(.trait, call["name"]) ? 201 : 204
+        return call.response(.done, status: status, modified: world.seconds, location: "/traits/\(call["name"])")
     }
 
-    func deleteTrait(_ call: Call) throws -> Reply { try delete(.trait, call["name"]) { $0.traits.contains($1) } }
+    func deleteTrait(_ call: Call) throws -> NoContent { try delete(.trait, call["name"]) { $0.traits.contains($1) } }
 
-    func listClasses(_ call: Call) throws -> Reply {
-        let names = try database.read { try NameKind.resourceClass.all(in: $0) }
-        return Reply(200, ["resource_classes": .array(names.map(view))])
+    func listClasses(_ call: Call) throws -> [ResourceClassView] {
+        try database.read { try NameKind.resourceClass.all(in: $0) }.map(view)
     }
 
-    func showClass(_ call: Call) throws -> Reply {
+    func showClass(_ call: Call) throws -> ResourceClassView {
         try database.read { try NameKind.resourceClass.check([call["name"]], status: 404, in: $0) }
-        return Reply(200, view(call["name"]))
+        return view(call["name"])
     }
 
-    func createClass(_ call: Call) throws -> Reply {
-        let name = try Input(call.body).allowing(["name"]).required("name").string()
-        let reply = try put(.resourceClass, name, at: "\(call.base)/resource_classes")
-        guard reply.status == 201 else { throw Fault.conflict("Conflicting resource class already exists: \(name).") }
-        return reply
+    func createClass(_ call: Call, _ request: ResourceClassRequest) throws -> FullResponse<NoContent> {
+        guard try create(.resourceClass, request.name) else {
+            throw Fault.conflict("Conflicting resource class already exists: \(request.name).")
+        }
+        return call.response(.done, location: "/resource_classes/\(request.name)")
     }
 
-    /// Creates a class, or before microversion 1.7 renames one.
-    func putClass(_ call: Call) throws -> Reply {
+    func putClass(_ call: Call) throws -> FullResponse<NoContent> {
+        let status: UInt16 = try create(.resourceClass, call["name"]) ? 201 : 204
+        return call.response(.done, status: status, location: "/resource_classes/\(call["name"])")
+    }
+
+    func renameClass(_ call: Call, _ request: ResourceClassRequest) throws -> ResourceClassView {
         let old = call["name"]
-        if call.has(7) { return try put(.resourceClass, old, at: "\(call.base)/resource_classes") }
-        let new = try Input(call.body).allowing(["name"]).required("name").string()
+        let new = request.name
         try database.write { rows in
             try NameKind.resourceClass.delete(old, in: rows)
             guard try NameKind.resourceClass.create(new, in: rows) else {
                 throw Fault.conflict("Resource class already exists: \(new).")
             }
             for var provider in try cache.providers(in: rows) where provider.inventories[old] != nil {
-                let (inventory, used) = (
-                    provider.inventories.removeValue(forKey: old), provider.used.removeValue(forKey: old)
-                )
-                (provider.inventories[new], provider.used[new]) = (inventory, used)
+                provider.inventories[new] = provider.inventories.removeValue(forKey: old)
+                provider.used[new] = provider.used.removeValue(forKey: old)
                 try provider.save(at: world.seconds, in: rows)
             }
             try rows.run("UPDATE allocation SET resource_class = ? WHERE resource_class = ?", [.text(new), .text(old)])
         }
-        return Reply(200, view(new))
+        return view(new)
     }
 
-    func deleteClass(_ call: Call) throws -> Reply {
+    func deleteClass(_ call: Call) throws -> NoContent {
         try delete(.resourceClass, call["name"]) { $0.inventories[$1] != nil }
     }
 
-    private func put(_ kind: NameKind, _ name: String, at collection: String) throws -> Reply {
-        let isNew = try database.write { try kind.create(name, in: $0) }
-        return Reply(isNew ? 201 : 204, headers: [("Location", "\(collection)/\(name)")])
+    private func create(_ kind: NameKind, _ name: String) throws -> Bool {
+        try database.write { try kind.create(name, in: $0) }
     }
 
-    private func delete(_ kind: NameKind, _ name: String, isUsed: (Provider, String) -> Bool) throws -> Reply {
+    private func delete(_ kind: NameKind, _ name: String, isUsed: (Provider, String) -> Bool) throws -> NoContent {
         try database.write { rows in
             try kind.delete(name, in: rows)
             guard try !cache.providers(in: rows).contains(where: { isUsed($0, name) }) else {
@@ -147,7 +157,7 @@ struct NameHandlers {
         return .done
     }
 
-    private func view(_ name: String) -> JSONValue {
-        ["name": .string(name), "links": [["rel": "self", "href": .string("/placement/resource_classes/\(name)")]]]
+    private func view(_ name: String) -> ResourceClassView {
+        ResourceClassView(name: name, links: [LinkView("self", "/placement/resource_classes/\(name)")])
     }
 }

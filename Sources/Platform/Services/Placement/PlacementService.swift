@@ -8,6 +8,15 @@ import SQL
 package struct PlacementService: Sendable {
     static let newest = Microversion(1, 39)
 
+    private static let dialect = Dialect {
+        $0.hasStrictTypes = true
+        $0.unknownParameters = .refused
+        $0.fault = { error in
+            let place = error.use == .query ? "Invalid query string parameters" : "JSON does not validate"
+            return .invalid("\(place) at '\(error.field)': \(error.reason)")
+        }
+    }
+
     package let service: Service
 
     /// `database` is the path of a file or the URL of a PostgreSQL schema.
@@ -17,10 +26,11 @@ package struct PlacementService: Sendable {
         throws
     {
         let routes = Routes(database: try Database(path: path, migrations: Schema.migrations), world: world).all
-        var service = Service(name: "placement", routes: routes, caller: caller, challenge: { _ in "Keystone" }) {
-            Self.errorBody($0, title: $1, call: nil)
-        }
-        service.versions = Microversions(of: "placement", Microversion(1, 0)...Self.newest, [])
+        var service = Service(
+            name: "placement", routes: routes, dialect: Self.dialect, caller: caller, challenge: { _ in "Keystone" },
+            fault: { [ErrorView($0, title: $1, call: nil)] })
+        service.errors = [406, 415]
+        service.versions = Microversions(of: "placement", Microversion(1, 0)...Self.newest)
         self.service = service
     }
 
@@ -34,31 +44,45 @@ package struct PlacementService: Sendable {
             guard method != "GET" || ["*/*", "application/*", "application/json"].contains(where: accepted.contains)
             else { throw Fault(406, "Only application/json is provided.") }
             var reply = try handler(call)
-            if call.has(15), method == "GET" || reply.body != nil || reply.isDated {
+            let isDated = reply.headers.contains { $0.name == "Last-Modified" }
+            if call.has(15), method == "GET" || reply.body != nil || isDated {
                 reply.headers.append(("Cache-Control", "no-cache"))
-                if !reply.isDated {
-                    reply = reply.modified(at: world.seconds)
-                }
+                if !isDated { reply.headers.append(lastModified(world.seconds)) }
             }
             return reply
         } catch let fault as Fault where fault.status < 500 && call.version != nil {
             let title = "\(HTTPStatus(rawValue: fault.status).reason)"
-            return Reply(fault.status, errorBody(fault, title: title, call: call))
+            return [ErrorView(fault, title: title, call: call)].reply(to: call, status: fault.status, in: nil)
         }
     }
+}
 
-    private static func errorBody(_ fault: Fault, title: String, call: Call?) -> JSONValue {
-        var error = [
-            JSONMember("status", .integer(Int(fault.status))), JSONMember("title", .string(title)),
-            JSONMember("detail", .string(fault.message)),
-        ]
+/// An error. A body has a list of one.
+private struct ErrorView: Document {
+    static let envelope: Envelope = "error"
+
+    var status = 0
+    var title = ""
+    var detail = ""
+    @Field(.omitsNil) var requestID: String?
+    @Field([.since(23), .omitsNil]) var code: String?
+    @Field(.omitsNil) var minVersion: String?
+    @Field(.omitsNil) var maxVersion: String?
+}
+
+extension ErrorView {
+    init(_ fault: Fault, title: String, call: Call?) {
+        self.init()
+        self.title = title
+        status = Int(fault.status)
+        detail = fault.message
         if let call {
-            error.append(JSONMember("request_id", .string(call.id)))
-            if call.has(23) { error.append(JSONMember("code", .string("placement.\(fault.name ?? "undefined_code")"))) }
+            requestID = call.id
+            code = "placement.\(fault.name ?? "undefined_code")"
         } else if fault.status == 406 {
-            error += [JSONMember("min_version", "1.0"), JSONMember("max_version", .string("\(newest)"))]
+            minVersion = "1.0"
+            maxVersion = "\(PlacementService.newest)"
         }
-        return ["errors": [.object(error)]]
     }
 }
 
@@ -70,16 +94,20 @@ extension World {
 extension Call {
     /// Whether the client speaks microversion `1.minor` or a later one.
     func has(_ minor: Int) -> Bool { version.map { $0.minor >= minor } ?? true }
+
+    /// A view with the time of its last change in seconds, and with its path if it is new.
+    func response<View>(_ view: View, status: UInt16? = nil, modified: Int? = nil, location: String? = nil)
+        -> FullResponse<View>
+    {
+        var headers: [(name: String, value: String)] = []
+        if let modified, has(15) { headers.append(lastModified(modified)) }
+        if let location { headers.append(("Location", base + location)) }
+        return FullResponse(view, status: status, headers: headers)
+    }
 }
 
-extension Reply {
-    var isDated: Bool { headers.contains { $0.name == "Last-Modified" } }
-
-    func modified(at seconds: Int) -> Reply {
-        Reply(
-            status, body,
-            headers: headers + [("Last-Modified", String(decoding: HTTPDate.text(seconds), as: UTF8.self))])
-    }
+private func lastModified(_ seconds: Int) -> (name: String, value: String) {
+    ("Last-Modified", String(decoding: HTTPDate.text(seconds), as: UTF8.self))
 }
 
 extension Fault {

@@ -1,26 +1,27 @@
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// A condition on a set of traits or aggregates.
-struct SetCondition {
+struct SetCondition<Name: Hashable> {
     /// The set must have at least one element of each.
-    var required: [Set<String>] = []
-    var forbidden: Set<String> = []
+    var required: [Set<Name>] = []
+    var forbidden: Set<Name> = []
 
     var isEmpty: Bool { required.isEmpty && forbidden.isEmpty }
-    var names: Set<String> { required.reduce(forbidden) { $0.union($1) } }
+    var names: Set<Name> { required.reduce(forbidden) { $0.union($1) } }
     /// At most how many names `isMet` looks up.
     var size: Int { required.reduce(forbidden.count) { $0 + $1.count } }
 
-    func isMet(by set: Set<String>) -> Bool { isMet { set.contains($0) } }
+    func isMet(by set: Set<Name>) -> Bool { isMet { set.contains($0) } }
 
     /// The same for a set that is given by a test for its elements.
-    func isMet(_ has: (String) -> Bool) -> Bool {
-        !forbidden.contains(where: has) && required.allSatisfy { $0.contains(where: has) }
+    func isMet(_ has: (Name) -> Bool) -> Bool {
+        isEmpty || !forbidden.contains(where: has) && required.allSatisfy { $0.contains(where: has) }
     }
 }
 
-extension SetCondition {
+extension SetCondition<String> {
     /// Reads values such as `A,!B` and `in:A,B`.
     init(traits values: [String], _ call: Call) throws {
         guard values.count <= 1 || call.has(39) else {
@@ -33,7 +34,7 @@ extension SetCondition {
             for word in RequestGroup.words(value.dropFirst(isAny ? 3 : 0)) {
                 let isForbidden = word.hasPrefix("!") && call.has(22) && !isAny
                 let name = String(word.dropFirst(isForbidden ? 1 : 0))
-                guard NameKind.isWellFormed(name) else {
+                guard PlacementLimits.isWellFormed(name) else {
                     throw Fault.invalid("Invalid query string parameters: '\(word.prefix(100))' is not a trait name.")
                 }
                 if isAny {
@@ -51,7 +52,9 @@ extension SetCondition {
                 .coded("query.bad_value")
         }
     }
+}
 
+extension SetCondition<AggregateID> {
     /// Reads values such as `UUID`, `in:UUID,UUID` and `!in:UUID,UUID`.
     init(aggregates values: [String], _ call: Call) throws {
         guard values.count <= 1 || call.has(24) else {
@@ -61,7 +64,7 @@ extension SetCondition {
             let isForbidden = value.hasPrefix("!") && call.has(32)
             let rest = value.dropFirst(isForbidden ? 1 : 0)
             let words = rest.hasPrefix("in:") ? RequestGroup.words(rest.dropFirst(3)) : [String(rest)]
-            let ids = Set(try words.map { try Input.uuid($0) })
+            let ids = Set(try words.map { try AggregateID($0).canonicalUUID() })
             if isForbidden { forbidden.formUnion(ids) } else { required.append(ids) }
         }
     }
@@ -71,22 +74,22 @@ extension SetCondition {
 struct RequestGroup {
     let suffix: String
     private(set) var resources: [(name: String, amount: Int)] = []
-    let traits, aggregates: SetCondition
+    let traits: SetCondition<String>
+    let aggregates: SetCondition<AggregateID>
     /// After `resolve`, the root of the tree.
-    private(set) var tree: String?
+    private(set) var tree: ProviderID?
 
-    init(_ call: Call, suffix: String) throws {
-        func values(_ name: String) -> [String] { call.query.filter { $0.name == name + suffix }.map(\.value) }
+    init(_ parameters: AllocationCandidatesQuery.Group, suffix: String, _ call: Call) throws {
         self.suffix = suffix
-        traits = try SetCondition(traits: values("required"), call)
-        aggregates = try SetCondition(aggregates: values("member_of"), call)
-        guard values("in_tree").count <= 1, values("resources").count <= 1 else {
+        traits = try SetCondition(traits: parameters.required, call)
+        aggregates = try SetCondition(aggregates: parameters.memberOf, call)
+        guard parameters.inTree.count <= 1, parameters.resources.count <= 1 else {
             throw Fault.invalid("The parameters resources and in_tree cannot be repeated.").coded("query.duplicate_key")
         }
-        tree = try values("in_tree").first.map { try Input.uuid($0) }
-        for word in values("resources").flatMap({ Self.words($0[...]) }) {
+        tree = try parameters.inTree.first.map { try $0.canonicalUUID() }
+        for word in parameters.resources.flatMap({ Self.words($0[...]) }) {
             let parts = word.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
-            guard parts.count == 2, let amount = Int(parts[1]), (1...Input.maxAmount).contains(amount),
+            guard parts.count == 2, let amount = Int(parts[1]), (1...PlacementLimits.maxAmount).contains(amount),
                 !resources.contains(where: { $0.name == parts[0] })
             else {
                 throw Fault.invalid(
@@ -106,7 +109,7 @@ struct RequestGroup {
 
     /// Whether one provider meets all conditions.
     func isMet(by provider: Provider) -> Bool {
-        (tree ?? provider.root) == provider.root && traits.isMet(by: provider.traits)
+        (tree == nil || tree == provider.root) && traits.isMet(by: provider.traits)
             && aggregates.isMet(by: provider.aggregates)
             && resources.allSatisfy { provider.hasRoom(for: $0.amount, of: $0.name) }
     }

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 
@@ -7,77 +6,121 @@ struct Routes {
     let database: Database
     let world: World
 
+    let cache = ProviderCache()
+
     var all: [Route] {
-        let cache = ProviderCache()
-        let providers = ProviderHandlers(database: database, world: world, cache: cache)
-        let inventories = InventoryHandlers(database: database, world: world)
-        let allocations = AllocationHandlers(database: database, world: world)
-        let names = NameHandlers(database: database, world: world, cache: cache)
-        let candidates = CandidateHandlers(database: database, cache: cache)
-        let one = "/resource_providers/{uuid}"
-        var usages = route("GET", "/usages", "usages", since: 9, allocations.projectUsages)
-        usages.rule = Rule(usages.rule.action) { caller, call in
-            let isOwn = caller.project != nil && caller.project?.id == call.query("project_id")
-            return caller.isService || caller.mayRead || isOwn && caller.roles.contains("reader")
+        let checked = [providers, inventories, names, allocations].joined().map { route in
+            route.prefixed("") { [world] in
+                try PlacementService.respond(to: $0, method: route.method, world, route.handler)
+            }
         }
+        return [Route(.get, "/", .open) { (_: Call) in [VersionView()] }] + checked
+    }
+
+    private var providers: [Route] {
+        let handlers = ProviderHandlers(database: database, world: world, cache: cache)
+        let all = "/resource_providers"
+        let one = all + "/{uuid}"
+        let aggregates = one + "/aggregates"
+        let traits = one + "/traits"
+        let setAggregates = Rule.write("resource_providers:aggregates:update")
         return [
-            Route("GET", "/", .open, Self.versions),
-            route("GET", "/resource_providers", "resource_providers:list", providers.list),
-            route("POST", "/resource_providers", "resource_providers:create", providers.create),
-            route("GET", one, "resource_providers:show", providers.show),
-            route("PUT", one, "resource_providers:update", providers.update),
-            route("DELETE", one, "resource_providers:delete", providers.delete),
-            route("GET", one + "/usages", "resource_providers:usages", providers.usages),
-            route("GET", one + "/aggregates", "resource_providers:aggregates:list", since: 1, providers.aggregates),
-            route(
-                "PUT", one + "/aggregates", "resource_providers:aggregates:update", since: 1, providers.setAggregates),
-            route("GET", one + "/traits", "resource_providers:traits:list", since: 6, providers.traits),
-            route("PUT", one + "/traits", "resource_providers:traits:update", since: 6, providers.setTraits),
-            route("DELETE", one + "/traits", "resource_providers:traits:delete", since: 6, providers.deleteTraits),
-            route("GET", one + "/allocations", "resource_providers:allocations:list", allocations.listOnProvider),
-
-            route("GET", one + "/inventories", "resource_providers:inventories:list", inventories.list),
-            route("POST", one + "/inventories", "resource_providers:inventories:create", inventories.create),
-            route("PUT", one + "/inventories", "resource_providers:inventories:update", inventories.replace),
-            route("DELETE", one + "/inventories", "resource_providers:inventories:delete", since: 5, inventories.clear),
-            route("GET", one + "/inventories/{class}", "resource_providers:inventories:show", inventories.show),
-            route("PUT", one + "/inventories/{class}", "resource_providers:inventories:update", inventories.update),
-            route("DELETE", one + "/inventories/{class}", "resource_providers:inventories:delete", inventories.delete),
-
-            route("GET", "/resource_classes", "resource_classes:list", since: 2, names.listClasses),
-            route("POST", "/resource_classes", "resource_classes:create", since: 2, names.createClass),
-            route("GET", "/resource_classes/{name}", "resource_classes:show", since: 2, names.showClass),
-            route("PUT", "/resource_classes/{name}", "resource_classes:update", since: 2, names.putClass),
-            route("DELETE", "/resource_classes/{name}", "resource_classes:delete", since: 2, names.deleteClass),
-            route("GET", "/traits", "traits:list", since: 6, names.listTraits),
-            route("GET", "/traits/{name}", "traits:show", since: 6, names.showTrait),
-            route("PUT", "/traits/{name}", "traits:update", since: 6, names.putTrait),
-            route("DELETE", "/traits/{name}", "traits:delete", since: 6, names.deleteTrait),
-
-            route("POST", "/allocations", "allocations:manage", since: 13, allocations.replaceMany),
-            route("GET", "/allocations/{consumer}", "allocations:list", allocations.show),
-            route("PUT", "/allocations/{consumer}", "allocations:update", allocations.replace),
-            route("DELETE", "/allocations/{consumer}", "allocations:delete", allocations.delete),
-            route("POST", "/reshaper", "reshaper:reshape", since: 30, allocations.reshape),
-            route("GET", "/allocation_candidates", "allocation_candidates:list", since: 10, candidates.list),
-            usages,
+            Route(.get, all, .read("resource_providers:list"), run: handlers.list),
+            Route(.post, all, .write("resource_providers:create"), [201, .until(19)], run: handlers.createWithoutView),
+            Route(.post, all, .write("resource_providers:create"), .since(20), run: handlers.create),
+            Route(.get, one, .read("resource_providers:show"), run: handlers.show),
+            Route(.put, one, .write("resource_providers:update"), run: handlers.update),
+            Route(.delete, one, .write("resource_providers:delete"), run: handlers.delete),
+            Route(.get, "\(one)/usages", .read("resource_providers:usages"), run: handlers.usages),
+            Route(.get, aggregates, .read("resource_providers:aggregates:list"), .since(1), run: handlers.aggregates),
+            Route(.put, aggregates, setAggregates, [.since(1), .until(18)], run: handlers.setAggregateList),
+            Route(.put, aggregates, setAggregates, .since(19), run: handlers.setAggregates),
+            Route(.get, traits, .read("resource_providers:traits:list"), .since(6), run: handlers.traits),
+            Route(.put, traits, .write("resource_providers:traits:update"), .since(6), run: handlers.setTraits),
+            Route(.delete, traits, .write("resource_providers:traits:delete"), .since(6), run: handlers.deleteTraits),
         ]
     }
 
-    private func route(
-        _ method: String, _ path: String, _ action: String, since minor: Int = 0, _ handler: @escaping Route.Handler
-    ) -> Route {
-        let rule = Rule("placement:\(action)") { caller, _ in caller.isService || method == "GET" && caller.mayRead }
-        return Route(method, path, rule, since: Microversion(1, minor)) { [world] in
-            try PlacementService.respond(to: $0, method: method, world, handler)
-        }
+    private var inventories: [Route] {
+        let handlers = InventoryHandlers(database: database, world: world)
+        let all = "/resource_providers/{uuid}/inventories"
+        let one = all + "/{class}"
+        return [
+            Route(.get, all, .read("resource_providers:inventories:list"), run: handlers.list),
+            Route(.post, all, .write("resource_providers:inventories:create"), 201, run: handlers.create),
+            Route(.put, all, .write("resource_providers:inventories:update"), run: handlers.replace),
+            Route(.delete, all, .write("resource_providers:inventories:delete"), .since(5), run: handlers.clear),
+            Route(.get, one, .read("resource_providers:inventories:show"), run: handlers.show),
+            Route(.put, one, .write("resource_providers:inventories:update"), run: handlers.update),
+            Route(.delete, one, .write("resource_providers:inventories:delete"), run: handlers.delete),
+        ]
     }
 
-    private static func versions(_ call: Call) -> Reply {
-        let version: JSONValue = [
-            "id": "v1.0", "status": "CURRENT", "min_version": "1.0",
-            "max_version": .string("\(PlacementService.newest)"), "links": [["rel": "self", "href": ""]],
+    private var names: [Route] {
+        let handlers = NameHandlers(database: database, world: world, cache: cache)
+        let classes = "/resource_classes"
+        let oneClass = classes + "/{name}"
+        return [
+            Route(.get, classes, .read("resource_classes:list"), .since(2), run: handlers.listClasses),
+            Route(.post, classes, .write("resource_classes:create"), [201, .since(2)], run: handlers.createClass),
+            Route(.get, oneClass, .read("resource_classes:show"), .since(2), run: handlers.showClass),
+            Route(
+                .put, oneClass, .write("resource_classes:update"), [.since(2), .until(6)], run: handlers.renameClass),
+            Route(.put, oneClass, .write("resource_classes:update"), [201, 204, .since(7)], run: handlers.putClass),
+            Route(.delete, oneClass, .write("resource_classes:delete"), .since(2), run: handlers.deleteClass),
+            Route(.get, "/traits", .read("traits:list"), [.since(6), .returns("traits")], run: handlers.listTraits),
+            Route(.get, "/traits/{name}", .read("traits:show"), .since(6), run: handlers.showTrait),
+            Route(.put, "/traits/{name}", .write("traits:update"), [201, 204, .since(6)], run: handlers.putTrait),
+            Route(.delete, "/traits/{name}", .write("traits:delete"), .since(6), run: handlers.deleteTrait),
         ]
-        return Reply(200, ["versions": [version]])
     }
+
+    private var allocations: [Route] {
+        let handlers = AllocationHandlers(database: database, world: world)
+        let search = CandidateHandlers(database: database, cache: cache)
+        let onProvider = "/resource_providers/{uuid}/allocations"
+        return [
+            Route(.get, onProvider, .read("resource_providers:allocations:list"), run: handlers.listOnProvider),
+            Route(.post, "/allocations", .write("allocations:manage"), .since(13), run: handlers.replaceMany),
+            Route(.get, "/allocations/{consumer}", .read("allocations:list"), run: handlers.show),
+            Route(.put, "/allocations/{consumer}", .write("allocations:update"), run: handlers.replace),
+            Route(.delete, "/allocations/{consumer}", .write("allocations:delete"), run: handlers.delete),
+            Route(.post, "/reshaper", .write("reshaper:reshape"), .since(30), run: handlers.reshape),
+            Route(.get, "/allocation_candidates", .read("allocation_candidates:list"), .since(10), run: search.list),
+            Route(.get, "/usages", .usages, .since(9), run: handlers.projectUsages),
+        ]
+    }
+}
+
+extension Rule {
+    /// The project that a request names, whatever else is wrong with its query.
+    private struct ProjectQuery: Query {
+        static let unknownMembers: UnknownMembers? = .ignored
+
+        var projectID: String?
+    }
+
+    fileprivate static func read(_ action: String) -> Rule {
+        Rule("placement:\(action)") { caller, _ in caller.isService || caller.mayRead }
+    }
+
+    fileprivate static func write(_ action: String) -> Rule {
+        Rule("placement:\(action)") { caller, _ in caller.isService }
+    }
+
+    fileprivate static let usages = Rule("placement:usages") { caller, call in
+        let isOwn = caller.project != nil && caller.project?.id == (try? ProjectQuery(from: call))?.projectID
+        return caller.isService || caller.mayRead || isOwn && caller.roles.contains("reader")
+    }
+}
+
+/// The one major version of the API.
+private struct VersionView: Document {
+    static let envelope: Envelope = "version"
+
+    var id = "v1.0"
+    var status = "CURRENT"
+    var minVersion = "1.0"
+    var maxVersion = "\(PlacementService.newest)"
+    var links = [LinkView("self", "")]
 }

@@ -1,3 +1,6 @@
+import PlatformKit
+import ServiceAPI
+
 /// What a shell can complete the names of.
 package enum NamedResource: Sendable {
     case server, volume, flavor, network, image, catalogEntry
@@ -8,16 +11,14 @@ extension CloudSession {
 
     /// The names of the first `maxNames` resources of a kind.
     package func names(of kind: NamedResource) throws -> [String] {
-        func names(_ service: Service, _ prefix: String, _ key: String) throws -> [String] {
-            let listed: [Named] = try list(service, "\(prefix)/\(key)", key, where: ["limit": String(Self.maxNames)])
-            return listed.compactMap(\.name)
-        }
+        let page = PageQuery { $0.limit = Self.maxNames }
         return switch kind {
-        case .server: try names(.compute, "", "servers")
-        case .volume: try names(.volume, "", "volumes")
-        case .flavor: try names(.compute, "", "flavors")
-        case .network: try names(.network, "/v2.0", "networks")
-        case .image: try names(.image, "/v2", "images")
+        case .server: try get([ServerSummary].self, .compute, "/servers", page).map(\.name)
+        case .volume: try get([VolumeDataSummary<VolumeView>].self, .volume, "/volumes", page).compactMap(\.name)
+        case .flavor: try get([FlavorView].self, .compute, "/flavors", page).map(\.name)
+        case .network: try all(NetworkView.self, limit: Self.maxNames).map(\.name)
+        case .image:
+            try (list(.image, Self.target("/v2/images", page.parameters), "images") as [Named]).compactMap(\.name)
         case .catalogEntry: try CatalogClient(self).entries().map(\.name)
         }
     }

@@ -9,6 +9,9 @@ package final class CloudSession {
         case identity, image, network, compute, database
         case volume = "block-storage"
         case store = "object-store"
+
+        /// The second number of the microversion that every request asks for.
+        var minor: Int? { self == .compute ? computeMinor : self == .volume ? volumeMinor : nil }
     }
 
     /// A response that is no success.
@@ -32,7 +35,8 @@ package final class CloudSession {
     private let client: HTTPClient
     private var token: Token
 
-    private static let computeVersion = "compute 2.79"
+    private static let computeMinor = 79
+    private static let volumeMinor = 67
     private static let signInTimeout = Duration.seconds(20)
     /// By default, longer than the image service takes to read a publisher's index and checksums.
     package var idleTimeout = Duration.seconds(120)
@@ -95,12 +99,12 @@ package final class CloudSession {
         _ = try Self.exchange(request, .stream(length: length, next: next), client)
     }
 
-    /// The resources that a response lists under `key`.
+    /// The resources that the identity or image service lists under `key`.
     func list<Resource: Decodable>(
         _ service: Service, _ path: String, _ key: String, where query: KeyValuePairs<String, String> = [:]
     ) throws -> [Resource] {
-        let fields = query.map { "\($0.key)=\(RequestTarget.encoded($0.value))" }.joined(separator: "&")
-        guard let elements = try send(service, "GET", fields.isEmpty ? path : "\(path)?\(fields)")[key]?.array else {
+        guard let elements = try send(service, "GET", Self.target(path, query.map { ($0.key, $0.value) }))[key]?.array
+        else {
             throw LaunchError("the \(service.rawValue) service sent no list of \(key)")
         }
         return try elements.map { try $0.decoded() }
@@ -124,8 +128,8 @@ package final class CloudSession {
 
     private func request(_ service: Service, _ method: String, _ path: String) throws -> HTTPClientRequest {
         var headers = [(name: "X-Auth-Token", value: token.text), (name: "Accept", value: "application/json")]
-        if service == .compute { headers.append(("OpenStack-API-Version", Self.computeVersion)) }
-        if service == .volume { headers.append(("OpenStack-API-Version", "volume 3.67")) }
+        if service == .compute { headers.append(("OpenStack-API-Version", "compute 2.\(Self.computeMinor)")) }
+        if service == .volume { headers.append(("OpenStack-API-Version", "volume 3.\(Self.volumeMinor)")) }
         var request = try HTTPClientRequest(method, url: url(of: service) + path, headers: headers)
         request.idleTimeout = idleTimeout
         return request

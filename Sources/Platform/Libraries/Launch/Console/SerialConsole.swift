@@ -1,6 +1,7 @@
 import Glibc
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// A server's serial console, and its log.
 package struct SerialConsole {
@@ -12,7 +13,7 @@ package struct SerialConsole {
     private static let lingerMilliseconds: Int32 = 2000
 
     private let session: CloudSession
-    private let id: String
+    private let id: ServerID
 
     package init(of server: String, _ session: CloudSession) throws {
         self.session = session
@@ -21,18 +22,19 @@ package struct SerialConsole {
 
     /// What the guest has printed so far.
     package func output() throws -> CommandResult {
-        let text: String = try session.send(.compute, "POST", "/servers/\(id)/action", ["os-getConsoleOutput": [:]])
-            .decoded("output")
+        let text: String = try session.submit(.compute, "POST", "/servers/\(id)/action", ConsoleOutputRequest())
+            .view(in: "output")
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map(String.init)
         return CommandResult(["id": id.stored, "output": text.stored], lines: lines)
     }
 
     /// Joins standard input and output to the console, until the user leaves or the guest stops.
     package func attach(log: ProgressLog) throws {
-        struct Console: Decodable { let url: String }
-        let request: JSONValue = ["remote_console": ["protocol": "serial", "type": "serial"]]
-        let console: Console = try session.send(.compute, "POST", "/servers/\(id)/remote-consoles", request)
-            .decoded("remote_console")
+        var request = RemoteConsoleRequest()
+        request.kind = "serial"
+        request.type = "serial"
+        let console = try session.submit(.compute, "POST", "/servers/\(id)/remote-consoles", request)
+            .view(RemoteConsoleView.self)
         var socket = try WebSocketClient(url: console.url, caFile: session.caFile)
         if Prompt.isInteractive { log.step("Connected. Press Enter for a prompt, and Ctrl-] to leave.") }
         defer { if Prompt.isInteractive { log.step("") } }

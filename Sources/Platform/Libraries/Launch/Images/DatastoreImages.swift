@@ -3,6 +3,7 @@ import Encoding
 import Glibc
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// A directory of database images, as their build writes it: `ENGINE.qcow2`, and its declaration in `ENGINE.json`.
 package struct DatastoreImages {
@@ -17,12 +18,6 @@ package struct DatastoreImages {
         let name: String
         let version: String
         let minRam: Int
-    }
-
-    private struct Version: Decodable {
-        let id: String
-        let name: String
-        let datastoreName: String
     }
 
     private let directory: String
@@ -51,7 +46,7 @@ package struct DatastoreImages {
     /// Uploads each image unless the project has it, and makes it the default version of its datastore. A version
     /// that exists gets the new image, which its instances use from their next rebuild.
     package func register(_ session: CloudSession, log: ProgressLog) throws -> [Registered] {
-        let known: [Version] = try session.list(.database, Self.versions, "versions")
+        let known = try session.get([RegisteredDatastoreView].self, .database, Self.versions)
         return try engines.map { engine in
             let declaration = engine.declaration
             let file = try ImageFile("\(directory)/\(engine.name).qcow2", log: log)
@@ -64,17 +59,18 @@ package struct DatastoreImages {
                 session: session, log: log, name: "database-\(declaration.name)-\(declaration.version)",
                 source: ImageChoice.digest(of: file.sha512 + engine.json.text), properties: properties
             ).upload(file)
-            let fields: JSONValue = ["image": .string(image.id), "active": true, "default": true]
+            var fields = DatastoreVersionRequest()
+            fields.image = ImageID(image.id)
+            fields.active = true
+            fields.isDefault = true
             if let same = known.first(where: { $0.datastoreName == declaration.name && $0.name == declaration.version })
             {
-                try session.send(.database, "PATCH", "\(Self.versions)/\(same.id)", fields)
+                try session.submit(.database, "PATCH", "\(Self.versions)/\(same.id)", Update(fields), in: .bare)
             } else {
-                let names = [
-                    JSONMember("name", .string(declaration.version)),
-                    JSONMember("datastore_name", .string(declaration.name)),
-                    JSONMember("datastore_manager", .string(declaration.name)),
-                ]
-                try session.send(.database, "POST", Self.versions, ["version": fields.with(names)])
+                fields.name = declaration.version
+                fields.datastoreName = declaration.name
+                fields.datastoreManager = declaration.name
+                try session.submit(.database, "POST", Self.versions, fields)
             }
             return Registered(name: declaration.name, version: declaration.version, image: image.id)
         }

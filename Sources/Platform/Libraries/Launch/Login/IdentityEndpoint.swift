@@ -90,7 +90,7 @@ struct IdentityEndpoint {
         guard wanted != nil || projects.count == 1 else {
             throw LaunchError("choose a --project: \(projects.compactMap(\.name).sorted().joined(separator: ", "))")
         }
-        let id = try CloudSession.choose(wanted ?? projects[0].id, among: projects, "project")
+        let id = try CloudSession.choose(wanted ?? projects[0].id, among: projects.map { ($0.id, $0.name) }, "project")
         return try token([
             "identity": ["methods": ["token"], "token": ["id": first.text.stored]],
             "scope": ["project": ["id": id.stored]],

@@ -3,7 +3,7 @@ import JSON
 import PlatformKit
 import ServiceAPI
 
-/// A resource that users refer to by its name or its id.
+/// A project or an image in a list.
 struct Named: Decodable {
     let id: String
     let name: String?
@@ -21,29 +21,32 @@ extension CloudSession {
     }
 
     /// The id of the only one among `all` with this id or name.
-    static func choose(_ wanted: String, among all: [Named], _ kind: String) throws -> String {
-        let found = all.first { $0.id == wanted }.map { [$0] } ?? all.filter { $0.name == wanted }
+    static func choose<ID: RecordID>(_ wanted: String, among all: [(id: ID, name: String?)], _ kind: String) throws
+        -> ID
+    {
+        let found = all.first { $0.id == ID(wanted) }.map { [$0] } ?? all.filter { $0.name == wanted }
         guard let first = found.first else { throw LaunchError("there is no \(kind) \(wanted)") }
         guard found.count == 1 else {
-            throw LaunchError(
-                "several \(kind)s are named \(wanted); use an id: \(found.map(\.id).joined(separator: ", "))")
+            let ids = found.map(\.id.description).joined(separator: ", ")
+            throw LaunchError("several \(kind)s are named \(wanted); use an id: \(ids)")
         }
         return first.id
     }
 
-    func servers(named name: String) throws -> [Named] {
-        let listed: [Named] = try list(
-            .compute, "/servers", "servers", where: ["name": LaunchCompute.pattern(for: name)])
-        return listed.filter { $0.name == name }
+    func servers(named name: String) throws -> [ServerSummary] {
+        try get([ServerSummary].self, .compute, "/servers", LaunchCompute.query(for: name)).filter { $0.name == name }
     }
 
-    func serverID(_ server: String) throws -> String {
-        try UUIDText.isOne(server) ? server.lowercased() : Self.choose(server, among: servers(named: server), "server")
+    func serverID(_ server: String) throws -> ServerID {
+        guard !UUIDText.isOne(server) else { return ServerID(server.lowercased()) }
+        return try Self.choose(server, among: servers(named: server).map { ($0.id, $0.name) }, "server")
     }
 
-    func volumeID(_ volume: String) throws -> String {
-        guard !UUIDText.isOne(volume) else { return volume.lowercased() }
-        return try Self.choose(volume, among: list(.volume, "/volumes", "volumes", where: ["name": volume]), "volume")
+    func volumeID(_ volume: String) throws -> VolumeID {
+        guard !UUIDText.isOne(volume) else { return VolumeID(volume.lowercased()) }
+        let query = VolumeQuery { $0.name = [volume] }
+        let listed = try get([VolumeDataSummary<VolumeView>].self, .volume, "/volumes", query)
+        return try Self.choose(volume, among: listed.map { ($0.id, $0.name) }, "volume")
     }
 
     /// `nil` if the response is 404.
@@ -70,37 +73,30 @@ extension CloudSession {
     }
 
     /// Waits for the action on a server that a response names, and throws if it fails.
-    func awaitAction(on server: String, _ response: JSONValue) throws {
-        try awaitAction(on: server, id: response.decoded("request_id"))
+    func awaitAction(on server: ServerID, _ response: Response) throws {
+        try awaitAction(on: server, id: response.view(StartedActionView.self).requestID)
     }
 
-    func awaitAction(on server: String, id: String) throws {
-        struct Event: Decodable { let result: String? }
-        struct Action: Decodable {
-            let message: String?
-            let events: [Event]
-        }
+    func awaitAction(on server: ServerID, id: String) throws {
         let path = "/servers/\(server)/os-instance-actions/\(id)"
-        let action = try wait { () -> Action? in
-            let action: Action = try send(.compute, "GET", path).decoded("instanceAction")
-            return action.events.first?.result == nil ? nil : action
+        let action = try wait { () -> ServerActionView? in
+            let action = try get(ServerActionView.self, .compute, path)
+            return action.events?.first?.result == nil ? nil : action
         }
         if let problem = action.message { throw LaunchError(problem) }
     }
 
-    /// Waits for the new volume in a response, and throws if its creation fails.
-    func awaitVolume(_ response: JSONValue) throws -> CommandResult {
-        struct Message: Decodable { let userMessage: String }
-        let id = (try response.decoded("volume") as Identified).id
-        let (volume, document) = try wait { () -> (VolumeView, JSONValue)? in
-            let document: JSONValue = try send(.volume, "GET", "/volumes/\(id)").decoded("volume")
-            let volume: VolumeView = try document.decoded()
-            return volume.condition == .busy ? nil : (volume, document)
+    /// Waits for a new volume, and throws if its creation fails.
+    func awaitVolume(_ id: VolumeID) throws -> CommandResult {
+        let volume = try wait { () -> Received<VolumeView>? in
+            let volume = try get(Received<VolumeView>.self, .volume, "/volumes/\(id)")
+            return volume.view.condition == .busy ? nil : volume
         }
-        guard volume.condition == .failed else {
-            return CommandResult(document, "Created volume \(volume.name ?? "") (\(id)).")
+        guard volume.view.condition == .failed else {
+            return CommandResult(volume.document, "Created volume \(volume.view.name ?? "") (\(id)).")
         }
-        let messages: [Message] = try list(.volume, "/messages", "messages", where: ["resource_uuid": id])
+        let query = VolumeMessageQuery { $0.resourceUUID = [id.text] }
+        let messages = try get([VolumeMessageView].self, .volume, "/messages", query)
         try send(.volume, "DELETE", "/volumes/\(id)")
         throw LaunchError(messages.first?.userMessage ?? "the volume could not be created")
     }

@@ -12,31 +12,37 @@ package struct RewindClient {
     /// Shows a server's window, after setting it if `seconds` is given.
     package func window(ofServer server: String, setTo seconds: Int?) throws -> CommandResult {
         let path = "/servers/\(try session.serverID(server))/os-rewind-window"
-        guard let seconds else { return try describe(session.send(.compute, "GET", path), of: server) }
+        guard let seconds else { return try describe(session.get(RewindWindow.self, .compute, path), of: server) }
         return try describe(
-            session.send(.compute, "PUT", path, ["rewind_window": ["seconds": seconds.stored]]), of: server)
+            session.submit(.compute, "PUT", path, RewindWindowRequest { $0.seconds = seconds }).view(), of: server)
     }
 
     package func window(ofVolume volume: String) throws -> CommandResult {
-        try describe(session.send(.volume, "GET", "/volumes/\(session.volumeID(volume))/os-rewind-window"), of: volume)
+        try describe(
+            session.get(RewindWindow.self, .volume, "/volumes/\(session.volumeID(volume))/os-rewind-window"), of: volume
+        )
     }
 
     package func rewind(server: String, to time: String, disks: [String]) throws -> CommandResult {
         let time = Self.absolute(time)
-        return try rollBack(session.serverID(server), to: JSONMember("time", time.stored), named: time, disks: disks)
+        return try rollBack(session.serverID(server), to: RollbackRequest { $0.time = time }, named: time, disks: disks)
     }
 
     package func rewind(volume: String, to time: String, name: String) throws -> CommandResult {
-        let fields: JSONValue = ["time": Self.absolute(time).stored, "name": name.stored]
-        return try session.awaitVolume(
-            session.send(.volume, "POST", "/volumes/\(session.volumeID(volume))/os-rewind", ["rewind": fields]))
+        var request = RewindVolumeRequest()
+        request.time = Self.absolute(time)
+        request.name = name
+        let response = try session.submit(.volume, "POST", "/volumes/\(session.volumeID(volume))/os-rewind", request)
+        return try session.awaitVolume(response.view(VolumeView.self).id)
     }
 
-    func rollBack(_ server: String, to source: JSONMember, named name: String, disks: [String]) throws -> CommandResult
+    func rollBack(_ server: ServerID, to source: RollbackRequest, named name: String, disks: [String]) throws
+        -> CommandResult
     {
-        let fields = JSONValue.object([source, JSONMember("devices", disks.isEmpty ? .null : disks.stored)])
-        let response = try session.send(.compute, "POST", "/servers/\(server)/os-rollback", ["rollback": fields])
-        let present: RestorePointClient.Point = try response.decoded("snapshot")
+        var request = source
+        request.devices = disks.isEmpty ? nil : disks
+        let response = try session.submit(.compute, "POST", "/servers/\(server)/os-rollback", request)
+        let present = try response.view(ServerPointView.self, in: RestorePointKind.snapshot.serverEnvelope)
         ProgressLog().step(
             "Taking \(present.serverName) back to \(name). If it is running, it shuts down and boots again.")
         try session.awaitAction(on: server, response)
@@ -53,9 +59,8 @@ package struct RewindClient {
         return Moment.text(WallClock.system.seconds - seconds)
     }
 
-    private func describe(_ response: JSONValue, of name: String) throws -> CommandResult {
-        let window: RewindWindow = try response.decoded("rewind_window")
-        guard let earliest = window.earliest else {
+    private func describe(_ window: RewindWindow, of name: String) throws -> CommandResult {
+        guard let earliest = window.earliest?.text(.secondsWithZone) else {
             return CommandResult(window.stored, "\(name) has no rewind window.")
         }
         let length = [(86_400, "d"), (3600, "h"), (60, "m")].first { window.seconds % $0.0 == 0 } ?? (1, "s")

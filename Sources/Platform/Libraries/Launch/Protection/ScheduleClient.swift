@@ -1,48 +1,26 @@
-package import JSON
+import JSON
 import PlatformKit
+package import ServiceAPI
 
 /// The commands on schedules.
 package struct ScheduleClient {
-    private struct Schedule: Decodable {
-        struct Failure: Decodable { let subjectName, failReason: String }
-
-        let name, kind, resource, timeZone, nextRun, status: String
-        let names, times, days: [String]
-        let tag, target: String?
-        let keep: [String: Int]
-        let failures: [Failure]
-
-        var row: [String] {
-            let subjects = (names + (tag.map { ["tag \($0)"] } ?? [])).joined(separator: ", ")
-            let shown = times.count > 4 ? "\(times.count) times from \(times[0])" : times.joined(separator: ",")
-            let when = (days.count == 7 ? "" : days.joined(separator: ",") + " ") + "\(shown) \(timeZone)"
-            let counts = ["last", "daily", "weekly", "monthly"].compactMap { period in
-                keep[period].map { "\($0) \(period)" }
-            }
-            let takes = "\(resource) \(kind)" + (target.map { " to \($0)" } ?? "")
-            return [name, takes, subjects, when, counts.joined(separator: ", "), nextRun, status]
-        }
-
-        var problems: [String] { failures.map { "\(name) has failed for \($0.subjectName): \($0.failReason)" } }
-    }
-
     private let session: CloudSession
 
     package init(_ session: CloudSession) { self.session = session }
 
-    package func add(_ fields: JSONValue) throws -> CommandResult {
-        let document: JSONValue = try session.send(.compute, "POST", "/os-schedules", ["schedule": fields]).decoded(
-            "schedule")
-        let schedule: Schedule = try document.decoded()
-        return CommandResult(document, "Added schedule \(schedule.name). Its first run is at \(schedule.nextRun).")
+    package func add(_ request: CreateScheduleRequest) throws -> CommandResult {
+        let added = try session.submit(.compute, "POST", "/os-schedules", request).view(Received<ScheduleView>.self)
+        let time = added.view.nextRun.text(.secondsWithZone)
+        return CommandResult(added.document, "Added schedule \(added.view.name). Its first run is at \(time).")
     }
 
     package func list() throws -> CommandResult {
-        let documents: [JSONValue] = try session.list(.compute, "/os-schedules", "schedules")
-        let schedules: [Schedule] = try documents.map { try $0.decoded() }
+        let received = try session.get([Received<ScheduleView>].self, .compute, "/os-schedules")
+        let schedules = received.map(\.view)
         let headings = ["NAME", "TAKES", "OF", "AT", "KEEPS", "NEXT RUN", "STATUS"]
         return CommandResult(
-            .array(documents), table: [headings] + schedules.map(\.row), notes: schedules.flatMap(\.problems))
+            .array(received.map(\.document)), table: [headings] + schedules.map(\.row),
+            notes: schedules.flatMap(\.problems))
     }
 
     /// Returns when the run has ended.
@@ -50,11 +28,11 @@ package struct ScheduleClient {
         let path = "/os-schedules/\(try id(name))"
         try session.send(.compute, "POST", path + "/runs")
         return try session.wait {
-            let document: JSONValue = try session.send(.compute, "GET", path).decoded("schedule")
-            let schedule: Schedule = try document.decoded()
-            guard schedule.status != "running" else { return nil }
+            let received = try session.get(Received<ScheduleView>.self, .compute, path)
+            let schedule = received.view
+            guard schedule.status != .running else { return nil }
             guard schedule.failures.isEmpty else { throw LaunchError(schedule.problems.joined(separator: " ")) }
-            return CommandResult(document, "Schedule \(schedule.name) has run.")
+            return CommandResult(received.document, "Schedule \(schedule.name) has run.")
         }
     }
 
@@ -64,7 +42,27 @@ package struct ScheduleClient {
         return CommandResult(["id": id.stored], "Removed schedule \(name). Its snapshots and backups stay.")
     }
 
-    private func id(_ name: String) throws -> String {
-        try CloudSession.choose(name, among: session.list(.compute, "/os-schedules", "schedules"), "schedule")
+    private func id(_ name: String) throws -> ScheduleID {
+        let all = try session.get([ScheduleView].self, .compute, "/os-schedules")
+        return try CloudSession.choose(name, among: all.map { ($0.id, $0.name) }, "schedule")
+    }
+}
+
+extension ScheduleView {
+    fileprivate var row: [String] {
+        let subjects = (names + (tag.map { ["tag \($0)"] } ?? [])).joined(separator: ", ")
+        let shown = times.count > 4 ? "\(times.count) times from \(times[0])" : times.joined(separator: ",")
+        let when = (days.count == 7 ? "" : days.joined(separator: ",") + " ") + "\(shown) \(timeZone)"
+        let periods = [(keep.last, "last"), (keep.daily, "daily"), (keep.weekly, "weekly"), (keep.monthly, "monthly")]
+        let counts = periods.compactMap { count, period in count.map { "\($0) \(period)" } }
+        let takes = "\(resource) \(kind)" + (target.map { " to \($0)" } ?? "")
+        return [
+            name, takes, subjects, when, counts.joined(separator: ", "), nextRun.text(.secondsWithZone),
+            status.rawValue,
+        ]
+    }
+
+    fileprivate var problems: [String] {
+        failures.map { "\(name) has failed for \($0.subjectName): \($0.failReason ?? "the reason is unknown")" }
     }
 }

@@ -1,5 +1,5 @@
-import JSON
 import PlatformKit
+import ServiceAPI
 
 /// Finds or makes the network of `ringfort launch --bridged`, which is the hosts' LAN itself.
 struct BridgedNetwork {
@@ -12,7 +12,7 @@ struct BridgedNetwork {
     /// Changes nothing.
     ///
     /// - Returns: `nil` if one has to be created, and the user can do that.
-    func find() throws -> LaunchNetwork.Network? {
+    func find() throws -> NetworkView? {
         let found = try all()
         guard found.count <= 1 else {
             let names = found.map(\.name).sorted().joined(separator: ", ")
@@ -23,14 +23,16 @@ struct BridgedNetwork {
     }
 
     /// It belongs to the administrator's project, and is not shared.
-    func create() throws -> LaunchNetwork.Network {
+    func create() throws -> NetworkView {
         log.step("Creating the network \(Self.name)")
-        let fields: JSONValue = [
-            "name": .string(Self.name), "provider:network_type": "flat", "external_dhcp": true,
-            "provider:physical_network": .string(Self.name), "port_security_enabled": false,
-        ]
+        var fields = NetworkView()
+        fields.name = Self.name
+        fields.segment.type = .flat
+        fields.segment.physicalNetwork = Self.name
+        fields.hasExternalDHCP = true
+        fields.portSecurityEnabled = false
         do {
-            return try session.send(.network, "POST", "/v2.0/networks", ["network": fields]).decoded("network")
+            return try session.create(fields)
         } catch let refusal as CloudSession.Refusal where refusal.type == "FlatNetworkInUse" {
             // Another launch may have been faster.
             if let network = try find() { return network }
@@ -40,20 +42,17 @@ struct BridgedNetwork {
         }
     }
 
-    private func all() throws -> [LaunchNetwork.Network] {
-        let listed: [LaunchNetwork.Network] = try session.list(
-            .network, "/v2.0/networks", "networks", where: ["external_dhcp": "true"])
+    private func all() throws -> [NetworkView] {
         // Other clouds may ignore the filter.
-        return listed.filter { $0.externalDhcp == true }
+        try session.all(NetworkView.self) { $0.hasExternalDHCP = true }.filter(\.hasExternalDHCP)
     }
 
     private func requirePhysicalNetwork() throws {
         guard session.isAdministrator else {
             throw LaunchError("the project has no network on the LAN, and only an administrator can add or share one")
         }
-        let agents: [JSONValue] = try session.list(.network, "/v2.0/agents", "agents")
-        let physical: [JSONValue] = agents.flatMap { $0["configurations"]?["physical_networks"]?.array ?? [] }
-        guard physical.contains(.string(Self.name)) else {
+        let agents = try session.get([NetworkAgentView].self, .network, "/v2.0/agents")
+        guard agents.contains(where: { $0.configurations.physicalNetworks.contains(Self.name) }) else {
             throw LaunchError(
                 "no hypervisor is connected to the LAN. On each, name a Linux bridge or a spare interface: "
                     + "ringfort init --physical-network \(Self.name):INTERFACE")

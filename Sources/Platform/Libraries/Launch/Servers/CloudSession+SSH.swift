@@ -1,4 +1,4 @@
-import JSON
+import PlatformKit
 import ServiceAPI
 
 extension CloudSession {
@@ -11,12 +11,13 @@ extension CloudSession {
             throw LaunchError("the server \(server.name) is \(server.status); see `ringfort server start`")
         }
         let known = user ?? server.metadata[LaunchServer.userKey]
-        let user = try known ?? server.image.id.flatMap(imageIfVisible)?.loginUser ?? "root"
+        let user = try known ?? server.imageID.flatMap { try imageIfVisible($0.text) }?.loginUser ?? "root"
         try LaunchServer.check(user: user)
         let network = LaunchNetwork(session: self, log: ProgressLog())
         return LaunchedServer(
-            id: server.id, name: server.name, address: try network.existingAddress(of: server.id, privately: privately),
-            user: user, identityFile: try server.details.keyName.flatMap(identityFile))
+            id: server.id.text, name: server.name,
+            address: try network.existingAddress(of: server.id, privately: privately),
+            user: user, identityFile: try server.keyName.flatMap(identityFile))
     }
 
     /// The private key in `~/.ssh` that belongs to a key pair. Without one, `ssh` tries its own.

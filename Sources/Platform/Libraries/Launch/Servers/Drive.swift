@@ -16,7 +16,8 @@ struct Drive: StoredValue, CustomStringConvertible {
     static let copyKey = "ringfort_cd_of"
 
     let kind: Kind
-    let id, name: String
+    let id: VolumeID
+    let name: String
     let device, imageID: String?
     let sizeGib: Int?
 
@@ -26,47 +27,44 @@ struct Drive: StoredValue, CustomStringConvertible {
     }
 
     func isCalled(_ wanted: String) -> Bool {
-        [id, name, device, imageID].contains(wanted) || device == "/dev/\(wanted)"
+        [id.text, name, device, imageID].contains(wanted) || device == "/dev/\(wanted)"
     }
 }
 
 extension VolumeView {
     /// Whether it holds nothing but an image that was attached to this server as a CD.
-    func isCD(of server: CloudServer) -> Bool { metadata[Drive.copyKey] == server.id && isReadOnly }
+    func isCD(of server: ServerView) -> Bool { metadata[Drive.copyKey] == server.id.text && isReadOnly }
 
     var imageID: String? { volumeImageMetadata?["image_id"] }
 }
 
 extension CloudSession {
-    private struct CDROM: Decodable {
-        let id: String
-        let device, imageID: String?
-    }
-
     /// The disks that come with the flavor are not among them.
-    func drives(of server: CloudServer) throws -> [Drive] {
+    func drives(of server: ServerView) throws -> [Drive] {
         let path = "/servers/\(server.id)"
         // Other clouds lack this route.
-        let cdroms: [CDROM] = try ifFound { try list(.compute, path + "/cdroms", "cdroms") } ?? []
-        let attachments: [ServerVolumeView] = try list(.compute, path + "/os-volume_attachments", "volumeAttachments")
+        let cdroms = try ifFound { try get([ServerCDView].self, .compute, path + "/cdroms") } ?? []
+        let attachments = try get([ServerVolumeView].self, .compute, path + "/os-volume_attachments")
         var drives: [Drive] = []
         for attachment in attachments {
             let id = attachment.volumeID
             // A server that is being built names volumes that do not exist yet.
-            let volume: VolumeView? = try ifFound { try send(.volume, "GET", "/volumes/\(id)").decoded("volume") }
+            let volume = try ifFound { try get(VolumeView.self, .volume, "/volumes/\(id)") }
             let isCD = volume?.isCD(of: server) == true
             guard isCD || !cdroms.contains(where: { $0.id == id }) else { continue }
             drives.append(
                 Drive(
-                    kind: isCD ? .iso : .volume, id: id, name: volume?.name.flatMap { $0.isEmpty ? nil : $0 } ?? id,
+                    kind: isCD ? .iso : .volume, id: id,
+                    name: volume?.name.flatMap { $0.isEmpty ? nil : $0 } ?? id.text,
                     device: attachment.device, imageID: isCD ? volume?.imageID : nil, sizeGib: isCD ? nil : volume?.size
                 ))
         }
         for cdrom in cdroms where !drives.contains(where: { $0.id == cdrom.id }) {
-            let name = try cdrom.imageID.flatMap(imageIfVisible)?.title ?? cdrom.id
+            let image = cdrom.imageID?.text
+            let name = try image.flatMap(imageIfVisible)?.title ?? cdrom.id.text
             drives.append(
                 Drive(
-                    kind: .cdrom, id: cdrom.id, name: name, device: cdrom.device, imageID: cdrom.imageID, sizeGib: nil))
+                    kind: .cdrom, id: cdrom.id, name: name, device: cdrom.device, imageID: image, sizeGib: nil))
         }
         return drives
     }

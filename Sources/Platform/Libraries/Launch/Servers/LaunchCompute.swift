@@ -1,40 +1,16 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// The key pairs and servers of a launch.
 struct LaunchCompute {
     let session: CloudSession
     let log: ProgressLog
 
-    struct Server: Decodable {
-        let id: String
-        let name: String
-        let status: String
-        let keyName: String?
-        let metadata: [String: String]
-        let flavor: JSONValue
-        let image: JSONValue
-        let fault: JSONValue?
-        let launchedAt: String?
-        let taskState: String?
-
-        private enum CodingKeys: String, CodingKey {
-            case id, name, status, keyName, metadata, flavor, image, fault
-            case launchedAt = "OS-SRV-USG:launched_at"
-            case taskState = "OS-EXT-STS:task_state"
-        }
-    }
-
-    struct KeyPair: Decodable {
-        let name: String
-        let publicKey: String
-    }
-
     // MARK: Key pairs
 
-    func keyPairs() throws -> [KeyPair] {
-        let listed: [JSONValue] = try session.list(.compute, "/os-keypairs", "keypairs")
-        return try listed.map { try $0.decoded("keypair") }
+    func keyPairs() throws -> [KeyPairView] {
+        try session.get([ListedKeyPairView].self, .compute, "/os-keypairs").map(\.keypair)
     }
 
     /// The names of the user's key pairs that have this key.
@@ -48,8 +24,10 @@ struct LaunchCompute {
         let name = "key-" + ImageChoice.digest(of: key.text).prefix(12)
         log.step("Importing the key pair \(name)")
         do {
-            let pair: JSONValue = ["name": .string(name), "public_key": .string(key.text)]
-            try session.send(.compute, "POST", "/os-keypairs", ["keypair": pair])
+            var request = CreateKeyPairRequest()
+            request.name = name
+            request.publicKey = key.text
+            try session.submit(.compute, "POST", "/os-keypairs", request)
         } catch let refusal as CloudSession.Refusal where refusal.status == 409 {
             // Another launch may have been faster.
             guard try keyPairs(with: key).contains(name) else { throw refusal }
@@ -60,26 +38,25 @@ struct LaunchCompute {
     // MARK: Servers
 
     /// The filter by name is a regular expression.
-    static func pattern(for name: String) -> String {
-        "^" + name.map { #"\^$.|?*+()[]{}"#.contains($0) ? "\\\($0)" : String($0) }.joined() + "$"
+    static func query(for name: String) -> ServerQuery {
+        let pattern = "^" + name.map { #"\^$.|?*+()[]{}"#.contains($0) ? "\\\($0)" : String($0) }.joined() + "$"
+        return ServerQuery { $0.name = [pattern] }
     }
 
     /// The project's server with exactly this name.
-    func server(named name: String) throws -> Server? {
-        let listed: [Server] = try session.list(
-            .compute, "/servers/detail", "servers", where: ["name": Self.pattern(for: name)])
+    func server(named name: String) throws -> ServerView? {
+        let listed = try session.get([ServerView].self, .compute, "/servers/detail", Self.query(for: name))
         let found = listed.filter { $0.name == name }
         guard found.count <= 1 else { throw LaunchError("several servers are named \(name); choose another --name") }
         return found.first
     }
 
-    func server(_ id: String) throws -> Server { try session.send(.compute, "GET", "/servers/\(id)").decoded("server") }
-
     /// Waits until the server is active, and starts it if it is shut off. One that fails to build is deleted.
-    func activate(_ id: String, deadline: ContinuousClock.Instant) throws {
+    func activate(_ id: ServerID, deadline: ContinuousClock.Instant) throws {
         var isStarted = false
-        let active = try waitFor(until: deadline) { () -> Server? in
-            let server = try self.server(id)
+        let active = try waitFor(until: deadline) { () -> ServerView? in
+            let received = try session.get(Received<ServerView>.self, .compute, "/servers/\(id)")
+            let server = received.view
             switch server.status {
             case "ACTIVE": return server
             case "BUILD", "REBOOT", "HARD_REBOOT", "REBUILD", "MIGRATING": break
@@ -88,12 +65,12 @@ struct LaunchCompute {
                 log.step("Starting the server \(server.name)")
                 isStarted = true
                 do {
-                    try session.send(.compute, "POST", "/servers/\(id)/action", ["os-start": .null])
-                } catch let refusal as CloudSession.Refusal where refusal.status == 409 && server.taskState != nil {
+                    try session.send(.compute, "POST", "/servers/\(id)/action", BareServerAction.start.requestBody())
+                } catch let refusal as CloudSession.Refusal where refusal.status == 409 && received.hasTask {
                     isStarted = false
                 }
             case "ERROR":
-                let reason = server.fault?["message"]?.string ?? "the compute service names no reason"
+                let reason = server.fault?.message ?? "the compute service names no reason"
                 // A server that has ever run may have the user's data.
                 guard server.launchedAt == nil else {
                     throw LaunchError("the server \(server.name) has failed: \(reason)")
@@ -109,18 +86,24 @@ struct LaunchCompute {
         }
     }
 
-    private func delete(_ id: String, deadline: ContinuousClock.Instant) throws {
+    private func delete(_ id: ServerID, deadline: ContinuousClock.Instant) throws {
         try session.send(.compute, "DELETE", "/servers/\(id)")
         try waitUntilDeleted(id, deadline: deadline)
     }
 
-    func waitUntilDeleted(_ id: String, deadline: ContinuousClock.Instant) throws {
+    func waitUntilDeleted(_ id: ServerID, deadline: ContinuousClock.Instant) throws {
         let isGone = try waitFor(until: deadline) { () -> Bool? in
-            do { _ = try server(id) } catch let refusal as CloudSession.Refusal where refusal.status == 404 {
+            do { _ = try session.server(id: id) } catch let refusal as CloudSession.Refusal where refusal.status == 404
+            {
                 return true
             }
             return nil
         }
         guard isGone != nil else { throw LaunchError("the server \(id) is still being deleted") }
     }
+}
+
+extension Received<ServerView> {
+    /// Also for a task that only other clouds have, which the view leaves out.
+    fileprivate var hasTask: Bool { document["OS-EXT-STS:task_state"]?.string != nil }
 }

@@ -1,55 +1,11 @@
-import HTTPClient
-import JSON
+import Addressing
 import PlatformKit
+import ServiceAPI
 
 /// Finds or makes what a server needs to be reached: a routed network, a security group and a floating IP.
 struct LaunchNetwork {
     let session: CloudSession
     let log: ProgressLog
-
-    struct Network: Decodable {
-        let id: String
-        let name: String
-        let createdAt: String
-        let portSecurityEnabled: Bool?
-        let externalDhcp: Bool?
-        let projectID: String
-        let shared: Bool
-    }
-
-    private struct SecurityGroup: Decodable {
-        let id: String
-        let description: String
-    }
-
-    private struct Router: Decodable {
-        struct Gateway: Decodable {
-            let networkID: String
-        }
-
-        let id: String
-        let externalGatewayInfo: Gateway?
-    }
-
-    private struct Port: Decodable {
-        let id: String
-        let networkID: String
-        let deviceOwner: String
-        let fixedIps: JSONValue
-        /// From a DHCP server outside the cloud.
-        let observedAddress: String?
-
-        var ipv4Address: String? {
-            fixedIps.array?.compactMap { $0["ip_address"]?.string }.first { !$0.contains(":") } ?? observedAddress
-        }
-    }
-
-    private struct FloatingIP: Decodable {
-        let id: String
-        let floatingIpAddress: String
-        let portID: String?
-        let revisionNumber: Int
-    }
 
     private static let groupName = "ssh-access"
     /// The group's description until it has its rules.
@@ -62,9 +18,11 @@ struct LaunchNetwork {
     /// The network that the user named, or else the project's oldest with a route out. Changes nothing.
     ///
     /// - Returns: `nil` if one has to be created.
-    func find(_ wanted: String?) throws -> Network? {
+    func find(_ wanted: String?) throws -> NetworkView? {
         if let wanted {
-            let found = try UUIDText.isOne(wanted) ? networks(where: ["id": wanted]) : networks(named: wanted)
+            let found =
+                try UUIDText.isOne(wanted)
+                ? session.all(NetworkView.self) { $0.id = NetworkID(wanted) } : networks(named: wanted)
             guard found.count == 1 else {
                 throw LaunchError(
                     found.isEmpty ? "there is no network \(wanted)" : "several networks are named \(wanted); use an id")
@@ -72,10 +30,15 @@ struct LaunchNetwork {
             return found[0]
         }
         let routed = try externalNetworks()
-        let own = try networks(where: ["project_id": session.project, "admin_state_up": "true"])
+        let own = try session.all(NetworkView.self) {
+            $0.projectID = session.project
+            $0.adminStateUp = true
+        }
         let usable = own.filter { routed[$0.id] != nil }
-        if let oldest = usable.min(by: { ($0.createdAt, $0.id) < ($1.createdAt, $1.id) }) { return oldest }
-        guard try !networks(where: ["router:external": "true"]).isEmpty else {
+        if let oldest = usable.min(by: { ($0.common.createdAt, $0.id) < ($1.common.createdAt, $1.id) }) {
+            return oldest
+        }
+        guard try !session.all(NetworkView.self, where: { $0.isExternal = true }).isEmpty else {
             throw LaunchError(
                 "the cloud has no external network, so a server could not be reached. Start the node with "
                     + "--hypervisor and --external-network, or pass --network.")
@@ -84,11 +47,10 @@ struct LaunchNetwork {
     }
 
     /// Has the networking service create the project's automatic network and its router.
-    func create() throws -> Network {
+    func create() throws -> NetworkView {
         log.step("Creating a network and a router")
-        let topology: Identified = try session.send(.network, "GET", "/v2.0/auto-allocated-topology/\(session.project)")
-            .decoded("auto_allocated_topology")
-        let network: Network = try session.send(.network, "GET", "/v2.0/networks/\(topology.id)").decoded("network")
+        let path = "/v2.0/auto-allocated-topology/\(session.project)"
+        let network = try session.network(session.get(AutomaticTopologyView.self, .network, path).id)
         guard try externalNetworks()[network.id] != nil else {
             throw LaunchError(
                 "the network \(network.name) has no router to an external network. Add one, or make an external "
@@ -98,23 +60,20 @@ struct LaunchNetwork {
     }
 
     /// Administrators see every project's networks, and a name must not put a server on one of those.
-    private func networks(named name: String) throws -> [Network] {
-        let listed = try networks(where: ["name": name])
+    private func networks(named name: String) throws -> [NetworkView] {
+        let listed = try session.all(NetworkView.self) { $0.name = name }
         let own = listed.filter { $0.projectID == session.project }
         guard own.isEmpty else { return own }
-        let external = try networks(where: ["name": name, "router:external": "true"])
-        return external + listed.filter { network in network.shared && !external.contains { $0.id == network.id } }
-    }
-
-    private func networks(where query: KeyValuePairs<String, String>) throws -> [Network] {
-        try session.list(.network, "/v2.0/networks", "networks", where: query)
+        return listed.filter { $0.isExternal || $0.shared }
     }
 
     /// The external network that each network reaches over IPv4 through one of the project's routers.
-    private func externalNetworks() throws -> [String: String] {
-        var reached: [String: String] = [:]
-        let routers: [Router] = try session.list(
-            .network, "/v2.0/routers", "routers", where: ["project_id": session.project, "admin_state_up": "true"])
+    private func externalNetworks() throws -> [NetworkID: NetworkID] {
+        var reached: [NetworkID: NetworkID] = [:]
+        let routers = try session.all(RouterView.self) {
+            $0.projectID = session.project
+            $0.adminStateUp = true
+        }
         for router in routers {
             guard let gateway = router.externalGatewayInfo else { continue }
             for port in try ports(of: router.id) where port.deviceOwner != "network:router_gateway" {
@@ -124,55 +83,54 @@ struct LaunchNetwork {
         return reached
     }
 
-    private func ports(of device: String) throws -> [Port] {
-        try session.list(.network, "/v2.0/ports", "ports", where: ["device_id": device])
+    private func ports<Kind>(of device: ResourceID<Kind>) throws -> [PortView] {
+        try session.all(PortView.self) { $0.deviceID = device.text }
     }
 
     // MARK: The security group
 
     /// The id of the project's group that admits SSH and ping. Other servers may be in it, so once it is complete, or
     /// if the user has made it, its rules stay as they are.
-    func securityGroup() throws -> String {
-        let known: [SecurityGroup] = try session.list(
-            .network, "/v2.0/security-groups", "security_groups",
-            where: ["project_id": session.project, "name": Self.groupName])
+    func securityGroup() throws -> SecurityGroupID {
+        let known = try session.all(SecurityGroupView.self) {
+            $0.projectID = session.project
+            $0.name = Self.groupName
+        }
         let group = try known.first ?? createSecurityGroup()
         guard group.description == Self.incompleteGroup else { return group.id }
         for name in ["tcp", "icmp"] {
-            let ports = name == "tcp" ? [JSONMember("port_range_min", 22), JSONMember("port_range_max", 22)] : []
-            let rule: JSONValue = [
-                "security_group_id": .string(group.id), "direction": "ingress", "protocol": .string(name),
-            ]
+            var rule = SecurityGroupRuleView(ingressTo: group.id, remotePrefix: nil)
+            rule.protocol = name
+            rule.portRangeMin = name == "tcp" ? 22 : nil
+            rule.portRangeMax = rule.portRangeMin
             do {
-                try session.send(
-                    .network, "POST", "/v2.0/security-group-rules", ["security_group_rule": rule.with(ports)])
+                try session.create(rule)
             } catch let refusal as CloudSession.Refusal where refusal.type == "SecurityGroupRuleExists" {}
         }
-        try session.send(
-            .network, "PUT", "/v2.0/security-groups/\(group.id)",
-            ["security_group": ["description": "Admits SSH and ping"]])
+        try session.update(group.id, SecurityGroupView { $0.description = "Admits SSH and ping" })
         return group.id
     }
 
-    private func createSecurityGroup() throws -> SecurityGroup {
+    private func createSecurityGroup() throws -> SecurityGroupView {
         log.step("Creating the security group \(Self.groupName)")
-        let body: JSONValue = [
-            "security_group": ["name": .string(Self.groupName), "description": .string(Self.incompleteGroup)]
-        ]
-        return try session.send(.network, "POST", "/v2.0/security-groups", body).decoded("security_group")
+        var group = SecurityGroupView()
+        group.name = Self.groupName
+        group.description = Self.incompleteGroup
+        return try session.create(group)
     }
 
     // MARK: The address
 
     /// Whether the server is on a network whose addresses come from the LAN's DHCP.
-    func isBridged(_ server: String) throws -> Bool {
+    func isBridged(_ server: ServerID) throws -> Bool {
         try ports(of: server).contains { port in
-            try port.fixedIps == [] && networks(where: ["id": port.networkID]).first?.externalDhcp == true
+            try port.fixedIPs.isEmpty
+                && session.all(NetworkView.self) { $0.id = port.networkID }.contains(where: \.hasExternalDHCP)
         }
     }
 
     /// Waits until the host of a bridged server has seen its address. Other servers have theirs from the start.
-    func awaitLease(of server: String, deadline: ContinuousClock.Instant) throws {
+    func awaitLease(of server: ServerID, deadline: ContinuousClock.Instant) throws {
         func address() throws -> String? { try ports(of: server).compactMap(\.ipv4Address).first }
         guard try address() == nil, try isBridged(server) else { return }
         log.step("Waiting for an address from the LAN's DHCP server")
@@ -186,11 +144,11 @@ struct LaunchNetwork {
     /// The server's floating IP, which it gets if it has none. On a network without a router, its own address.
     ///
     /// - Returns: `isPrivate` if the address has a meaning only inside its network.
-    func address(of server: String) throws -> (text: String, isPrivate: Bool) {
+    func address(of server: ServerID) throws -> (text: String, isPrivate: Bool) {
         let ports = try ports(of: server).filter { $0.ipv4Address != nil }
         for port in ports {
-            if let known = try floatingIPs(where: ["port_id": port.id]).first {
-                return (known.floatingIpAddress, false)
+            if let known = try floatingAddress(of: port.id) {
+                return (known, false)
             }
         }
         let routed = try externalNetworks()
@@ -206,11 +164,11 @@ struct LaunchNetwork {
     }
 
     /// The server's floating IP, or its address on an open network; `privately`, its own on any. Changes nothing.
-    func existingAddress(of server: String, privately: Bool) throws -> String {
+    func existingAddress(of server: ServerID, privately: Bool) throws -> String {
         let ports = try ports(of: server).filter { $0.ipv4Address != nil }
         guard !ports.isEmpty else { throw LaunchError("the server has no IPv4 address") }
         for port in ports where !privately {
-            if let known = try floatingIPs(where: ["port_id": port.id]).first { return known.floatingIpAddress }
+            if let known = try floatingAddress(of: port.id) { return known }
         }
         guard let address = try ports.first(where: { try privately || isOpen($0) })?.ipv4Address else {
             throw LaunchError("the server has no floating IP; pass --private if this machine reaches its network")
@@ -219,39 +177,40 @@ struct LaunchNetwork {
     }
 
     /// Whether the port's address has a meaning outside its network.
-    private func isOpen(_ port: Port) throws -> Bool {
+    private func isOpen(_ port: PortView) throws -> Bool {
         guard port.observedAddress == nil else { return true }
-        let network: JSONValue = try session.send(.network, "GET", "/v2.0/networks/\(port.networkID)")
-            .decoded("network")
+        let network = try session.network(port.networkID)
         // Only administrators see the physical network, and they share such a network with its users.
-        return network["router:external"] == .bool(true) || network["shared"] == .bool(true)
-            || network["provider:physical_network"]?.string != nil
+        return network.isExternal || network.shared || network.segment.physicalNetwork != nil
     }
 
-    private func attachFloatingIP(from external: String, to port: String) throws -> String {
-        let earlier = try floatingIPs(where: [
-            "project_id": session.project, "floating_network_id": external, "description": Self.description,
-        ])
+    private func attachFloatingIP(from external: NetworkID, to port: PortID) throws -> String {
+        let earlier = try session.all(FloatingIPView.self) {
+            $0.projectID = session.project
+            $0.floatingNetworkID = external
+            $0.description = Self.description
+        }
         for free in earlier where free.portID == nil {
             do {
-                try session.send(
-                    .network, "PUT", "/v2.0/floatingips/\(free.id)", ["floatingip": ["port_id": .string(port)]],
-                    headers: [HTTPField("If-Match", "revision_number=\(free.revisionNumber)")])
-                return free.floatingIpAddress
+                try session.update(free.id, FloatingIPView { $0.portID = port }, revision: free.common.revisionNumber)
+                return free.address.description
             } catch let refusal as CloudSession.Refusal where [404, 409, 412].contains(refusal.status) {
                 // Another launch has taken it, or it forwards ports.
             }
         }
-        let fields: JSONValue = [
-            "floating_network_id": .string(external), "port_id": .string(port),
-            "description": .string(Self.description),
-        ]
-        let created: FloatingIP = try session.send(.network, "POST", "/v2.0/floatingips", ["floatingip": fields])
-            .decoded("floatingip")
-        return created.floatingIpAddress
+        var fields = FloatingIPView()
+        fields.floatingNetworkID = external
+        fields.portID = port
+        fields.description = Self.description
+        return try session.create(fields).address.description
     }
 
-    private func floatingIPs(where query: KeyValuePairs<String, String>) throws -> [FloatingIP] {
-        try session.list(.network, "/v2.0/floatingips", "floatingips", where: query)
+    private func floatingAddress(of port: PortID) throws -> String? {
+        try session.all(FloatingIPView.self) { $0.portID = port }.first?.address.description
     }
+}
+
+extension PortView {
+    /// Its own, or one from a DHCP server outside the cloud.
+    fileprivate var ipv4Address: String? { addresses.first { !$0.contains(":") } ?? observedAddress }
 }

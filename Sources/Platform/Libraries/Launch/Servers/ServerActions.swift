@@ -9,47 +9,49 @@ package struct ServerActions {
 
     private let session: CloudSession
     private let log: ProgressLog
-    private let servers: [CloudServer]
+    private let servers: [ServerView]
 
     /// Finds every server first, so that a wrong name changes nothing.
     package init(on names: [String], _ session: CloudSession, log: ProgressLog) throws {
         guard names.count <= Self.maxServers else { throw LaunchError("name at most \(Self.maxServers) servers") }
         self.session = session
         self.log = log
-        var seen: Set<String> = []
-        servers = try names.map(session.server).filter { seen.insert($0.id).inserted }
+        var seen: Set<ServerID> = []
+        servers = try names.map(session.server(_:)).filter { seen.insert($0.id).inserted }
     }
 
     /// Also resumes a paused, suspended or shelved server.
     package func start() throws -> CommandResult {
-        let resumptions: [ServerState: String] = [.paused: "unpause", .suspended: "resume", .shelved: "unshelve"]
-        return try act("Starting", unless: .active) { [resumptions[$0.state] ?? "os-start": .null] }
+        let resumptions: [ServerState: BareServerAction] = [
+            .paused: .unpause, .suspended: .resume, .shelved: .unshelve,
+        ]
+        return try act("Starting", unless: .active) { try session.begin(resumptions[$0.state] ?? .start, on: $0.id) }
     }
 
     /// Shuts the guests down.
     package func stop() throws -> CommandResult {
-        try act("Stopping", unless: .stopped) { _ in ["os-stop": .null] }
+        try act("Stopping", unless: .stopped) { try session.begin(.stop, on: $0.id) }
     }
 
     /// A hard reboot does not ask the guest.
     package func reboot(hard: Bool) throws -> CommandResult {
-        try act("Rebooting", unless: nil) { _ in ["reboot": ["type": hard ? "HARD" : "SOFT"]] }
+        try act("Rebooting", unless: nil) { try session.begin(RebootRequest(hard ? .hard : .soft), on: $0.id) }
     }
 
     /// Says what will be lost. If `asking`, a user at a terminal has to agree.
     package func delete(asking: Bool) throws -> CommandResult {
         // The API would let an administrator ignore the lock.
-        if let locked = servers.first(where: \.details.locked) {
+        if let locked = servers.first(where: \.locked) {
             throw LaunchError("the server \(locked.name) is locked; nothing was deleted")
         }
         for server in servers {
             let doomed = server.volumes.filter(\.deleteOnTermination).map(\.id)
             let volumes = try session.drives(of: server).filter { doomed.contains($0.id) }
             // Other clouds have no such snapshots.
-            let snapshots = (try? RestorePointClient(session, .snapshot).documents(of: server.id)) ?? []
+            let snapshots = (try? RestorePointClient(session, .snapshot).points(of: server.id.text)) ?? []
             var losses =
-                (server.view.bootsFromVolume ? [] : ["its root disk"]) + volumes.map { "the volume \($0.name)" }
-            losses += snapshots.map { "the snapshot \($0["name"]?.string ?? "")" }
+                (server.bootsFromVolume ? [] : ["its root disk"]) + volumes.map { "the volume \($0.name)" }
+            losses += snapshots.map { "the snapshot \($0.view.name)" }
             log.step("To be deleted: " + (["\(server.name) (\(server.id))"] + losses).joined(separator: ", "))
         }
         if asking, Prompt.isInteractive { try Prompt.confirm("This cannot be undone. Delete?") }
@@ -66,21 +68,21 @@ package struct ServerActions {
         return CommandResult(["servers": .array(views)], lines: servers.map { "\($0.name) is deleted." })
     }
 
-    private func act(_ verb: String, unless goal: ServerState?, _ body: (CloudServer) -> JSONValue) throws
+    private func act(_ verb: String, unless goal: ServerState?, begin: (ServerView) throws -> String) throws
         -> CommandResult
     {
         try forEach(servers.filter { $0.state != goal || $0.isBusy }) { server in
             log.step("\(verb) \(server.name)")
-            let action = try session.begin("POST", "action", on: server, body(server))
+            let action = try begin(server)
             return { try session.awaitAction(on: server.id, id: action) }
         }
-        let results = try servers.map { try session.server($0.id) }
+        let results = try servers.map { try session.server(id: $0.id) }
         return CommandResult(
             ["servers": .array(results.map(\.document))], lines: results.map { "\($0.name) is \($0.status)." })
     }
 
     /// - Parameter begin: starts the work on a server, and returns a function that waits for it.
-    private func forEach(_ servers: [CloudServer], begin: (CloudServer) throws -> () throws -> Void) throws {
+    private func forEach(_ servers: [ServerView], begin: (ServerView) throws -> () throws -> Void) throws {
         let started = servers.map { server in Result { try begin(server) } }
         var failures: [String] = []
         for (server, wait) in zip(servers, started) {

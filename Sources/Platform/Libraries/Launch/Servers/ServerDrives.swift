@@ -6,7 +6,7 @@ import ServiceAPI
 package struct ServerDrives {
     private let session: CloudSession
     private let log: ProgressLog
-    private let server: CloudServer
+    private let server: ServerView
 
     package init(of server: String, _ session: CloudSession, log: ProgressLog) throws {
         self.session = session
@@ -24,7 +24,7 @@ package struct ServerDrives {
             if let other = existing.first(where: { $0.size != size }) {
                 throw LaunchError("the volume \(name) exists, with \(other.size) GiB; leave out --size")
             }
-            if existing.isEmpty { _ = try createVolume(named: name, ["size": size.stored]) }
+            if existing.isEmpty { _ = try createVolume(named: name, size: size) }
         }
         return try attach(session.volumeID(name), asCD: false)
     }
@@ -40,13 +40,9 @@ package struct ServerDrives {
         {
             return try attach(earlier.id, asCD: true)
         }
-        let fields: JSONValue = [
-            "size": image.neededGibibytes.stored, "imageRef": image.id.stored,
-            "metadata": [Drive.copyKey: server.id.stored],
-        ]
-        let id = try createVolume(named: image.title, fields)
+        let id = try createVolume(named: image.title, size: image.neededGibibytes, copying: ImageID(image.id))
         do {
-            try session.send(.volume, "POST", "/volumes/\(id)/action", ["os-update_readonly_flag": ["readonly": true]])
+            try session.submit(.volume, "POST", "/volumes/\(id)/action", ReadOnlyVolumeRequest { $0.readonly = true })
             return try attach(id, asCD: true)
         } catch {
             _ = try? session.send(.volume, "DELETE", "/volumes/\(id)")
@@ -67,16 +63,22 @@ package struct ServerDrives {
             throw LaunchError("\(server.name) has \(amount) \(isCD ? "CD" : "volume") \(wanted); it has \(all)")
         }
         let collection = drive.kind == .cdrom ? "cdroms" : "os-volume_attachments"
-        try session.perform("DELETE", "\(collection)/\(drive.id)", on: server)
+        let path = "/servers/\(server.id)/\(collection)/\(drive.id)"
+        try session.awaitAction(on: server.id, id: session.requestID(.compute, "DELETE", path, .none))
         if drive.kind == .iso { try session.send(.volume, "DELETE", "/volumes/\(drive.id)") }
         return CommandResult(drive.stored, "\(drive.name) is detached from \(server.name).")
     }
 
-    private func attach(_ id: String, asCD: Bool) throws -> CommandResult {
-        if !server.volumes.contains(where: { $0.id == id }) {
-            let cd: JSONValue = ["cdrom": ["volume_id": id.stored, "delete_on_termination": true]]
-            let disk: JSONValue = ["volumeAttachment": ["volumeId": id.stored]]
-            try session.perform("POST", asCD ? "cdroms" : "os-volume_attachments", on: server, asCD ? cd : disk)
+    private func attach(_ id: VolumeID, asCD: Bool) throws -> CommandResult {
+        let isAttached = server.volumes.contains { $0.id == id }
+        if !isAttached, asCD {
+            var request = InsertCDRequest()
+            request.volumeID = id
+            request.deleteOnTermination = true
+            try session.perform(request, at: "cdroms", on: server.id)
+        } else if !isAttached {
+            let request = AttachServerVolumeRequest { $0.volumeID = id }
+            try session.perform(request, at: "os-volume_attachments", on: server.id)
         }
         guard let drive = try session.drives(of: server).first(where: { $0.id == id }) else {
             throw LaunchError("the volume \(id) was detached again")
@@ -85,14 +87,18 @@ package struct ServerDrives {
     }
 
     private func volumes(named name: String) throws -> [VolumeView] {
-        try session.list(.volume, "/volumes/detail", "volumes", where: ["name": name])
-            .filter { (volume: VolumeView) in volume.name == name && volume.status != .deleting }
+        try session.get([VolumeView].self, .volume, "/volumes/detail", VolumeQuery { $0.name = [name] })
+            .filter { $0.name == name && $0.status != .deleting }
     }
 
     /// Returns its id, once it is available.
-    private func createVolume(named name: String, _ fields: JSONValue) throws -> String {
+    private func createVolume(named name: String, size: Int, copying image: ImageID? = nil) throws -> VolumeID {
         log.step("Creating the volume \(name)")
-        let body: JSONValue = ["volume": fields.with([JSONMember("name", name.stored)])]
-        return try session.awaitVolume(session.send(.volume, "POST", "/volumes", body)).document.decoded("id")
+        var request = NewVolume(name: name, size: size)
+        request.imageID = image
+        if image != nil { request.metadata = [Drive.copyKey: server.id.text] }
+        let id = try session.submit(.volume, "POST", "/volumes", request).view(VolumeView.self).id
+        _ = try session.awaitVolume(id)
+        return id
     }
 }

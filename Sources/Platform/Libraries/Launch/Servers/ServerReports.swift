@@ -14,7 +14,7 @@ package struct ServerReports {
         let rows = servers.map { server -> [String] in
             [
                 server.name, Self.status(of: server), server.allAddresses.first ?? "-", String(server.flavor.vcpus),
-                ServerSize.text(mebibytes: server.flavor.ram), server.id,
+                ServerSize.text(mebibytes: server.flavor.ram), server.id.text,
             ]
         }
         return CommandResult(
@@ -27,19 +27,19 @@ package struct ServerReports {
         let server = try session.server(name)
         let drives = try session.drives(of: server)
         var facts: [(String, String?)] = [
-            ("Name", server.name), ("ID", server.id), ("Status", Self.status(of: server)),
+            ("Name", server.name), ("ID", server.id.text), ("Status", Self.status(of: server)),
             ("Fault", server.fault?.message), ("Addresses", server.allAddresses.joined(separator: ", ")),
-            ("Flavor", "\(server.flavor.originalName): \(ServerSize(of: server.details.hardware))"),
-            ("Image", try server.image.id.map { try session.imageIfVisible($0)?.title ?? $0 }),
-            ("Key pair", server.details.keyName), ("Tags", server.tags.joined(separator: ", ")),
-            ("Host", server.details.host), ("Created", server.details.created),
+            ("Flavor", "\(server.flavor.originalName): \(ServerSize(of: server.hardware))"),
+            ("Image", try server.imageID.map { try session.imageIfVisible($0.text)?.title ?? $0.text }),
+            ("Key pair", server.keyName), ("Tags", server.tags.joined(separator: ", ")),
+            ("Host", server.host), ("Created", server.created.text(.secondsWithZone)),
         ]
         facts += drives.map { ($0.kind == .volume ? "Volume" : "CD", $0.description) }
         let rows = facts.compactMap { label, value in value.flatMap { $0.isEmpty ? nil : [label, $0] } }
         return CommandResult(server.document.with([JSONMember("drives", drives.stored)]), table: rows, notes: [])
     }
 
-    private static func status(of server: CloudServer) -> String {
+    private static func status(of server: ServerView) -> String {
         server.task.map { "\(server.status) (\($0.rawValue))" } ?? server.status
     }
 }

@@ -6,7 +6,7 @@ import ServiceAPI
 package struct ServerResize {
     private let session: CloudSession
     private let log: ProgressLog
-    private let server: CloudServer
+    private let server: ServerView
     private var flavors: FlavorChoice { FlavorChoice(session: session, log: log) }
 
     package init(of server: String, _ session: CloudSession, log: ProgressLog) throws {
@@ -18,7 +18,7 @@ package struct ServerResize {
     /// Keeps the disks and extra specs. If `asking`, a user at a terminal has to agree to a larger flavor.
     package func resize(to size: ServerSize, asking: Bool) throws -> CommandResult {
         try requireSettled()
-        let present = server.details.hardware
+        let present = server.hardware
         var wanted = size.applied(to: present)
         guard wanted != present else { return try result() }
         // A flavor's disk means nothing to a server that boots from a volume.
@@ -39,13 +39,14 @@ package struct ServerResize {
     package func resize(toFlavor name: String) throws -> CommandResult {
         try requireSettled()
         let flavor = try flavors.flavor(named: name)
-        let isPresent = flavor.name == server.flavor.originalName && flavor.hardware == server.details.hardware
+        let isPresent = flavor.name == server.flavor.originalName && flavor.hardware == server.hardware
         return try isPresent ? result() : resize(to: flavor)
     }
 
     /// Confirms or reverts a resize that waits in `VERIFY_RESIZE`.
     package func finish(keeping: Bool) throws -> CommandResult {
-        try session.perform("POST", "action", on: server, [keeping ? "confirmResize" : "revertResize": .null])
+        try session.awaitAction(
+            on: server.id, id: session.begin(keeping ? .confirmResize : .revertResize, on: server.id))
         return try result()
     }
 
@@ -58,14 +59,14 @@ package struct ServerResize {
         }
     }
 
-    private func resize(to flavor: FlavorChoice.Flavor) throws -> CommandResult {
+    private func resize(to flavor: FlavorView) throws -> CommandResult {
         log.step("Resizing \(server.name)")
-        try session.perform("POST", "action", on: server, ["resize": ["flavorRef": flavor.id.stored]])
+        try session.perform(ResizeServerRequest(flavor: flavor.id), on: server.id)
         return try finish(keeping: true)
     }
 
     private func result() throws -> CommandResult {
-        let now = try session.server(server.id)
-        return CommandResult(now.document, "\(now.name) has \(ServerSize(of: now.details.hardware)).")
+        let now = try session.server(id: server.id)
+        return CommandResult(now.document, "\(now.name) has \(ServerSize(of: now.hardware)).")
     }
 }

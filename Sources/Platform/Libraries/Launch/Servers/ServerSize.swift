@@ -50,8 +50,8 @@ package struct ServerSize: CustomStringConvertible {
     }
 }
 
-/// All that a flavor gives a server, as the server's view has it. Memory and swap are in MiB, and the disks in GiB.
-struct Hardware: Decodable, Equatable {
+/// All that a flavor gives a server. Memory and swap are in MiB, and the disks in GiB.
+struct Hardware: Equatable {
     var vcpus, ram, disk: Int
     var ephemeral = 0
     var swap = 0

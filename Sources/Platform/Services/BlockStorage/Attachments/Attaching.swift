@@ -8,90 +8,59 @@ import ServiceAPI
 struct Attaching: Sendable {
     let context: Context
 
-    /// What a host says about itself.
-    private struct Connector: Decodable {
-        let host, mountpoint: String?
-
-        static func read(_ json: JSONValue?) throws -> Connector? {
-            guard let json, json != .null, json != [:] else { return nil }
-            return try ValueDecoder.decode(Self.self, from: json, named: "connector", source: .lenientRequest)
-        }
+    func list(_ call: Call, _ query: AttachmentQuery) throws -> Paged<AttachmentSummary> {
+        try context.page(call, query) { attachment, _ in attachment.summary }
     }
 
-    static var listing: Listing<VolumeAttachment> {
-        Listing(
-            "attachments", sortKeys: ["status", "volume_id"],
-            filters: [
-                "volume_id": .text(column: "volume_id"), "instance_id": .text(column: "instance_id"),
-                "status": .text(column: "status"), "attach_status": .text(column: "status"),
-                "project_id": .text(column: "project_id"),
-            ])
+    func listInDetail(_ call: Call, _ query: AttachmentQuery) throws -> Paged<AttachmentView> {
+        try context.page(call, query) { try $0.detail(in: $1) }
     }
 
-    func list(_ call: Call, inDetail: Bool) throws -> Reply {
-        try context.read { rows in
-            try Self.listing.reply(call, among: call.visibleProjects, in: rows) {
-                inDetail ? try $0.detail(in: rows) : $0.summary
-            }
-        }
+    func show(_ call: Call) throws -> AttachmentView {
+        try context.read { try call.find(VolumeAttachment.self, in: $0).detail(in: $0) }
     }
 
-    func show(_ call: Call) throws -> Reply {
-        try context.read { Reply(200, ["attachment": try call.find(VolumeAttachment.self, in: $0).detail(in: $0)]) }
-    }
-
-    func create(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let volumeUUID: String
-            let id, instanceUUID: String?
-            let connector: JSONValue?
-            let mode: VolumeAttachment.Mode?
-        }
-        let request: Request = try call.decode("attachment")
+    func create(_ call: Call, _ request: NewAttachment) throws -> AttachmentView {
         guard request.id == nil || call.isByService else { throw Fault.chosenID }
-        let connector = try Connector.read(request.connector)
-        return try context.write(volume: request.volumeUUID) { change in
-            var volume = try call.find(Volume.self, request.volumeUUID, in: change)
+        return try context.write(volume: request.volumeID) { change in
+            var volume = try call.find(Volume.self, request.volumeID, in: change)
             let attachment = try volume.attach(
-                instance: request.instanceUUID.nonEmpty, host: connector?.host, device: connector?.mountpoint,
-                mode: request.mode, as: connector == nil ? .reserved : .attaching,
+                instance: request.serverID, host: request.connector?.host, device: request.connector?.mountpoint,
+                mode: request.mode, as: request.connector == nil ? .reserved : .attaching,
                 managedAs: request.id.map { try call.newID($0, change) }, change)
-            return Reply(200, ["attachment": try attachment.detail(in: change.rows)])
+            return try attachment.detail(in: change.rows)
         }
     }
 
-    func update(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let connector: JSONValue }
-        guard let connector = try Connector.read(call.decode("attachment", as: Request.self).connector) else {
-            throw Fault.invalid("Invalid input for field/attribute connector. It must not be empty.")
-        }
-        return try change(call, event: nil) { attachment, _ in
-            attachment.hostName = try Validation.text(connector.host, "host")
-            attachment.device = try Validation.text(connector.mountpoint, "mountpoint")
+    func update(_ call: Call, _ request: ConnectAttachmentRequest) throws -> AttachmentView {
+        try change(call, event: nil) { attachment, _ in
+            attachment.hostName = request.connector.host
+            attachment.device = request.connector.mountpoint
             if attachment.status == .reserved { attachment.status = .attaching }
         }
     }
 
-    func complete(_ call: Call) throws -> Reply {
+    func complete(_ call: Call) throws -> NoContent {
         _ = try change(call, event: "attach.end") { attachment, now in
             guard attachment.status != .reserved else {
                 throw Fault.invalid("The attachment has no connector yet. Update it first.")
             }
-            (attachment.status, attachment.attachedAt) = (.attached, now)
+            attachment.status = .attached
+            attachment.attachedAt = now
         }
         return .done
     }
 
-    func delete(_ call: Call) throws -> Reply {
+    func delete(_ call: Call) throws -> [AttachmentSummary] {
         let attachment = try context.read { try call.find(VolumeAttachment.self, in: $0) }
         try requireUnmanaged([attachment], call)
         let remaining = try detach(call, volume: attachment.volumeID) { $0.id == attachment.id }
-        return Reply(200, ["attachments": .array(remaining.map(\.summary))])
+        return remaining.map(\.summary)
     }
 
     private func change(
         _ call: Call, event: String?, _ body: (inout VolumeAttachment, _ now: Int64) throws -> Void
-    ) throws -> Reply {
+    ) throws -> AttachmentView {
         let id = try context.read { try call.find(VolumeAttachment.self, in: $0).volumeID }
         return try context.write(volume: id) { change in
             var attachment = try call.find(VolumeAttachment.self, in: change)
@@ -100,7 +69,7 @@ struct Attaching: Sendable {
             try attachment.update(in: change.rows)
             var volume = try call.find(Volume.self, attachment.volumeID, in: change)
             try volume.attachmentsChanged(event: event, change)
-            return Reply(200, ["attachment": try attachment.detail(in: change.rows)])
+            return try attachment.detail(in: change.rows)
         }
     }
 
@@ -114,7 +83,7 @@ struct Attaching: Sendable {
     /// Removes attachments and returns the others. An export is fenced first, so it cannot write to a detached volume.
     @discardableResult
     func detach(
-        _ call: Call, volume id: String? = nil, where isChosen: (VolumeAttachment) -> Bool
+        _ call: Call, volume id: VolumeID? = nil, where isChosen: (VolumeAttachment) -> Bool
     ) throws -> [VolumeAttachment] {
         let (disk, all) = try context.read { rows in
             let volume = try call.find(Volume.self, id, in: rows)
@@ -130,7 +99,7 @@ struct Attaching: Sendable {
                 throw Fault(503, "The volume's export could not be stopped. Try again later.", detail: "\(error)")
             }
         }
-        return try context.write(volume: id ?? call["id"]) { change in
+        return try context.write(volume: id ?? call.pathID()) { change in
             var volume = try call.find(Volume.self, id, in: change)
             for attachment in chosen { try attachment.remove(change) }
             try volume.attachmentsChanged(event: chosen.isEmpty ? nil : "detach.end", change)
@@ -140,71 +109,70 @@ struct Attaching: Sendable {
 
     // MARK: Volume actions
 
-    var volumeActions: [Action] {
+    var volumeActions: [RouteAction] {
         func rule(_ name: String) -> Rule { .member("volume_extension:volume_actions:\(name)") }
         return [
-            Action("os-attach", rule("attach"), attach),
-            Action("os-detach", rule("detach")) { try detach($0, action: "os-detach") },
-            Action("os-force_detach", .admin("volume_extension:volume_admin_actions:force_detach")) {
-                try detach($0, action: "os-force_detach")
+            RouteAction("os-attach", rule("attach"), 202, run: attach),
+            RouteAction("os-detach", rule("detach"), 202, run: detachVolume),
+            RouteAction(
+                "os-force_detach", .admin("volume_extension:volume_admin_actions:force_detach"), 202,
+                run: detachVolume),
+            RouteAction("os-reserve", rule("reserve"), 202) {
+                try move($0, from: .available, to: .attaching, isRequired: true)
             },
-            Action("os-reserve", rule("reserve")) { try move($0, from: .available, to: .attaching, isRequired: true) },
-            Action("os-unreserve", rule("unreserve")) { try move($0, from: .attaching, to: nil, isRequired: false) },
-            Action("os-begin_detaching", rule("begin_detaching")) {
+            RouteAction("os-unreserve", rule("unreserve"), 202) {
+                try move($0, from: .attaching, to: nil, isRequired: false)
+            },
+            RouteAction("os-begin_detaching", rule("begin_detaching"), 202) {
                 try move($0, from: .inUse, to: .detaching, isRequired: true)
             },
-            Action("os-roll_detaching", rule("roll_detaching")) {
+            RouteAction("os-roll_detaching", rule("roll_detaching"), 202) {
                 try move($0, from: .detaching, to: nil, isRequired: false)
             },
-            Action("os-initialize_connection", rule("initialize_connection"), initializeConnection),
-            Action("os-terminate_connection", rule("terminate_connection")) { call in
-                // Initializing a connection sets nothing up, so there is nothing to take down.
-                try requireUnmanaged(context.read { try call.find(Volume.self, in: $0).attachments(in: $0) }, call)
-                return .accepted
-            },
+            RouteAction("os-initialize_connection", rule("initialize_connection"), run: initializeConnection),
+            RouteAction("os-terminate_connection", rule("terminate_connection"), 202, run: terminateConnection),
         ]
     }
 
-    private func attach(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let instanceUUID, hostName, mountpoint: String?
-            let mode: VolumeAttachment.Mode?
-        }
-        let request: Request = try call.decode("os-attach")
+    private func attach(_ call: Call, _ request: AttachRequest) throws -> NoContent {
         try context.write { change in
             var volume = try call.find(Volume.self, in: change)
-            guard (request.instanceUUID.nonEmpty ?? request.hostName.nonEmpty) != nil else {
+            guard request.instanceUUID != nil || request.hostName.nonEmpty != nil else {
                 throw Fault.invalid("Invalid request to attach volume to an invalid target.")
             }
             _ = try volume.attach(
-                instance: request.instanceUUID.nonEmpty, host: request.hostName, device: request.mountpoint,
+                instance: request.instanceUUID, host: request.hostName, device: request.mountpoint,
                 mode: request.mode, as: .attached, change)
         }
-        return .accepted
+        return .done
     }
 
-    private func detach(_ call: Call, action: String) throws -> Reply {
-        let id = call.body[action]?["attachment_id"]?.string.nonEmpty
+    private func detachVolume(_ call: Call, _ request: Either<DetachRequest, Ignored>) throws -> NoContent {
+        let id = request.first?.attachmentID
         let attachments = try context.read { try call.find(Volume.self, in: $0).attachments(in: $0) }
         if let id, !attachments.contains(where: { $0.id == id }) { throw Fault.notFound(VolumeAttachment.kind, id) }
         try requireUnmanaged(attachments, call)
-        guard !attachments.isEmpty else { return .accepted }
+        guard !attachments.isEmpty else { return .done }
         try detach(call) { id == nil || $0.id == id }
-        return .accepted
+        return .done
     }
 
-    private func initializeConnection(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let connector: JSONValue }
-        _ = try Connector.read(call.decode("os-initialize_connection", as: Request.self).connector)
-        return try context.read { rows in
+    private func initializeConnection(_ call: Call, _ request: ConnectionRequest) throws -> VolumeConnectionView {
+        try context.read { rows in
             let volume = try call.find(Volume.self, in: rows)
             _ = try volume.existingDisk()
             let mode: VolumeAttachment.Mode = volume.isReadonly == true ? .ro : .rw
-            return Reply(200, ["connection_info": try volume.connectionInfo(mode: mode, in: rows)])
+            return try volume.connectionInfo(mode: mode, in: rows)
         }
     }
 
-    private func move(_ call: Call, from: Volume.Status, to: Volume.Status?, isRequired: Bool) throws -> Reply {
+    /// Initializing a connection sets nothing up, so there is nothing to take down.
+    private func terminateConnection(_ call: Call) throws -> NoContent {
+        try requireUnmanaged(context.read { try call.find(Volume.self, in: $0).attachments(in: $0) }, call)
+        return .done
+    }
+
+    private func move(_ call: Call, from: Volume.Status, to: Volume.Status?, isRequired: Bool) throws -> NoContent {
         try context.write { change in
             var volume = try call.find(Volume.self, in: change)
             if isRequired { try volume.require(from, to: "change its status") }
@@ -212,6 +180,39 @@ struct Attaching: Sendable {
             try volume.settle(as: to, in: change.rows)
             try change.save(volume)
         }
-        return .accepted
+        return .done
     }
+}
+
+/// Selects attachments.
+struct AttachmentQuery: RecordQuery {
+    typealias Item = VolumeAttachment
+    static let listing = sorted(by: ["status", "volume_id"])
+
+    @Field(.inline) var list: VolumeListOptions
+    @Field(.column("volume_id")) var volumeID: [VolumeID] = []
+    @Field(.column("instance_id")) var instanceID: [ServerID] = []
+    @Field(.column("status")) var status: [String] = []
+    @Field(.column("status")) var attachStatus: [String] = []
+    @Field(.column("project_id")) var projectID: [String] = []
+}
+
+/// Attaches a volume to a server or a host in one step.
+private struct AttachRequest: Document {
+    @Field([.emptyIsNil, .uuid]) var instanceUUID: ServerID?
+    @Field(.volumeText) var hostName: String?
+    @Field(.volumeText) var mountpoint: String?
+    var mode: AttachmentMode?
+}
+
+/// Removes one attachment, or else all.
+private struct DetachRequest: Document {
+    static let unknownMembers: UnknownMembers? = .ignored
+
+    @Field(.emptyIsNil) var attachmentID: AttachmentID?
+}
+
+/// Asks how a host reaches a volume.
+private struct ConnectionRequest: Document {
+    @Field(.required) var connector: VolumeConnector?
 }

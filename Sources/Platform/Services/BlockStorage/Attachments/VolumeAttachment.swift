@@ -5,20 +5,16 @@ import ServiceAPI
 
 /// The use of a volume by a server or a host.
 struct VolumeAttachment: Owned {
-    enum Status: String, StoredValue {
-        case reserved, attaching, attached
-    }
+    typealias Status = AttachmentStatus
+    typealias Mode = AttachmentMode
 
-    enum Mode: String, StoredValue {
-        case rw, ro
-    }
+    static let table = "attachment"
+    static let kind = "Volume attachment"
 
-    static let (table, kind) = ("attachment", "Volume attachment")
-
-    let id: String
+    let id: AttachmentID
     let projectID: String
-    let volumeID: String
-    var instanceID: String?
+    let volumeID: VolumeID
+    var instanceID: ServerID?
     var hostName: String?
     var device: String?
     var mode: Mode
@@ -38,52 +34,50 @@ struct VolumeAttachment: Owned {
     /// Deletes it, and has its export end.
     func remove(_ change: Change) throws {
         try delete(in: change.rows)
-        try change.rows.run("INSERT OR IGNORE INTO detachment VALUES (?, ?)", [.text(id), .integer(change.now)])
+        try change.rows.run("INSERT OR IGNORE INTO detachment VALUES (?, ?)", [id.sql, .integer(change.now)])
     }
 
-    var summary: JSONValue {
-        ["id": .string(id), "status": status.stored, "instance": JSONValue(instanceID), "volume_id": .string(volumeID)]
+    var summary: AttachmentSummary {
+        AttachmentSummary {
+            $0.id = id
+            $0.status = status
+            $0.volumeID = volumeID
+            $0.instance = instanceID
+        }
     }
 
-    /// As in Cinder, only administrators and services learn the host, which is a hypervisor.
-    func viewInVolume(for call: Call) -> JSONValue {
-        let host = call.isAdmin || call.caller?.isService == true ? hostName : nil
-        return [
-            "id": .string(volumeID), "attachment_id": .string(id), "volume_id": .string(volumeID),
-            "server_id": JSONValue(instanceID), "host_name": JSONValue(host), "device": JSONValue(device),
-            "attached_at": Timestamp.view(attachedAt),
-        ]
-    }
-
-    func detail(in rows: SQLConnection) throws -> JSONValue {
-        let volume = status == .reserved ? nil : try Volume.find(volumeID, in: rows)
-        let connection = try volume?.connectionInfo(mode: mode, in: rows).with([
-            JSONMember("attachment_id", .string(id))
-        ])
-        return summary.with([
-            JSONMember("attach_mode", mode.stored), JSONMember("connection_info", connection ?? [:]),
-            JSONMember("attached_at", Timestamp.view(attachedAt)), JSONMember("detached_at", .null),
-        ])
+    func detail(in rows: SQLConnection) throws -> AttachmentView {
+        var view = AttachmentView()
+        view.summary = summary
+        view.attachMode = mode
+        view.attachedAt = attachedAt.map { Moment($0) }
+        if status != .reserved,
+            var connection = try Volume.find(volumeID, in: rows)?.connectionInfo(mode: mode, in: rows)
+        {
+            connection.attachmentID = id
+            view.connectionInfo = .first(connection)
+        }
+        return view
     }
 }
 
 extension Volume {
     /// Holds no secret: a host reaches the disk with `ringfort volume export --attachment`, which
     /// needs a node's data directory.
-    func connectionInfo(mode: VolumeAttachment.Mode, in rows: SQLConnection) throws -> JSONValue {
+    func connectionInfo(mode: VolumeAttachment.Mode, in rows: SQLConnection) throws -> VolumeConnectionView {
         let qos = try VolumeType.of(self, in: rows).qosID.flatMap { try QosSpec.find($0, in: rows) }
-        let data: JSONValue = [
-            "volume_id": .string(id), "access_mode": mode.stored, "encrypted": false, "discard": true,
-            "qos_specs": qos.flatMap { $0.consumer == .backEnd ? nil : $0.specs }.stored,
-        ]
-        return ["driver_volume_type": "ringfort", "data": data]
+        var view = VolumeConnectionView()
+        view.data.volumeID = id
+        view.data.accessMode = mode
+        view.data.qosSpecs = qos?.consumer == .backEnd ? nil : qos?.specs
+        return view
     }
 
     /// Adds an attachment. A second one is allowed only for the same server, which is then migrating.
     mutating func attach(
-        instance: String?, host: String?, device: String?, mode: VolumeAttachment.Mode?,
+        instance: ServerID?, host: String?, device: String?, mode: VolumeAttachment.Mode?,
         as status: VolumeAttachment.Status,
-        isExport: Bool = false, managedAs managedID: String? = nil, _ change: Change
+        isExport: Bool = false, managedAs managedID: AttachmentID? = nil, _ change: Change
     ) throws -> VolumeAttachment {
         do {
             try require(.available, .reserved, .attaching, .inUse, to: "attach it")
@@ -103,8 +97,7 @@ extension Volume {
         }
         let attachment = VolumeAttachment(
             id: managedID ?? change.newID(), projectID: projectID, volumeID: id,
-            instanceID: try instance.map { try Validation.uuid($0, "instance_uuid") },
-            hostName: try Validation.text(host, "host_name"), device: try Validation.text(device, "mountpoint"),
+            instanceID: instance, hostName: host, device: device,
             mode: mode ?? (isReadonly == true ? .ro : .rw), status: status, isExport: isExport, isServed: isExport,
             isManaged: managedID != nil, attachedAt: status == .attached ? change.now : nil, createdAt: change.now)
         try attachment.insert(in: change.rows)

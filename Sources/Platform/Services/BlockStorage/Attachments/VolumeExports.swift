@@ -50,7 +50,7 @@ package struct VolumeExports: Sendable {
     package func attach(_ reference: String, readOnly: Bool, using attachment: String? = nil) throws -> Export {
         let id = try database.read { rows in
             let found =
-                try Volume.find(reference, in: rows).map { [$0] }
+                try Volume.find(VolumeID(reference), in: rows).map { [$0] }
                 ?? Volume.all(where: "name = ?", [.text(reference)], in: rows)
             guard let volume = found.first else { throw Fault.notFound(Volume.kind, reference) }
             guard found.count == 1 else { throw Fault.conflict("Several volumes have that name. Use the id.") }
@@ -84,35 +84,36 @@ package struct VolumeExports: Sendable {
                 try change.save(volume)
             }
             return Export(
-                volumeID: volume.id, disk: disk, isReadOnly: isReadOnly, attachmentID: attachment.id,
+                volumeID: volume.id.text, disk: disk, isReadOnly: isReadOnly, attachmentID: attachment.id.text,
                 hasDisplaced: !earlier.isEmpty)
         }
     }
 
     private func serve(_ id: String, of volume: Volume, isReadOnly: Bool, in rows: SQLConnection) throws -> Export {
-        guard var attachment = try volume.attachments(in: rows).first(where: { $0.id == id && !$0.isExport }) else {
+        guard var attachment = try volume.attachments(in: rows).first(where: { $0.id.text == id && !$0.isExport })
+        else {
             throw Fault.notFound(VolumeAttachment.kind, id)
         }
         attachment.isServed = true
         try attachment.update(in: rows)
         return Export(
-            volumeID: volume.id, disk: try volume.existingDisk(), isReadOnly: isReadOnly || attachment.mode == .ro,
+            volumeID: volume.id.text, disk: try volume.existingDisk(), isReadOnly: isReadOnly || attachment.mode == .ro,
             attachmentID: id)
     }
 
     /// False once the attachment has been deleted or taken over. A database that has lost it stops no guest's disk.
     package func exists(attachment id: String) throws -> Bool {
         try database.read { rows in
-            try VolumeAttachment.find(id, in: rows) != nil
+            try VolumeAttachment.find(AttachmentID(id), in: rows) != nil
                 || rows.row("SELECT 1 FROM detachment WHERE id = ?", [.text(id)]) == nil
         }
     }
 
     /// Removes an attachment that `attach` created, if it still exists.
     package func detach(attachment id: String, from volumeID: String) throws {
-        try database.write(locking: [Volume.lock(volumeID)]) { rows in
-            guard let attachment = try VolumeAttachment.find(id, in: rows), attachment.isExport,
-                var volume = try Volume.find(volumeID, in: rows)
+        try database.write(locking: [Volume.lock(VolumeID(volumeID))]) { rows in
+            guard let attachment = try VolumeAttachment.find(AttachmentID(id), in: rows), attachment.isExport,
+                var volume = try Volume.find(VolumeID(volumeID), in: rows)
             else { return }
             let change = Change(rows, host: hostName, world: world)
             try attachment.remove(change)

@@ -34,8 +34,8 @@ struct ArchiveLocation: StoredValue, Hashable {
 
     /// Those of volumes and of servers' disks that this cloud knows.
     func manifests(in rows: SQLConnection) throws -> [String] {
-        try Backup.all(where: "archive = ?", [.text(stored.text)], in: rows).map(\.id)
-            + serverBackups(in: rows).flatMap(\.parts).map(\.id)
+        try Backup.all(where: "archive = ?", [.text(stored.text)], in: rows).map(\.id.text)
+            + serverBackups(in: rows).flatMap(\.parts).map(\.id.text)
     }
 }
 

@@ -3,20 +3,22 @@ import PlatformKit
 import SQL
 import ServiceAPI
 
+/// A copy of a volume at a backup target.
 struct Backup: Resource {
     typealias Status = BackupStatus
 
-    static let (table, kind) = ("backup", "Backup")
+    static let table = "backup"
+    static let kind = "Backup"
 
-    let id: String
+    let id: BackupID
     let projectID: String
     let userID: String
     var name: String?
     var description: String?
-    let volumeID: String
-    var snapshotID: String?
+    let volumeID: VolumeID
+    var snapshotID: SnapshotID?
     /// The backup that spared this one reading unchanged ranges. It is not needed for a restore.
-    var parentID: String?
+    var parentID: BackupID?
     /// In GiB.
     let size: Int
     var status = Status.creating
@@ -34,14 +36,6 @@ struct Backup: Resource {
     /// A label, as for volumes.
     var zone = HostService.zone
 
-    var usage: JSONValue {
-        [
-            "volume_id": .string(volumeID), "size": .integer(size), "status": status.stored,
-            "parent_id": JSONValue(parentID), "snapshot_id": JSONValue(snapshotID), "backup_percent": .integer(percent),
-            "availability_zone": .string(zone),
-        ]
-    }
-
     /// Throws unless the backup has one of these states. `action` completes "Cannot ...".
     func require(_ allowed: Status..., to action: String) throws {
         guard !allowed.contains(status) else { return }
@@ -58,26 +52,38 @@ struct Backup: Resource {
     }
 
     /// Ends or supersedes the running operation.
-    mutating func settle(as status: Status) { (jobID, self.status) = (nil, status) }
-
-    func summary(_ call: Call) -> JSONValue {
-        ["id": .string(id), "name": JSONValue(name), "links": call.links("backups", id)]
+    mutating func settle(as status: Status) {
+        jobID = nil
+        self.status = status
     }
+}
 
+typealias BackupSummary = VolumeDataSummary<BackupView>
+
+extension BackupView {
     /// Cinder has no field for progress, and clients refuse unknown ones, so a running operation shows it as metadata.
-    func detail(_ call: Call) -> JSONValue {
-        let progress = jobID == nil ? [:] : ["ringfort:progress": "\(percent)%"]
-        let view: JSONValue = [
-            "description": JSONValue(description), "status": status.stored, "size": .integer(size),
-            "volume_id": .string(volumeID), "snapshot_id": JSONValue(snapshotID), "container": JSONValue(container),
-            "availability_zone": .string(zone), "object_count": .integer(objectCount),
-            "fail_reason": JSONValue(failReason), "is_incremental": .bool(parentID != nil),
-            "has_dependent_backups": false,
-            "data_timestamp": Timestamp.view(dataTimestamp), "created_at": Timestamp.view(createdAt),
-            "updated_at": Timestamp.view(updatedAt), "metadata": metadata.merging(progress) { $1 }.stored,
-            "user_id": .string(userID), "os-backup-project-attr:project_id": .string(projectID),
-        ]
-        return summary(call).with(view.members ?? [])
+    init(_ backup: Backup, _ call: Call) {
+        self.init()
+        id = backup.id
+        name = backup.name
+        description = backup.description
+        container = backup.container
+        failReason = backup.failReason
+        links = call.links("backups", backup.id)
+        status = backup.status
+        size = backup.size
+        volumeID = backup.volumeID
+        snapshotID = backup.snapshotID
+        availabilityZone = backup.zone
+        objectCount = backup.objectCount
+        projectID = backup.projectID
+        userID = backup.userID
+        dataTimestamp = Moment(backup.dataTimestamp)
+        createdAt = Moment(backup.createdAt)
+        updatedAt = backup.updatedAt.map { Moment($0) }
+        isIncremental = backup.parentID != nil
+        metadata = backup.metadata
+        if backup.jobID != nil { metadata["ringfort:progress"] = "\(backup.percent)%" }
     }
 }
 
@@ -86,7 +92,7 @@ struct BackupDetails: StoredValue {
     let name: String?
     let description: String?
     let metadata: [String: String]
-    let volumeID: String
+    let volumeID: VolumeID
     let dataTimestamp: Int64
     let volumeName: String?
     let volumeDescription: String?

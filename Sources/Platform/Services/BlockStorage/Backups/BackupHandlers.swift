@@ -4,63 +4,56 @@ import SQL
 import ServiceAPI
 import VolumeBackups
 
+extension VolumeBackupQuery: RecordQuery {
+    typealias Item = Backup
+    static let listing = sorted(
+        by: ["size", "status", "volume_id", "data_timestamp"], texts: ["name"], numbers: ["updated_at"])
+
+}
+
+/// The routes and actions of the backups of volumes.
 struct BackupHandlers: Sendable {
     let context: Context
 
-    static var listing: Listing<Backup> {
-        Listing(
-            "backups", sortKeys: ["size", "status", "volume_id", "data_timestamp"],
-            optionalSortKeys: ["name", "updated_at"],
-            filters: [
-                "name": .text(column: "name"), "status": .text(column: "status"),
-                "volume_id": .text(column: "volume_id"),
-                "project_id": .text(column: "project_id"),
-            ])
-    }
-
-    var actions: [Action] {
+    var actions: [RouteAction] {
         [
-            Action("os-reset_status", .admin("volume_extension:backup_admin_actions:reset_status"), resetStatus),
-            Action("os-force_delete", .admin("volume_extension:backup_admin_actions:force_delete")) {
+            RouteAction(
+                "os-reset_status", .admin("volume_extension:backup_admin_actions:reset_status"), 202, run: resetStatus),
+            RouteAction("os-force_delete", .admin("volume_extension:backup_admin_actions:force_delete"), 202) {
                 try delete($0, isForced: true)
             },
         ]
     }
 
-    func list(_ call: Call, inDetail: Bool) throws -> Reply {
-        try context.read { rows in
-            try Self.listing.reply(call, among: call.visibleProjects, in: rows) {
-                inDetail ? $0.detail(call) : $0.summary(call)
+    func list(_ call: Call, _ query: VolumeBackupQuery) throws -> Paged<BackupSummary> {
+        try context.page(call, query) { backup, _ in BackupSummary(backup, call) }
+    }
+
+    func listInDetail(_ call: Call, _ query: VolumeBackupQuery) throws -> Paged<BackupView> {
+        try context.page(call, query) { backup, _ in BackupView(backup, call) }
+    }
+
+    func show(_ call: Call) throws -> BackupView {
+        try context.read { BackupView(try call.find(Backup.self, in: $0), call) }
+    }
+
+    func targets(_ call: Call) throws -> [BackupTargetView] {
+        let others = try context.backupTargets.all().map { target in
+            BackupTargetView {
+                $0.name = target.name
+                $0.isDefault = target.isDefault
+                $0.isEncrypted = target.endpoint.key != nil
             }
         }
+        let local = BackupTargetView { $0.isDefault = !others.contains(where: \.isDefault) }
+        return [local] + others
     }
 
-    func show(_ call: Call) throws -> Reply {
-        try context.read { Reply(200, ["backup": try call.find(Backup.self, in: $0).detail(call)]) }
-    }
-
-    func targets(_ call: Call) throws -> Reply {
-        let others = try context.backupTargets.all().map {
-            BackupTargetView(name: $0.name, isDefault: $0.isDefault, isEncrypted: $0.endpoint.key != nil)
-        }
-        let own = BackupTargetView(
-            name: BackupTargetView.local, isDefault: !others.contains(where: \.isDefault), isEncrypted: false)
-        return Reply(200, ["backup_targets": ([own] + others).stored])
-    }
-
-    private struct CreateRequest: Decodable {
-        let volumeID: String
-        let name, description, container, snapshotID, availabilityZone: String?
-        let incremental, force: Bool?
-        let metadata: [String: String]?
-    }
-
-    func create(_ call: Call) throws -> Reply {
-        let request: CreateRequest = try call.decode("backup")
+    func create(_ call: Call, _ request: NewVolumeBackup) throws -> BackupSummary {
         try context.requireZone(request.availabilityZone, call)
         return try context.start { change in
             var volume = try call.find(Volume.self, request.volumeID, in: change)
-            let snapshot = try request.snapshotID.nonEmpty.map { try call.find(Snapshot.self, $0, in: change) }
+            let snapshot = try request.snapshotID.map { try call.find(Snapshot.self, $0, in: change) }
             var backup = try makeBackup(request, of: volume, snapshot, call, change)
             let header = OperationHeader(for: backup, call, change)
             let source: (disk: Disk?, snapshot: Disk)
@@ -74,7 +67,7 @@ struct BackupHandlers: Sendable {
                 snapshot.begin(header, as: .backingUp)
                 try change.save(snapshot)
             } else {
-                try volume.require(.available, request.force == true ? .inUse : .available, to: "back it up")
+                try volume.require(.available, request.force ? .inUse : .available, to: "back it up")
                 let disk = try volume.diskToCopy(in: change.rows)
                 source = (disk, change.newDisk(in: disk.backend))
                 volume.begin(header, as: .backingUp)
@@ -86,35 +79,34 @@ struct BackupHandlers: Sendable {
             let operation = CreateBackup(
                 header: header, volumeID: volume.id, archive: backup.archive, disk: source.disk,
                 snapshot: source.snapshot)
-            return (operation, Reply(202, ["backup": backup.summary(call)]))
+            return (operation, BackupSummary(backup, call))
         }
     }
 
     private func makeBackup(
-        _ request: CreateRequest, of volume: Volume, _ snapshot: Snapshot?, _ call: Call, _ change: Change
+        _ request: NewVolumeBackup, of volume: Volume, _ snapshot: Snapshot?, _ call: Call, _ change: Change
     ) throws -> Backup {
         let size = snapshot?.size ?? volume.size
         try Usage.require(["backups": 1, "backup_gigabytes": size], in: volume.projectID, change)
-        let container = try Validation.text(request.container, "container").nonEmpty
-        let archive = try context.newArchive(at: container, of: volume.projectID, in: change.rows)
+        let archive = try context.newArchive(at: request.container, of: volume.projectID, in: change.rows)
         var backup = Backup(
             id: change.newID(), projectID: volume.projectID, userID: call.userID,
-            name: try Validation.text(request.name, "name"),
-            description: try Validation.text(request.description, "description"), volumeID: volume.id,
+            name: request.name,
+            description: request.description, volumeID: volume.id,
             snapshotID: snapshot?.id,
-            size: size, container: container ?? archive.target ?? "local",
+            size: size, container: request.container ?? archive.target ?? "local",
             archive: archive,
-            metadata: try Validation.metadata(request.metadata), dataTimestamp: snapshot?.createdAt ?? change.now,
+            metadata: request.metadata, dataTimestamp: snapshot?.createdAt ?? change.now,
             createdAt: change.now)
-        backup.zone = request.availabilityZone.nonEmpty ?? volume.zone
-        guard request.incremental == true else { return backup }
+        backup.zone = request.availabilityZone ?? volume.zone
+        guard request.incremental else { return backup }
         let earlier = try Backup.all(
             where:
                 """
                 project_id = ? AND volume_id = ? AND archive IN (?, ?) AND status IN ('available', 'restoring')
                 ORDER BY data_timestamp DESC LIMIT 1
                 """,
-            [.text(volume.projectID), .text(volume.id), .text(archive.stored.text), .text(archive.plain.stored.text)],
+            [.text(volume.projectID), volume.id.sql, .text(archive.stored.text), .text(archive.plain.stored.text)],
             in: change.rows)
         guard let parent = earlier.first else {
             throw Fault.invalid("Invalid backup: No backups available to do an incremental backup.").with(
@@ -124,48 +116,40 @@ struct BackupHandlers: Sendable {
         return backup
     }
 
-    func update(_ call: Call) throws -> Reply {
-        try context.write { change in
-            var backup = try call.find(Backup.self, in: change)
-            try UpdateRequest.apply(call, to: &backup)
-            try change.save(backup, event: "update.end")
-            return Reply(200, ["backup": backup.summary(call)])
-        }
+    func update(_ call: Call, _ request: Deferred<UpdateRequest<Backup>>) throws -> BackupSummary {
+        try context.write { BackupSummary(try $0.update(call, request), call) }
     }
 
-    func delete(_ call: Call, isForced: Bool) throws -> Reply {
+    func delete(_ call: Call, isForced: Bool) throws -> NoContent {
         try context.start { change in
             var backup = try call.find(Backup.self, in: change)
             if !isForced { try backup.require(.available, .error, .errorDeleting, to: "delete it") }
             let header = OperationHeader(for: backup, call, change)
             backup.begin(header, as: .deleting)
             try change.save(backup, event: "delete.start")
-            return (DeleteBackup(header: header, archive: backup.archive, isForced: isForced), .accepted)
+            return (DeleteBackup(header: header, archive: backup.archive, isForced: isForced), .done)
         }
     }
 
-    func restore(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let volumeID, name: String? }
-        let request = try call.decode("restore", as: Request?.self)
-        return try context.start { change in
+    func restore(_ call: Call, _ request: RestoreBackupRequest) throws -> BackupRestoreView {
+        try context.start { change in
             let backup = try call.find(Backup.self, in: change)
             try backup.require(.available, to: "restore it")
             let (volume, operation) =
-                try request?.volumeID.nonEmpty.map { try overwrite($0, with: backup, call, change) }
-                ?? createVolume(named: request?.name.nonEmpty, from: backup, call, change)
-            let view: JSONValue = [
-                "backup_id": .string(backup.id), "volume_id": .string(volume.id),
-                "volume_name": .string(volume.name ?? ""),
-            ]
-            return (operation, Reply(202, ["restore": view]))
+                try request.volumeID.map { try overwrite($0, with: backup, call, change) }
+                ?? createVolume(named: request.name, from: backup, call, change)
+            return (
+                operation, BackupRestoreView(backupID: backup.id, volumeID: volume.id, volumeName: volume.name ?? "")
+            )
         }
     }
 
     private func createVolume(named name: String?, from backup: Backup, _ call: Call, _ change: Change) throws -> (
         Volume, any VolumeOperation
     ) {
-        var request = CreateVolumeRequest()
-        (request.backupID, request.name) = (backup.id, name ?? "restore_backup_\(backup.id)")
+        var request = NewVolume()
+        request.backupID = backup.id
+        request.name = try FieldOption.volumeText.check(name, named: "name") ?? "restore_backup_\(backup.id)"
         let prepared = try VolumeCreation(context: context, call: call, change: change).prepare(request, image: nil)
         guard var operation = prepared.operation else {
             throw Fault(503, "No backend is available for the default volume type.")
@@ -177,10 +161,11 @@ struct BackupHandlers: Sendable {
         return (volume, operation)
     }
 
-    private func overwrite(_ id: String, with backup: Backup, _ call: Call, _ change: Change) throws -> (
+    private func overwrite(_ id: VolumeID, with backup: Backup, _ call: Call, _ change: Change) throws -> (
         Volume, any VolumeOperation
     ) {
-        var (volume, backup) = (try call.find(Volume.self, id, in: change), backup)
+        var volume = try call.find(Volume.self, id, in: change)
+        var backup = backup
         try volume.require(.available, .errorRestoring, to: "restore a backup to it")
         try volume.requireDetached(to: "restore a backup to it", in: change.rows)
         try volume.requireNoPendingCopy(to: "restore a backup to it", in: change.rows)
@@ -199,17 +184,34 @@ struct BackupHandlers: Sendable {
         return (volume, operation)
     }
 
-    private func resetStatus(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let status: Backup.Status }
-        let request: Request = try call.decode("os-reset_status")
-        guard [.available, .error].contains(request.status) else {
-            throw Fault.invalid("The status must be available or error.")
-        }
+    private func resetStatus(_ call: Call, _ request: ResetBackupRequest) throws -> NoContent {
         try context.write { change in
             var backup = try call.find(Backup.self, in: change)
             backup.settle(as: request.status)
             try change.save(backup, event: "reset_status.end")
         }
-        return .accepted
+        return .done
     }
+}
+
+/// Names the volume to overwrite, or else a new one.
+struct RestoreBackupRequest: Document {
+    static let envelope: Envelope = "restore"
+
+    @Field(.emptyIsNil) var volumeID: VolumeID?
+    @Field(.emptyIsNil) var name: String?
+}
+
+/// A restore that has begun.
+struct BackupRestoreView: Document {
+    static let envelope: Envelope = "restore"
+
+    var backupID = BackupID.blank
+    var volumeID = VolumeID.blank
+    var volumeName = ""
+}
+
+/// An administrator's correction of a backup's status.
+private struct ResetBackupRequest: Document {
+    @Field(.oneOf(["available", "error"])) var status: BackupStatus
 }

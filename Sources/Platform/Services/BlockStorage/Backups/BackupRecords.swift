@@ -14,31 +14,31 @@ struct BackupRecords: Sendable {
 
     private struct Contents: StoredValue {
         /// The id that the importing cloud gives the backup.
-        let id: String
-        let manifest: String
+        let id: BackupID
+        let manifest: BackupID
         let archive: ArchiveLocation
         /// Identifies a remote target, whatever the importing cloud calls it.
         let bucket: String?
     }
 
-    func export(_ call: Call) throws -> Reply {
+    func export(_ call: Call) throws -> BackupRecord {
         let backup = try context.read { try call.find(Backup.self, in: $0) }
         try backup.require(.available, to: "export its record")
         let bucket = try context.backupTargets.all().first { $0.name == backup.archive.target }?.endpoint.bucket
         let contents = Contents(id: backup.id, manifest: backup.id, archive: backup.archive, bucket: bucket)
         let url = String(decoding: ByteText.base64(contents.stored.encoded), as: UTF8.self)
-        return Reply(200, ["backup-record": ["backup_service": .string(Self.service), "backup_url": .string(url)]])
+        return BackupRecord(backupService: Self.service, backupURL: url)
     }
 
-    func `import`(_ call: Call) throws -> Reply {
-        let contents = try Self.contents(of: call)
+    func `import`(_ call: Call, _ record: BackupRecord) throws -> BackupSummary {
+        let contents = try Self.contents(of: record)
         let (location, manifest) = try locate(contents)
         // A record with a new id has the manifest copied, which must not replace that of another backup.
         guard try contents.id == contents.manifest || self.manifest(of: contents.id, at: location) == nil else {
             throw Fault.invalid("Invalid backup: The backup target has another backup with id \(contents.id).")
         }
         let details = try BackupDetails.read(manifest.details)
-        let size = try Validation.size(Int((manifest.size + 1.gibibytes - 1) >> 30))
+        let size = try FieldOption.volumeSize.check(Int((manifest.size + 1.gibibytes - 1) >> 30), named: "size")
         return try context.start { change in
             try change.locks.require(Backup.lock(contents.id))
             guard try Backup.find(contents.id, in: change) == nil else {
@@ -47,37 +47,35 @@ struct BackupRecords: Sendable {
             try Usage.require(["backups": 1, "backup_gigabytes": size], in: call.projectID, change)
             var backup = Backup(
                 id: contents.id, projectID: try call.projectID, userID: call.userID,
-                name: try Validation.text(details.name, "name"),
-                description: try Validation.text(details.description, "description"),
-                volumeID: try Validation.uuid(details.volumeID, "volume_id"), size: size,
+                name: try FieldOption.volumeText.check(details.name, named: "name"),
+                description: try FieldOption.volumeText.check(details.description, named: "description"),
+                volumeID: try FieldOption.uuid.check(details.volumeID, named: "volume_id"), size: size,
                 container: location.target ?? "local",
                 archive: location, objectCount: manifest.chunkCount,
-                metadata: try Validation.metadata(details.metadata),
+                metadata: try FieldOption.volumeMetadata.check(details.metadata, named: "metadata"),
                 dataTimestamp: min(max(0, details.dataTimestamp), change.now), createdAt: change.now)
             let operation = ImportBackup(
                 header: OperationHeader(for: backup, call, change), backupID: contents.manifest, archive: location)
             backup.jobID = operation.header.id
             try backup.insert(in: change.rows)
-            return (operation, Reply(201, ["backup": backup.summary(call)]))
+            return (operation, BackupSummary(backup, call))
         }
     }
 
-    private static func contents(of call: Call) throws -> Contents {
-        struct Request: Decodable { let backupService, backupURL: String }
-        let request: Request = try call.decode("backup-record")
+    private static func contents(of request: BackupRecord) throws -> Contents {
         guard request.backupService == service,
             let bytes = ByteText.bytes(base64: request.backupURL.utf8.filter { $0 > 32 }),
             let contents = try? ValueDecoder.decode(
                 Contents.self, from: JSONValue(parsing: bytes), named: "backup_url"),
-            UUIDText.isOne(contents.id), UUIDText.isOne(contents.manifest),
+            UUIDText.isOne(contents.id.text), UUIDText.isOne(contents.manifest.text),
             (1...64).contains(contents.archive.project.count),
             contents.archive.project.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") })
         else { throw Fault.invalid("Invalid input received: This is not the record of a Ringfort backup.") }
         return contents
     }
 
-    private func manifest(of backup: String, at location: ArchiveLocation) throws -> BackupManifest? {
-        do { return try context.archive(at: location).manifest(of: backup) } catch {
+    private func manifest(of backup: BackupID, at location: ArchiveLocation) throws -> BackupManifest? {
+        do { return try context.archive(at: location).manifest(of: backup.text) } catch {
             throw DiskWork.fault(error)
         }
     }
@@ -98,4 +96,12 @@ struct BackupRecords: Sendable {
         let advice = contents.bucket.map { " Add bucket \($0.prefix(63)) with `ringfort volume backup-target add`." }
         throw Fault.invalid("Invalid backup: The backup of this record was not found.\(advice ?? "")")
     }
+}
+
+/// A record as clients carry it from one cloud to another.
+struct BackupRecord: Document {
+    static let envelope: Envelope = "backup-record"
+
+    @Field(.required) var backupService = ""
+    @Field(.required) var backupURL = ""
 }

@@ -82,8 +82,8 @@ package struct BackupTargets: Sendable {
     }
 
     private func requireUnused(_ name: String, in rows: SQLConnection) throws {
-        let member = "\"target\": \(JSONValue.string(name).text)"
-        let condition = "replace(archive, ?, '') <> archive"
+        let member = ["target": name].stored.text
+        let condition = "json_contains(archive, ?)"
         let count =
             try Backup.count(where: condition, [.text(member)], in: rows)
             + RestorePoint.count(where: condition, [.text(member)], in: rows)

@@ -7,9 +7,11 @@ import VirtualDisk
 struct Backends: Sendable {
     let configuration: BlockStorageConfiguration
 
+    static let vendor = "Ringfort"
+    static let storageProtocol = "nbd"
     /// What all backends have in common. An extra spec without a scope must match a capability.
     static let capabilities = [
-        "vendor_name": "Ringfort", "storage_protocol": "nbd", "thin_provisioning_support": "True",
+        "vendor_name": vendor, "storage_protocol": storageProtocol, "thin_provisioning_support": "True",
         "multiattach": "False",
     ]
     private static let driverSpecs = ["volume_backend_name", "capabilities:volume_backend_name"]

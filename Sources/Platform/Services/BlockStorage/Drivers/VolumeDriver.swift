@@ -3,7 +3,7 @@ import PlatformKit
 
 /// Where a volume's bytes are kept.
 package struct Backend: StoredValue, Hashable {
-    package enum Driver: String, StoredValue, CaseIterable {
+    package enum Driver: String, FieldChoice {
         /// A virtual disk in the object store.
         case store
         /// A qcow2 file on one node.

@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 import SQL
 
 /// What administrators see of services and backends.
@@ -7,28 +8,25 @@ struct HostHandlers: Sendable {
     let context: Context
 
     var routes: [Route] {
-        let (index, update) = (
-            Rule.admin("volume_extension:services:index"), Rule.admin("volume_extension:services:update")
-        )
+        let index = Rule.admin("volume_extension:services:index")
+        let update = Rule.admin("volume_extension:services:update")
         return [
-            Route("GET", "/os-services", index, listServices),
-            Route("PUT", "/os-services/enable", update) { try set($0, isDisabled: false, needsReason: false) },
-            Route("PUT", "/os-services/disable", update) { try set($0, isDisabled: true, needsReason: false) },
-            Route("PUT", "/os-services/disable-log-reason", update) {
-                try set($0, isDisabled: true, needsReason: true)
+            Route(.get, "/os-services", index, run: listServices),
+            Route(.put, "/os-services/enable", update) { try set($1, to: .enabled) },
+            Route(.put, "/os-services/disable", update) { try set($1, to: .disabled) },
+            Route(.put, "/os-services/disable-log-reason", update) { (_, request: DisableServiceRequest) in
+                try set(request.service, to: .disabled, because: request.disabledReason)
             },
-            Route("PUT", "/os-services/freeze", update) { _ in throw Fault.invalid("Freezing a host is not supported.")
-            },
-            Route("PUT", "/os-services/thaw", update) { _ in throw Fault.invalid("Freezing a host is not supported.") },
-            Route("GET", "/os-hosts", .admin("volume_extension:hosts"), listHosts),
-            Route("GET", "/os-hosts/{host}", .admin("volume_extension:hosts"), showHost),
-            Route("GET", "/scheduler-stats/get_pools", .admin("scheduler_extension:scheduler_stats:get_pools"), pools),
-            Route("GET", "/capabilities/{host}", .admin("volume_extension:capabilities"), capabilities),
-            Route("GET", "/os-availability-zone", .reader("volume_extension:availability_zones")) { call in
-                let zones: [JSONValue] = try context.zones(call).map {
-                    ["zoneName": .string($0), "zoneState": ["available": true]]
-                }
-                return Reply(200, ["availabilityZoneInfo": .array(zones)])
+            Route(.put, "/os-services/freeze", update, run: refuseFreezing),
+            Route(.put, "/os-services/thaw", update, run: refuseFreezing),
+            Route(.get, "/os-hosts", .admin("volume_extension:hosts"), run: listHosts),
+            Route(.get, "/os-hosts/{host}", .admin("volume_extension:hosts"), run: showHost),
+            Route(
+                .get, "/scheduler-stats/get_pools", .admin("scheduler_extension:scheduler_stats:get_pools"),
+                run: pools),
+            Route(.get, "/capabilities/{host}", .admin("volume_extension:capabilities"), run: capabilities),
+            Route(.get, "/os-availability-zone", .reader("volume_extension:availability_zones")) { call in
+                try context.zones(call).map { ZoneView(name: $0) }
             },
         ]
     }
@@ -39,77 +37,66 @@ struct HostHandlers: Sendable {
         }
     }
 
-    private func listServices(_ call: Call) throws -> Reply {
+    private func listServices(_ call: Call, _ query: ServiceQuery) throws -> [ServiceView] {
         let (services, now) = try services()
         let chosen = services.filter { service in
-            (call.query("binary") ?? service.program) == service.program
-                && call.query("host").map { service.host == $0 || service.host.hasPrefix("\($0)@") } ?? true
+            (query.binary ?? service.program) == service.program
+                && query.host.map { service.host == $0 || service.host.hasPrefix("\($0)@") } ?? true
         }
-        let views = chosen.map { service -> JSONValue in
-            [
-                "binary": .string(service.program), "host": .string(service.host), "zone": .string(HostService.zone),
-                "status": service.isDisabled ? "disabled" : "enabled", "state": service.isUp(at: now) ? "up" : "down",
-                "disabled_reason": JSONValue(service.disabledReason), "updated_at": Timestamp.view(service.updatedAt),
-                "cluster": .null,
-            ]
+        return chosen.map {
+            ServiceView(
+                binary: $0.program, host: $0.host, status: $0.isDisabled ? .disabled : .enabled,
+                state: $0.isUp(at: now) ? "up" : "down", disabledReason: $0.disabledReason,
+                updatedAt: Moment($0.updatedAt))
         }
-        return Reply(200, ["services": .array(views)])
     }
 
-    private func set(_ call: Call, isDisabled: Bool, needsReason: Bool) throws -> Reply {
-        struct Request: Decodable {
-            let host, binary: String
-            let disabledReason: String?
-        }
-        let request = try ValueDecoder.decode(Request.self, from: call.body, named: "body", source: .lenientRequest)
-        let reason = needsReason ? try Validation.requiredText(request.disabledReason, "disabled_reason") : nil
+    private func refuseFreezing(_ call: Call) throws -> NoContent {
+        throw Fault.invalid("Freezing a host is not supported.")
+    }
+
+    private func set(_ request: ServiceRequest, to status: ServiceStatus, because reason: String? = nil) throws
+        -> ServiceChangeView
+    {
+        let isDisabled = status == .disabled
         let changed = try context.writeExclusively { change in
             try change.rows.run(
                 "UPDATE host_service SET is_disabled = ?, disabled_reason = ? WHERE host = ? AND program = ?",
                 [SQLValue(isDisabled), SQLValue(reason), .text(request.host), .text(request.binary)])
         }
         guard changed > 0 else { throw Fault.notFound("Service", "\(request.binary) on \(request.host)") }
-        let view: JSONValue = [
-            "host": .string(request.host), "binary": .string(request.binary), "service": .string(request.binary),
-            "disabled": .bool(isDisabled), "status": isDisabled ? "disabled" : "enabled",
-        ]
-        return Reply(
-            200, isDisabled && !needsReason ? view : view.with([JSONMember("disabled_reason", JSONValue(reason))]))
+        var view = ServiceChangeView(
+            host: request.host, binary: request.binary, service: request.binary, disabled: isDisabled, status: status)
+        if !isDisabled || reason != nil { view.disabledReason = reason }
+        return view
     }
 
-    private func listHosts(_ call: Call) throws -> Reply {
+    private func listHosts(_ call: Call) throws -> [HostView] {
         let (services, now) = try services()
-        let views = services.map { service -> JSONValue in
-            [
-                "host_name": .string(service.host), "service": .string(service.program),
-                "zone": .string(HostService.zone),
-                "service-status": service.isUp(at: now) ? "available" : "unavailable",
-                "service-state": service.isDisabled ? "disabled" : "enabled",
-                "last-update": Timestamp.view(service.updatedAt),
-            ]
+        return services.map {
+            HostView(
+                hostName: $0.host, service: $0.program, health: $0.isUp(at: now) ? "available" : "unavailable",
+                status: $0.isDisabled ? .disabled : .enabled, updatedAt: Moment($0.updatedAt))
         }
-        return Reply(200, ["hosts": .array(views)])
     }
 
-    private func showHost(_ call: Call) throws -> Reply {
+    private func showHost(_ call: Call) throws -> [HostUsageView] {
         let backends = try backends().filter { $0.name.hasPrefix("\(call["host"])#") }.map(\.backend)
         guard !backends.isEmpty else { throw Fault.notFound("Host", call["host"]) }
         let totals = try context.read { rows in
             try ["volume", "snapshot"].map { table in
                 try backends.reduce((count: Int64(0), size: Int64(0))) { sum, backend in
                     let row = try rows.row(
-                        "SELECT count(*) AS n, sum(size) AS total FROM \(table) WHERE replace(disk, ?, '') <> disk",
-                        [.text(backend.stored.text)])
+                        "SELECT count(*) AS n, sum(size) AS total FROM \(table) WHERE json_contains(disk, ?)",
+                        [.text(["backend": backend].stored.text)])
                     return (sum.count + (row?.integer("n") ?? 0), sum.size + (row?.integer("total") ?? 0))
                 }
             }
         }
-        let resource: JSONValue = [
-            "host": .string(call["host"]), "project": "(total)", "volume_count": .string("\(totals[0].count)"),
-            "total_volume_gb": .string("\(totals[0].size)"), "snapshot_count": .string("\(totals[1].count)"),
-            "total_snapshot_gb": .string("\(totals[1].size)"),
-        ]
-        return Reply(200, ["host": [["resource": resource]]])
+        let resource = HostUsageView.Totals(
+            host: call["host"], volumeCount: "\(totals[0].count)", totalVolumeGB: "\(totals[0].size)",
+            snapshotCount: "\(totals[1].count)", totalSnapshotGB: "\(totals[1].size)")
+        return [HostUsageView(resource: resource)]
     }
 
     private func backends() throws -> [(name: String, backend: Backend)] {
@@ -121,57 +108,33 @@ struct HostHandlers: Sendable {
         }
     }
 
-    private func facts(of backend: Backend) -> JSONValue {
-        [
-            "volume_backend_name": backend.driver.stored,
-            "vendor_name": JSONValue(Backends.capabilities["vendor_name"]),
-            "storage_protocol": JSONValue(Backends.capabilities["storage_protocol"]), "driver_version": "1",
-        ]
-    }
-
-    private func pools(_ call: Call) throws -> Reply {
-        let inDetail = try call.flag("detail")
-        let capacity = ["total_capacity_gb", "free_capacity_gb"].map { JSONMember($0, "unknown") }
-        let views = try chosenPools(call).map { name, backend -> JSONValue in
-            inDetail
-                ? ["name": .string(name), "capabilities": facts(of: backend).with(capacity)] : ["name": .string(name)]
-        }
-        return Reply(200, ["pools": .array(views)])
-    }
-
-    /// From 3.28 on a query selects by name and capabilities, and from 3.35 on by volume type.
-    private func chosenPools(_ call: Call) throws -> [(name: String, backend: Backend)] {
+    private func pools(_ call: Call, _ query: PoolQuery) throws -> [PoolView] {
         var pools = try backends()
-        for (key, value) in call.query where key != "detail" && call.speaks(28) {
-            if key == "volume_type" {
-                guard call.speaks(35) else { continue }
-                let wanted = try context.writeExclusively { change in
-                    let type = try VolumeType.find(value, for: call, in: change.rows)
-                    return try context.backends.schedule(type, preferring: nil, in: change.rows)
-                }
-                guard case .success(let suitable) = wanted else { return [] }
-                pools.removeAll { $0.backend.driver != suitable.driver || $0.backend.policy != suitable.policy }
-            } else {
-                pools.removeAll { value != (key == "name" ? $0.name : facts(of: $0.backend)[key]?.string) }
+        for reference in query.volumeType {
+            let wanted = try context.writeExclusively { change in
+                let type = try VolumeType.find(reference, for: call, in: change.rows)
+                return try context.backends.schedule(type, preferring: nil, in: change.rows)
             }
+            guard case .success(let suitable) = wanted else { return [] }
+            pools.removeAll { $0.backend.driver != suitable.driver || $0.backend.policy != suitable.policy }
         }
-        return pools
+        return pools.compactMap { name, backend in
+            let facts = BackendFacts(volumeBackendName: backend.driver)
+            guard query.selects(name, facts) else { return nil }
+            return PoolView(name: name, capabilities: query.detail ? PoolView.Capabilities(facts: facts) : nil)
+        }
     }
 
-    private func capabilities(_ call: Call) throws -> Reply {
+    private func capabilities(_ call: Call) throws -> CapabilitiesView {
         let host = call["host"]
         guard let backend = try backends().first(where: { $0.name == host || $0.name.hasPrefix("\(host)#") })?.backend
         else {
             throw Fault.notFound("Host", host)
         }
-        let policy: JSONValue = [
-            "type": "string", "title": "Storage policy", "description": "The policy that keeps the volume.",
-        ]
-        let view: JSONValue = [
-            "namespace": .string("OS::Storage::Capabilities::\(host)"), "pool_name": .null, "description": .null,
-            "visibility": .null, "display_name": .null, "replication_targets": [],
-            "properties": backend.driver == .store ? [Backends.policySpec: policy] : [:],
-        ]
-        return Reply(200, view.with(facts(of: backend).members ?? []))
+        let policy = CapabilitiesView.Property(
+            title: "Storage policy", description: "The policy that keeps the volume.")
+        return CapabilitiesView(
+            namespace: "OS::Storage::Capabilities::\(host)", facts: BackendFacts(volumeBackendName: backend.driver),
+            properties: backend.driver == .store ? [Backends.policySpec: policy] : [:])
     }
 }

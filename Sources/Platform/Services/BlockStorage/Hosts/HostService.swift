@@ -8,7 +8,8 @@ struct HostService: Record {
     static let table = "host_service"
     static let zone = "nova"
     static let storeHost = "ringfort@store"
-    static let (volumeProgram, backupProgram) = ("cinder-volume", "cinder-backup")
+    static let volumeProgram = "cinder-volume"
+    static let backupProgram = "cinder-backup"
     /// A service without a heartbeat for a minute is down.
     private static let timeout: Int64 = 60_000_000
 
@@ -31,7 +32,9 @@ struct HostService: Record {
         for (id, host, program) in services {
             let known = try find(id, in: change.rows)
             var service = known ?? HostService(id: id, nodeID: "", host: host, program: program, updatedAt: 0)
-            (service.nodeID, service.host, service.updatedAt) = (configuration.nodeID, host, change.now)
+            service.nodeID = configuration.nodeID
+            service.host = host
+            service.updatedAt = change.now
             try known == nil ? service.insert(in: change.rows) : service.update(in: change.rows)
         }
     }

@@ -1,16 +1,18 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 import SQL
 
 /// Tells a project why something failed after its request had been accepted.
 struct Message: Owned {
-    static let (table, kind) = ("message", "Message")
+    static let table = "message"
+    static let kind = "Message"
     /// 30 days, in microseconds.
     static let lifetime: Int64 = 30 * 86_400 * 1_000_000
     /// The oldest ones beyond this are dropped.
     static let maxPerProject = 1000
 
-    let id: String
+    let id: ResourceID<VolumeMessageView>
     let projectID: String
     let requestID: String
     let eventID: String
@@ -35,42 +37,52 @@ struct Message: Owned {
                 SELECT id FROM message WHERE project_id = ?1 ORDER BY created_at DESC LIMIT \(maxPerProject))
             """, [.text(header.projectID)])
     }
+}
 
-    func view(_ call: Call) -> JSONValue {
-        [
-            "id": .string(id), "request_id": .string(requestID), "event_id": .string(eventID), "message_level": "ERROR",
-            "resource_type": .string(resourceType), "resource_uuid": .string(resourceUUID),
-            "user_message": .string(userMessage), "created_at": Timestamp.view(createdAt),
-            "guaranteed_until": Timestamp.view(createdAt + Self.lifetime), "links": call.links("messages", id),
-        ]
+extension VolumeMessageView {
+    fileprivate init(_ message: Message, _ call: Call) {
+        self.init()
+        id = message.id
+        requestID = message.requestID
+        eventID = message.eventID
+        resourceType = message.resourceType
+        resourceUUID = message.resourceUUID
+        userMessage = message.userMessage
+        createdAt = Moment(message.createdAt)
+        guaranteedUntil = Moment(message.createdAt + Message.lifetime)
+        links = call.links("messages", message.id)
     }
 }
 
+extension VolumeMessageQuery: RecordQuery {
+    typealias Item = Message
+    static let listing = sorted(by: ["request_id", "event_id", "resource_type", "resource_uuid", "project_id"])
+
+    func narrow(_ filter: inout RecordFilter, _ call: Call) { filter.match(messageLevel, constant: "ERROR") }
+}
+
+/// Shows and deletes messages.
 struct MessageHandlers: Sendable {
     let context: Context
 
     var routes: [Route] {
-        let version = Microversion(3, 3)
-        return [
-            Route("GET", "/messages", .reader("message:get_all"), since: version, list),
-            Route("GET", "/messages/{id}", .reader("message:get"), since: version) { call in
-                try context.read { Reply(200, ["message": try call.find(Message.self, in: $0).view(call)]) }
-            },
-            Route("DELETE", "/messages/{id}", .member("message:delete"), since: version) { call in
-                try context.write { try call.find(Message.self, in: $0).delete(in: $0.rows) }
-                return .done
-            },
+        [
+            Route(.get, "/messages", .reader("message:get_all"), .since(3), run: list),
+            Route(.get, "/messages/{id}", .reader("message:get"), .since(3), run: show),
+            Route(.delete, "/messages/{id}", .member("message:delete"), .since(3), run: delete),
         ]
     }
 
-    static var listing: Listing<Message> {
-        let columns = ["request_id", "event_id", "resource_type", "resource_uuid", "project_id"]
-        var filters = Dictionary(uniqueKeysWithValues: columns.map { ($0, Listing<Message>.Filter.text(column: $0)) })
-        filters["message_level"] = .constant("ERROR")
-        return Listing("messages", sortKeys: columns, filters: filters)
+    private func list(_ call: Call, _ query: VolumeMessageQuery) throws -> Paged<VolumeMessageView> {
+        try context.page(call, query) { message, _ in VolumeMessageView(message, call) }
     }
 
-    private func list(_ call: Call) throws -> Reply {
-        try context.read { try Self.listing.reply(call, among: call.visibleProjects, in: $0) { $0.view(call) } }
+    private func show(_ call: Call) throws -> VolumeMessageView {
+        try context.read { VolumeMessageView(try call.find(Message.self, in: $0), call) }
+    }
+
+    private func delete(_ call: Call) throws -> NoContent {
+        try context.write { try call.find(Message.self, in: $0).delete(in: $0.rows) }
+        return .done
     }
 }

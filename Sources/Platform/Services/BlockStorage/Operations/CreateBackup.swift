@@ -8,7 +8,7 @@ struct CreateBackup: VolumeOperation {
     static let subject = OperationSubject.backup("create backup")
 
     let header: OperationHeader
-    let volumeID: String
+    let volumeID: VolumeID
     let archive: ArchiveLocation
     /// With a disk, the snapshot is a temporary one of it. Without, it is the user's.
     let disk: Disk?
@@ -19,7 +19,7 @@ struct CreateBackup: VolumeOperation {
     var copiesData: Bool { true }
 
     func perform(_ work: DiskWork) throws -> Commit {
-        work.backupID = header.resourceID
+        work.backupID = BackupID(header.resourceID)
         if let disk { try work.take(snapshot, of: disk) }
         try work.lockArchive(at: archive, exclusively: false)
         let (backup, details) = try work.context.read { rows in

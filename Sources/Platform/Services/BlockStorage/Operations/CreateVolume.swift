@@ -106,15 +106,16 @@ enum VolumeSource: StoredValue {
     case snapshot(Disk)
     /// Read through a temporary snapshot, so that it can be written meanwhile.
     case volume(Disk, through: Disk)
-    case backup(String, ArchiveLocation)
+    case backup(BackupID, ArchiveLocation)
     case image(ImageSource)
 
     /// The members of all cases, as they are stored.
     private struct Members: StoredValue {
         var disk, snapshot: Disk?
-        var backupID: String?
+        var backupID: BackupID?
         var archive: ArchiveLocation?
-        var imageID, imageFormat, imageChecksum: String?
+        var imageID: ImageID?
+        var imageFormat, imageChecksum: String?
         var ovaFile: ImageClient.OVADisk.File?
         var ovaDisk: Int?
         var hasImageBase: Bool?

@@ -17,13 +17,13 @@ struct DeleteBackup: VolumeOperation {
     var copiesData: Bool { true }
 
     func perform(_ work: DiskWork) throws -> Commit {
-        work.backupID = header.resourceID
+        work.backupID = BackupID(header.resourceID)
         let archive = try work.lockArchive(at: archive, exclusively: true)
         let (backup, all) = try work.context.read { rows in
             let backup = try header.subject(Backup.self, in: rows)
             return (backup, try backup.archive.manifests(in: rows))
         }
-        try archive.delete(backup.id, keeping: all, progress: work.progress)
+        try archive.delete(backup.id.text, keeping: all, progress: work.progress)
         return { try forget(backup, $0) }
     }
 

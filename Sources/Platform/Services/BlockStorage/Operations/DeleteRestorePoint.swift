@@ -25,11 +25,11 @@ struct DeleteRestorePoint: VolumeOperation {
         }
         if let location = archive {
             let archive = try work.lockArchive(at: location, exclusively: true)
-            try archive.repository.delete(ServerBackupRecord.folder + point.id)
+            try archive.repository.delete(ServerBackupRecord.folder + point.id.text)
             let known = try work.context.read(location.manifests)
             do {
                 try work.notingDamage(at: location) {
-                    try archive.delete(point.parts.map(\.id), keeping: known, progress: work.progress)
+                    try archive.delete(point.parts.map(\.id.text), keeping: known, progress: work.progress)
                 }
             } catch BackupError.damaged {
                 // Another backup's index is unreadable, so no chunk is known to be unused. A later deletion frees them.
@@ -49,10 +49,11 @@ struct DeleteRestorePoint: VolumeOperation {
     /// Any number of operations can read a restore point at once. Each names what it reads in its input.
     private func firstUser(of point: RestorePoint, in rows: SQLConnection) throws -> String? {
         if let superseded, try Operations.isRunning(superseded, in: rows) { return superseded }
-        return try point.parts.compactMap { part in
-            try rows.row("SELECT id FROM workflow WHERE input LIKE ?", [.text("%\(part.snapshot?.id ?? part.id)%")])?
-                .text("id")
-        }.first
+        let ids = point.parts.map { $0.snapshot?.id ?? $0.id.text }
+        let user = try rows.rows("SELECT id, input FROM workflow").first { row in
+            ids.contains { row.text("input")?.contains($0) == true }
+        }
+        return user?.text("id")
     }
 
     private func forget(_ change: Change) throws {

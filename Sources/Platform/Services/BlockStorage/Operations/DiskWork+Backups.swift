@@ -7,7 +7,7 @@ import ServiceAPI
 
 extension DiskWork {
     /// Makes a new disk of a backup.
-    func restore(_ backup: String, from location: ArchiveLocation, to target: Disk, gibibytes size: Int) throws
+    func restore(_ backup: BackupID, from location: ArchiveLocation, to target: Disk, gibibytes size: Int) throws
         -> BackupDetails
     {
         backupID = backup
@@ -27,7 +27,8 @@ extension DiskWork {
     /// Backups share chunks. So once damage has been found in an archive, shared chunks are read back, and a parent
     /// from before that is not relied on.
     func backUp(
-        _ snapshot: Disk, as id: String, to location: ArchiveLocation, since parent: (id: String, createdAt: Int64)?,
+        _ snapshot: Disk, as id: BackupID, to location: ArchiveLocation,
+        since parent: (id: BackupID, createdAt: Int64)?,
         details: BackupDetails
     ) throws -> BackupManifest {
         let damagedAt = try context.read {
@@ -40,7 +41,8 @@ extension DiskWork {
         let source = try driver(snapshot).open(snapshot.id, progress: progress)
         do {
             return try notingDamage(at: location) {
-                try archive.create(id, of: source, since: trusted, details: details.stored, progress: progress)
+                try archive.create(
+                    id.text, of: source, since: trusted?.text, details: details.stored, progress: progress)
             }
         } catch BackupError.damaged where trusted != nil {
             return try backUp(snapshot, as: id, to: location, since: nil, details: details)
@@ -59,8 +61,8 @@ extension DiskWork {
         }
     }
 
-    static func manifest(of backup: String, in archive: BackupArchive) throws -> BackupManifest {
-        guard let manifest = try archive.manifest(of: backup) else {
+    static func manifest(of backup: BackupID, in archive: BackupArchive) throws -> BackupManifest {
+        guard let manifest = try archive.manifest(of: backup.text) else {
             throw BackupError.damaged("The manifest of backup \(backup) is missing.")
         }
         return manifest
@@ -107,7 +109,7 @@ extension OperationHeader {
     }
 
     /// Lets go of a backup that has been read.
-    func endRestore(of id: String, _ change: Change) throws {
+    func endRestore(of id: BackupID, _ change: Change) throws {
         guard var backup = try held(Backup.self, id, in: change.rows) else { return }
         backup.settle(as: .available)
         try change.save(backup, event: "restore.end")

@@ -12,7 +12,7 @@ final class DiskWork {
     let context: Context
     let header: OperationHeader
     /// The backup that shows how far the work has come.
-    var backupID: String?
+    var backupID: BackupID?
     /// For a restore point: the part of the whole work that `progress` is called for.
     var share: ClosedRange<Double>?
     private let subject: OperationSubject

@@ -33,7 +33,8 @@ struct ExtendVolume: VolumeOperation {
     ///
     /// A server that has been deleted or shelved meanwhile gives a 207, and needs nothing more.
     private func notifyServer(_ context: Context) throws {
-        let attachments = try context.read { try Volume.find(header.resourceID, in: $0)?.attachments(in: $0) ?? [] }
+        let id = VolumeID(header.resourceID)
+        let attachments = try context.read { try Volume.find(id, in: $0)?.attachments(in: $0) ?? [] }
         // Any other attachment names a server that its user has chosen, which may be another project's.
         guard let server = attachments.first(where: \.isManaged)?.instanceID else { return }
         do {
@@ -41,7 +42,7 @@ struct ExtendVolume: VolumeOperation {
                 throw Fault(503, "The compute service is not running.")
             }
             try ComputeClient(compute, as: .service("cinder", in: header.projectID), requestID: header.requestID)
-                .report(extended: header.resourceID, of: server)
+                .report(extended: id, of: server)
         } catch let fault as Fault where fault != .ending {
             throw Fault(
                 fault.status, "The volume has its new size, but its server sees that only after a hard reboot.",

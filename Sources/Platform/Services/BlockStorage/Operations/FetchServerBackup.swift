@@ -9,7 +9,7 @@ struct FetchServerBackup: VolumeOperation {
     let header: OperationHeader
     let archive: ArchiveLocation
     /// By the volume that each is for.
-    let manifests: [String: String]
+    let manifests: [VolumeID: BackupID]
     /// The disks that are written and then snapshotted.
     let scratch: [Disk]
 

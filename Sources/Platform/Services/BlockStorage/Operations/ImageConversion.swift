@@ -13,12 +13,12 @@ struct ImageBase: Record {
 
     /// The image, its checksum, the number of a further disk of an OVA, and the backend.
     let id: String
-    let imageID: String
+    let imageID: ImageID
     let disk: Disk
     /// In bytes.
     let size: Int64
 
-    static func key(image: String, contents: String, _ backend: Backend) -> String {
+    static func key(image: ImageID, contents: String, _ backend: Backend) -> String {
         "\(image) \(contents) \(backend.stored.text)"
     }
 
@@ -28,16 +28,16 @@ struct ImageBase: Record {
     }
 
     func isUsedByServer(in rows: SQLConnection) throws -> Bool {
-        let member = "\"image_id\": \(JSONValue.string(imageID).text)"
+        let member = ["image_id": imageID].stored.text
         return try rows.row(
-            "SELECT 1 FROM volume WHERE project_id = ? AND replace(image_metadata, ?, '') <> image_metadata LIMIT 1",
+            "SELECT 1 FROM volume WHERE project_id = ? AND json_contains(image_metadata, ?) LIMIT 1",
             [.text(VolumeClient.serverDiskProject), .text(member)]) != nil
     }
 }
 
 /// The image that a volume is made of.
 struct ImageSource: Sendable {
-    let id: String
+    let id: ImageID
     let format: String
     var checksum: String?
     /// The part of an OVA image that holds the disk, and which disk that is if not the first.

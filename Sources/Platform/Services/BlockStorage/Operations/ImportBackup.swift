@@ -9,7 +9,7 @@ struct ImportBackup: VolumeOperation {
 
     let header: OperationHeader
     /// Its id in the backup target.
-    let backupID: String
+    let backupID: BackupID
     let archive: ArchiveLocation
 
     var copiesData: Bool { true }
@@ -17,7 +17,7 @@ struct ImportBackup: VolumeOperation {
     func perform(_ work: DiskWork) throws -> Commit {
         let archive = try work.lockArchive(at: archive, exclusively: false)
         let manifest = try DiskWork.manifest(of: backupID, in: archive)
-        if backupID != header.resourceID { try archive.copy(manifest, as: header.resourceID) }
+        if backupID.text != header.resourceID { try archive.copy(manifest, as: header.resourceID) }
         return { try header.finishBackup(manifest, $0) }
     }
 

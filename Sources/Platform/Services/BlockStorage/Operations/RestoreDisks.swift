@@ -9,7 +9,7 @@ import VirtualDisk
 struct RestoreDisks: VolumeOperation {
     /// One of the volumes.
     struct Target: StoredValue {
-        let volumeID: String
+        let volumeID: VolumeID
         let disk: Disk
         let source: RestorePoint.Part
         /// In GiB. A volume never shrinks.

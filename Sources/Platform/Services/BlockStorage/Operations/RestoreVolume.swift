@@ -7,7 +7,7 @@ struct RestoreVolume: VolumeOperation {
     static let subject = OperationSubject.volume("restore backup")
 
     let header: OperationHeader
-    let backupID: String
+    let backupID: BackupID
     let archive: ArchiveLocation
     let target: Disk
     /// In GiB.

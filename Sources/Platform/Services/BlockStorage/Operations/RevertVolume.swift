@@ -8,7 +8,7 @@ struct RevertVolume: VolumeOperation {
 
     let header: OperationHeader
     let disk: Disk
-    let snapshotID: String
+    let snapshotID: SnapshotID
     let snapshot: Disk
     /// Used only if the disk cannot be reverted in place.
     let target: Disk

@@ -30,7 +30,7 @@ struct UploadServerBackup: VolumeOperation {
             }
             _ = try work.backUp(part.existingSnapshot(), as: part.id, to: archive, since: earlier, details: details)
         }
-        try repository.put(ServerBackupRecord.folder + point.id, ServerBackupRecord(point).stored.encoded)
+        try repository.put(ServerBackupRecord.folder + point.id.text, ServerBackupRecord(point).stored.encoded)
         return { change in
             try header.settlePoint(as: .available, event: "create", change) { try $0.discardSnapshots(change) }
         }

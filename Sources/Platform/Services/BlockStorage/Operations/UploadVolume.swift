@@ -12,7 +12,7 @@ struct UploadVolume: VolumeOperation {
     let disk: Disk
     /// Temporary, so that the volume can be written meanwhile.
     let snapshot: Disk
-    let imageID: String
+    let imageID: ImageID
     let imageFormat: String
     /// For the image of a server, which shares the disk's blocks: the size of the disk in bytes.
     var sharedSize: Int64?

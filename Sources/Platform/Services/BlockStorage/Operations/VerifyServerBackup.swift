@@ -18,7 +18,7 @@ struct VerifyServerBackup: VolumeOperation {
         let archive = try work.context.archive(at: archive)
         var damage: String?
         do {
-            _ = try ServerBackupRecord.read(header.resourceID, from: archive.repository)
+            _ = try ServerBackupRecord.read(RestorePointID(header.resourceID), from: archive.repository)
             try work.forEachPart(of: work.point()) { part in
                 try work.notingDamage(at: self.archive) {
                     try archive.restore(

@@ -75,7 +75,9 @@ extension VolumeOperation {
 
     /// The input of a snapshot's operation does not name the volume, whose lock covers the snapshot.
     private func lockVolumeOfSnapshot(in rows: SQLConnection) throws {
-        guard Self.subject.table == Snapshot.table, let snapshot = try Snapshot.find(header.resourceID, in: rows) else {
+        guard Self.subject.table == Snapshot.table,
+            let snapshot = try Snapshot.find(SnapshotID(header.resourceID), in: rows)
+        else {
             return
         }
         try rows.lock(snapshot.lock)
@@ -135,12 +137,12 @@ struct OperationHeader: StoredValue {
         id = change.newID()
         projectID = resource.projectID
         requestID = call?.id ?? ""
-        resourceID = resource.id
+        resourceID = resource.id.description
     }
 
     /// The resource with this id, or else the operation's own, if the operation still holds it.
-    func held<Item: Resource>(_ type: Item.Type, _ other: String? = nil, in rows: SQLConnection) throws -> Item? {
-        try Item.find(other ?? resourceID, in: rows).flatMap { $0.jobID == id ? $0 : nil }
+    func held<Item: Resource>(_ type: Item.Type, _ other: Item.ID? = nil, in rows: SQLConnection) throws -> Item? {
+        try Item.find(other ?? Item.ID(resourceID), in: rows).flatMap { $0.jobID == id ? $0 : nil }
     }
 
     /// The resource that the operation is for. Throws if it has been superseded.

@@ -1,98 +1,134 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 import SQL
 
+/// Shows and sets quotas.
 struct QuotaHandlers: Sendable {
+    private typealias Shown = EitherResponse<VolumeQuotaSet<Int>, VolumeQuotaSet<VolumeQuotaUsage>>
+
     let context: Context
 
     var routes: [Route] {
-        let show = Rule("volume_extension:quotas:show") { caller, call in
+        let read = Rule("volume_extension:quotas:show") { caller, call in
             Rule.reader("").allows(caller, call) && caller.project?.id == call["id"]
         }
-        let (update, classes) = (
-            Rule.admin("volume_extension:quotas:update"), Rule.admin("volume_extension:quota_classes")
-        )
+        let write = Rule.admin("volume_extension:quotas:update")
+        let classes = Rule.admin("volume_extension:quota_classes")
+        let ofClass: RouteOption = [.takes("quota_class_set"), .returns("quota_class_set")]
         return [
-            Route("GET", "/limits", .reader("limits_extension:used_limits"), limits),
-            Route("GET", "/os-quota-sets/{id}", show) { try self.show($0, of: $0["id"], as: "quota_set") },
-            Route("GET", "/os-quota-sets/{id}/defaults", show) {
-                try self.show($0, of: Quotas.defaults, as: "quota_set")
+            Route(.get, "/limits", .reader("limits_extension:used_limits"), run: limits),
+            Route(.get, "/os-quota-sets/{id}", read) { try show($0, $1, of: $0["id"], as: $0["id"]) },
+            Route(.get, "/os-quota-sets/{id}/defaults", read) { try show($0, $1, of: Quotas.defaults, as: $0["id"]) },
+            Route(.put, "/os-quota-sets/{id}", write) {
+                try update($0, $1, of: FieldOption.volumeName.check($0["id"], named: "project_id"))
             },
-            Route("PUT", "/os-quota-sets/{id}", update) {
-                try self.update($0, of: Validation.requiredText($0["id"], "project_id"), as: "quota_set")
+            Route(.delete, "/os-quota-sets/{id}", write, 200, run: reset),
+            Route(.get, "/os-quota-class-sets/default", classes, ofClass) {
+                try show($0, $1, of: Quotas.defaults, as: "default")
             },
-            Route("DELETE", "/os-quota-sets/{id}", update) { call in
-                try context.write(expecting: [Lock.project(call["id"])]) { try Quotas.reset(call["id"], in: $0.rows) }
-                return Reply(200)
-            },
-            Route("GET", "/os-quota-class-sets/default", classes) {
-                try self.show($0.with(parameters: ["id": "default"]), of: Quotas.defaults, as: "quota_class_set")
-            },
-            Route("PUT", "/os-quota-class-sets/default", classes) {
-                try self.update($0, of: Quotas.defaults, as: "quota_class_set")
-            },
+            Route(.put, "/os-quota-class-sets/default", classes, ofClass) { try update($0, $1, of: Quotas.defaults) },
         ]
     }
 
     /// The names of all quotas in the API, with the keys that they are stored under.
-    private func names(for call: Call, _ rows: SQLConnection) throws -> [(name: String, key: String)] {
+    private func keys(for call: Call, _ rows: SQLConnection) throws -> [String: String] {
         let visible = VolumeType.visible(to: call)
         let types = try VolumeType.all(where: "\(visible.sql) ORDER BY name", visible.values, in: rows)
-        return Usage.builtInLimits.keys.sorted().map { ($0, $0) }
-            + types.flatMap { type in Usage.resourcesOfTypes.map { ("\($0)_\(type.name)", Usage.key($0, type.id)) } }
+        let ofTypes = types.flatMap { type in
+            Usage.resourcesOfTypes.map { ("\($0)_\(type.name)", Usage.key($0, type.id)) }
+        }
+        return Dictionary(Usage.builtInLimits.keys.map { ($0, $0) } + ofTypes) { first, _ in first }
     }
 
-    private func view(_ call: Call, of project: String, withUsage: Bool, _ rows: SQLConnection) throws -> JSONValue {
-        let quotas = try Quotas(of: project, builtIn: Usage.builtInLimits, in: rows)
-        let used = withUsage ? try Usage.of(project, in: rows) : [:]
-        return .object(
-            try names(for: call, rows).map { name, key in
-                let limit = JSONValue.integer(quotas[key])
-                return JSONMember(
-                    name, withUsage ? ["limit": limit, "in_use": .integer(used[key] ?? 0), "reserved": 0] : limit)
-            })
+    private func view<Quota>(
+        _ call: Call, of project: String, as id: String?, _ rows: SQLConnection,
+        quota: (_ key: String, _ limit: Int) -> Quota
+    ) throws -> VolumeQuotaSet<Quota> {
+        let limits = try Quotas(of: project, builtIn: Usage.builtInLimits, in: rows)
+        var view = VolumeQuotaSet<Quota>()
+        view.id = id
+        view.quotas = try keys(for: call, rows).mapValues { quota($0, limits[$0]) }
+        return view
     }
 
-    private func show(_ call: Call, of project: String, as name: String) throws -> Reply {
-        let view = try context.read { try self.view(call, of: project, withUsage: call.flag("usage"), $0) }
-        return Reply(200, [name: view.with([JSONMember("id", .string(call["id"]))])])
+    private func show(_ call: Call, _ query: VolumeQuotaQuery, of project: String, as id: String) throws -> Shown {
+        guard query.usage else {
+            return .first(try context.read { rows in try view(call, of: project, as: id, rows) { _, limit in limit } })
+        }
+        let detailed = try context.read { rows in
+            let used = try Usage.of(project, in: rows)
+            return try view(call, of: project, as: id, rows) { key, limit in
+                VolumeQuotaUsage {
+                    $0.limit = limit
+                    $0.inUse = used[key] ?? 0
+                }
+            }
+        }
+        return .second(detailed)
     }
 
-    private func update(_ call: Call, of project: String, as name: String) throws -> Reply {
-        let members = try call.object(name).members ?? []
-        return try context.write(expecting: [Lock.project(project)]) { change in
-            let keys = Dictionary(try names(for: call, change.rows)) { first, _ in first }
+    private func update(_ call: Call, _ request: VolumeQuotaRequest, of project: String) throws -> VolumeQuotaSet<Int> {
+        try context.write(expecting: [Lock.project(project)]) { change in
+            let keys = try keys(for: call, change.rows)
             var limits: [String: Int] = [:]
-            for member in members where !["tenant_id", "id"].contains(member.name) {
-                guard let key = keys[member.name] else {
-                    throw Fault.invalid("Bad key(s) in quota set: \(member.name.prefix(300))")
-                }
-                let limit = try ValueDecoder.decode(Int.self, from: member.value, named: member.name)
-                guard (Quotas.unlimited...Int(Int32.max)).contains(limit) else {
-                    throw Fault.invalid("\(member.name) must be from -1 to \(Int32.max).")
-                }
+            for (name, limit) in request.quotas {
+                guard let key = keys[name] else { throw Fault.invalid("Bad key(s) in quota set: \(name.prefix(300))") }
                 limits[key] = limit
             }
             try Quotas.set(limits, of: project, in: change.rows)
-            return Reply(200, [name: try view(call, of: project, withUsage: false, change.rows)])
+            return try view(call, of: project, as: nil, change.rows) { _, limit in limit }
         }
     }
 
-    private func limits(_ call: Call) throws -> Reply {
-        let project = try (call.isAdmin && call.speaks(39) ? call.query("project_id") : nil) ?? call.projectID
+    private func reset(_ call: Call) throws -> NoContent {
+        try context.write(expecting: [Lock.project(call["id"])]) { try Quotas.reset(call["id"], in: $0.rows) }
+        return .done
+    }
+
+    private func limits(_ call: Call, _ query: LimitsQuery) throws -> LimitsView {
+        let project = try (call.isAdmin ? query.projectID : nil) ?? call.projectID
         let (quotas, used) = try context.read {
             (try Quotas(of: project, builtIn: Usage.builtInLimits, in: $0), try Usage.of(project, in: $0))
         }
-        let names = [
-            ("volumes", "maxTotalVolumes", "totalVolumesUsed"),
-            ("snapshots", "maxTotalSnapshots", "totalSnapshotsUsed"),
-            ("gigabytes", "maxTotalVolumeGigabytes", "totalGigabytesUsed"),
-            ("backups", "maxTotalBackups", "totalBackupsUsed"),
-            ("backup_gigabytes", "maxTotalBackupGigabytes", "totalBackupGigabytesUsed"),
-        ]
-        let absolute = names.flatMap { key, limit, usage in
-            [JSONMember(limit, .integer(quotas[key])), JSONMember(usage, .integer(used[key] ?? 0))]
-        }
-        return Reply(200, ["limits": ["rate": [], "absolute": .object(absolute)]])
+        var view = LimitsView()
+        view.absolute.volumes = quotas["volumes"]
+        view.absolute.volumesUsed = used["volumes"] ?? 0
+        view.absolute.snapshots = quotas["snapshots"]
+        view.absolute.snapshotsUsed = used["snapshots"] ?? 0
+        view.absolute.gigabytes = quotas["gigabytes"]
+        view.absolute.gigabytesUsed = used["gigabytes"] ?? 0
+        view.absolute.backups = quotas["backups"]
+        view.absolute.backupsUsed = used["backups"] ?? 0
+        view.absolute.backupGigabytes = quotas["backup_gigabytes"]
+        view.absolute.backupGigabytesUsed = used["backup_gigabytes"] ?? 0
+        return view
     }
+}
+
+/// Lets an administrator ask for another project's limits.
+private struct LimitsQuery: Query {
+    @Field(.since(39)) var projectID: String?
+}
+
+/// The main quotas of a project, and its usage.
+private struct LimitsView: Document {
+    static let envelope: Envelope = "limits"
+
+    /// The limits on amounts.
+    struct Absolute: Document {
+        @Field("maxTotalVolumes") var volumes = 0
+        @Field("totalVolumesUsed") var volumesUsed = 0
+        @Field("maxTotalSnapshots") var snapshots = 0
+        @Field("totalSnapshotsUsed") var snapshotsUsed = 0
+        @Field("maxTotalVolumeGigabytes") var gigabytes = 0
+        @Field("totalGigabytesUsed") var gigabytesUsed = 0
+        @Field("maxTotalBackups") var backups = 0
+        @Field("totalBackupsUsed") var backupsUsed = 0
+        @Field("maxTotalBackupGigabytes") var backupGigabytes = 0
+        @Field("totalBackupGigabytesUsed") var backupGigabytesUsed = 0
+    }
+
+    var rate: [EmptyDocument] = []
+    var absolute = Absolute()
 }

@@ -13,7 +13,7 @@ enum Usage {
     static let resourcesOfTypes = ["volumes", "snapshots", "gigabytes"]
 
     /// Limits are stored by the id of the type, so that they survive a new name.
-    static func key(_ resource: String, _ typeID: String) -> String { "\(resource) \(typeID)" }
+    static func key(_ resource: String, _ typeID: VolumeTypeID) -> String { "\(resource) \(typeID)" }
 
     static func of(_ project: String, in rows: SQLConnection) throws -> [String: Int] {
         var used: [String: Int] = [:]
@@ -22,7 +22,7 @@ enum Usage {
                 for (name, column) in [(resource, "n"), ("gigabytes", "total")] {
                     let amount = Int(row.integer(column) ?? 0)
                     if toTotals { used[name, default: 0] += amount }
-                    used[key(name, row.text("type_id") ?? ""), default: 0] += amount
+                    used[key(name, try row.value("type_id")), default: 0] += amount
                 }
             }
         }
@@ -77,7 +77,8 @@ enum Usage {
         guard project != VolumeClient.serverDiskProject else { return }
         try change.locks.require(Lock.project(project))
         let rows = change.rows
-        let (quotas, used) = (try Quotas(of: project, builtIn: builtInLimits, in: rows), try of(project, in: rows))
+        let quotas = try Quotas(of: project, builtIn: builtInLimits, in: rows)
+        let used = try of(project, in: rows)
         do { try quotas.require(requested, used: used) } catch {
             throw Fault(
                 413,

@@ -2,6 +2,7 @@ import Cryptography
 import Encoding
 import JSON
 import PlatformKit
+import ServiceAPI
 import SQL
 
 /// `/metadata` of volumes and snapshots.
@@ -9,49 +10,53 @@ struct MetadataHandlers<Item: Resource>: Sendable {
     let context: Context
 
     func routes(_ path: String, read: Rule, write: Rule) -> [Route] {
-        [
-            Route("GET", "\(path)/metadata", read, show),
-            Route("POST", "\(path)/metadata", write) { try update($0, replaces: false) },
-            Route("PUT", "\(path)/metadata", write) { try update($0, replaces: true) },
-            Route("GET", "\(path)/metadata/{key}", read, showItem),
-            Route("PUT", "\(path)/metadata/{key}", write, updateItem),
-            Route("DELETE", "\(path)/metadata/{key}", write, deleteItem),
+        let all: RouteOption = [.takes("metadata"), .returns("metadata")]
+        let one: RouteOption = [.takes("meta"), .returns("meta")]
+        return [
+            Route(.get, "\(path)/metadata", read, all, run: show),
+            Route(.post, "\(path)/metadata", write, [all, .errors(412)], run: merge),
+            Route(.put, "\(path)/metadata", write, [all, .errors(412)], run: replace),
+            Route(.get, "\(path)/metadata/{key}", read, one, run: showItem),
+            Route(.put, "\(path)/metadata/{key}", write, [one, .errors(412)], run: updateItem),
+            Route(.delete, "\(path)/metadata/{key}", write, [200, .errors(412)], run: deleteItem),
         ]
     }
 
-    private func show(_ call: Call) throws -> Reply {
+    private func show(_ call: Call) throws -> FullResponse<[String: String]> {
         let metadata = try context.read { try call.find(Item.self, in: $0).metadata }
         let headers = call.speaks(15) ? [(name: "ETag", value: Self.etag(metadata))] : []
-        return Reply(200, ["metadata": metadata.stored], headers: headers)
+        return FullResponse(metadata, headers: headers)
     }
 
-    private func update(_ call: Call, replaces: Bool) throws -> Reply {
-        let items: [String: String] = try call.decode("metadata")
-        return Reply(200, ["metadata": try change(call) { $0 = replaces ? items : $0.merging(items) { $1 } }.stored])
+    private func merge(_ call: Call, _ items: [String: String]) throws -> [String: String] {
+        try change(call) { $0.merge(items) { $1 } }
     }
 
-    private func showItem(_ call: Call) throws -> Reply {
+    private func replace(_ call: Call, _ items: [String: String]) throws -> [String: String] {
+        try change(call) { $0 = items }
+    }
+
+    private func showItem(_ call: Call) throws -> [String: String] {
         let value = try context.read { try call.find(Item.self, in: $0).metadata[call["key"]] }
         guard let value else { throw Fault.notFound("Metadata item", call["key"]) }
-        return Reply(200, ["meta": [call["key"]: .string(value)]])
+        return [call["key"]: value]
     }
 
-    private func updateItem(_ call: Call) throws -> Reply {
-        let item: [String: String] = try call.decode("meta")
+    private func updateItem(_ call: Call, _ item: [String: String]) throws -> [String: String] {
         guard Array(item.keys) == [call["key"]] else {
             throw Fault.invalid("The body must hold exactly the key that the URL names.")
         }
         _ = try change(call) { $0.merge(item) { $1 } }
-        return Reply(200, ["meta": item.stored])
+        return item
     }
 
-    private func deleteItem(_ call: Call) throws -> Reply {
+    private func deleteItem(_ call: Call) throws -> NoContent {
         _ = try change(call) { metadata in
             guard metadata.removeValue(forKey: call["key"]) != nil else {
                 throw Fault.notFound("Metadata item", call["key"])
             }
         }
-        return Reply(200)
+        return .done
     }
 
     private func change(_ call: Call, _ body: (inout [String: String]) throws -> Void) throws -> [String: String] {
@@ -63,7 +68,7 @@ struct MetadataHandlers<Item: Resource>: Sendable {
                 throw Fault(412, "The metadata has changed.")
             }
             try body(&item.metadata)
-            try Validation.metadata(item.metadata)
+            try FieldOption.volumeMetadata.check(item.metadata, named: "metadata")
             try change.save(item)
             return item.metadata
         }

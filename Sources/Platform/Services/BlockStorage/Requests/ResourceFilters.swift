@@ -1,18 +1,27 @@
-import JSON
 import PlatformKit
+import ServiceAPI
 
-/// `GET /resource_filters`: what each list can be filtered by.
-enum ResourceFilters {
-    static func list(_ call: Call) -> Reply {
-        let resources = [
-            ("attachment", Attaching.listing.filterNames), ("backup", BackupHandlers.listing.filterNames),
-            ("message", MessageHandlers.listing.filterNames), ("snapshot", SnapshotHandlers.listing.filterNames),
-            ("volume", VolumeHandlers.listing.filterNames),
+/// What one list can be filtered by.
+struct ResourceFilters: Document {
+    /// Chooses one of the lists.
+    struct Choice: Query {
+        var resource: String?
+    }
+
+    static let envelope: Envelope = "resource_filter"
+
+    var resource = ""
+    var filters: [String] = []
+
+    static func list(_ call: Call, _ query: Choice) -> [ResourceFilters] {
+        let all = [
+            of(AttachmentQuery.self), of(VolumeBackupQuery.self), of(VolumeMessageQuery.self), of(SnapshotQuery.self),
+            of(VolumeQuery.self),
         ]
-        let chosen = call.query("resource")
-        let views = resources.filter { chosen == nil || $0.0 == chosen }.map { resource, names -> JSONValue in
-            ["resource": .string(resource), "filters": .array(names.map(JSONValue.string))]
-        }
-        return Reply(200, ["resource_filters": .array(views)])
+        return all.filter { query.resource == nil || $0.resource == query.resource }
+    }
+
+    private static func of<Wanted: RecordQuery>(_ query: Wanted.Type) -> ResourceFilters {
+        ResourceFilters(resource: Wanted.Item.table, filters: query.filterNames)
     }
 }

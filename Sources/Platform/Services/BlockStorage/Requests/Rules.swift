@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 import SQL
 
 extension Rule {
@@ -38,8 +39,8 @@ extension Call {
     func speaks(_ minor: Int) -> Bool { version.map { $0 >= Microversion(3, minor) } ?? true }
 
     /// The record with this id, or the one in the path. Those of other projects do not exist, except for administrators.
-    func find<Item: Owned>(_ type: Item.Type, _ id: String? = nil, in rows: SQLConnection) throws -> Item {
-        let id = id ?? self["id"]
+    func find<Item: Owned>(_ type: Item.Type, _ id: Item.ID? = nil, in rows: SQLConnection) throws -> Item {
+        let id = id ?? Item.ID(self["id"])
         guard let item = try Item.find(id, in: rows), maySee(item) else {
             throw Fault.notFound(Item.kind, id)
         }
@@ -49,73 +50,37 @@ extension Call {
     func maySee(_ item: some Owned) -> Bool { isAdmin || item.projectID == caller?.project?.id }
 
     /// The id for a new resource. Another service may choose it, so that it can repeat a request after a crash.
-    func newID(_ chosen: String?, _ change: Change) throws -> String {
+    func newID<Kind>(_ chosen: ResourceID<Kind>?, _ change: Change) throws -> ResourceID<Kind> {
         guard let chosen, isByService else { return change.newID() }
-        return try Validation.uuid(chosen, "id")
+        return try FieldOption.uuid.check(chosen, named: "id")
     }
 
-    /// A query parameter that is true or false.
-    func flag(_ name: String) throws -> Bool {
-        guard let text = query(name) else { return false }
-        guard let value = text.isEmpty ? true : ValueDecoder.boolean(text) else {
-            throw Fault.invalid("Value '\(text.prefix(100))' for \(name) is not a boolean.")
-        }
-        return value
+    /// The rows of the caller's project, or of all projects for an administrator who asks for them.
+    func visibleProjects(all: Bool) throws -> Page.Filter {
+        try all && isAdmin ? Page.Filter() : Page.Filter("project_id = ?", [.text(projectID)])
     }
 
     /// The `links` of a resource.
-    func links(_ collection: String, _ id: String) -> JSONValue {
+    func links(_ collection: String, _ id: some RecordID) -> [LinkView] {
         let path = "\(parameters["project"].map { "/\($0)" } ?? "")/\(collection)/\(id)"
-        return [
-            ["rel": "self", "href": .string("\(base)/v3\(path)")], ["rel": "bookmark", "href": .string(base + path)],
-        ]
+        return [LinkView("self", "\(base)/v3\(path)"), LinkView("bookmark", base + path)]
     }
 }
 
 extension Fault {
     static let chosenID = Fault.invalid("Additional properties are not allowed ('id' was unexpected).")
 
-    static func notFound(_ kind: String, _ id: String) -> Fault {
-        Fault(404, "\(kind) \(id.prefix(255)) could not be found.")
+    static func notFound(_ kind: String, _ id: some RecordID) -> Fault {
+        Fault(404, "\(kind) \(id.description.prefix(255)) could not be found.")
     }
 }
 
-/// One of the things that `POST .../action` can do. The body's only member names it.
-struct Action: Sendable {
-    let name: String
-    let rule: Rule
-    var since = 0
-    let handler: Route.Handler
-
-    init(_ name: String, _ rule: Rule, since: Int = 0, _ handler: @escaping Route.Handler) {
-        (self.name, self.rule, self.since, self.handler) = (name, rule, since, handler)
-    }
-
-    fileprivate var described: RouteAction { RouteAction(name, rule, since: Microversion(3, since)) }
-
-    /// A handler that picks the action and checks its rule.
-    fileprivate static func dispatch(_ actions: [Action]) -> Route.Handler {
-        { call in
-            guard let members = call.body.members, members.count == 1 else {
-                throw Fault.invalid("The body must name exactly one action.")
-            }
-            guard let action = actions.first(where: { $0.name == members[0].name && call.speaks($0.since) }) else {
-                throw Fault.invalid("There is no such action: \(members[0].name.prefix(100))")
-            }
-            guard let caller = call.caller else { throw Fault.unauthorized }
-            try action.rule.authorize(caller, call)
-            return try action.handler(call)
-        }
-    }
+/// Whether a deletion goes ahead despite what would stop it.
+struct ForceQuery: Query {
+    @Field(.volumeFlag) var force = false
 }
 
-extension Route {
-    /// A route whose body names one of several actions.
-    init(_ method: String, _ path: String, _ rule: Rule, since first: Microversion? = nil, actions: [Action]) {
-        self = Route(method, path, rule, since: first, Action.dispatch(actions)).offering(actions.map(\.described))
-    }
-}
-
-extension Reply {
-    static let accepted = Reply(202)
+extension String? {
+    /// Clients send an empty string for an optional field that they have no value for.
+    var nonEmpty: String? { self == "" ? nil : self }
 }

@@ -8,11 +8,11 @@ struct RestorePoint: Resource {
     /// One of the disks.
     struct Part: StoredValue {
         /// In a backup, the id of its manifest.
-        let id: String
-        let volumeID: String
+        let id: BackupID
+        let volumeID: VolumeID
         /// In GiB.
         var size: Int
-        let typeID: String
+        let typeID: VolumeTypeID
         var bootable: Bool
         var imageMetadata: [String: String]
         /// A backup has one only until it is uploaded.
@@ -26,12 +26,15 @@ struct RestorePoint: Resource {
         }
     }
 
-    static let (table, kind) = ("restore_point", "Server snapshot or backup")
+    static let table = "restore_point"
+    static let kind = "Server snapshot or backup"
 
-    let id, projectID, userID: String
+    let id: RestorePointID
+    let projectID, userID: String
     var name, description: String?
     let kind: RestorePointKind
-    let serverID, serverName: String
+    let serverID: ServerID
+    let serverName: String
     let server: JSONValue
     var parts: [Part]
     /// Of all parts, in GiB.
@@ -52,22 +55,7 @@ struct RestorePoint: Resource {
 
     var isPending: Bool { status == .creating && jobID == nil }
 
-    var usage: JSONValue {
-        [
-            "kind": kind.stored, "server_id": serverID.stored, "size": (isTemporary ? 0 : size).stored,
-            "status": status.stored,
-        ]
-    }
-
-    /// As `RestorePointView` reads it.
-    var view: JSONValue {
-        stored.with([
-            JSONMember("target", archive.map { $0.target ?? "local" }.stored),
-            JSONMember("is_pending", isPending.stored),
-        ])
-    }
-
-    func part(of volume: String) throws -> Part {
+    func part(of volume: VolumeID) throws -> Part {
         guard let part = parts.first(where: { $0.volumeID == volume }) else { throw Fault.notFound("Disk", volume) }
         return part
     }
@@ -75,7 +63,7 @@ struct RestorePoint: Resource {
     /// Throws unless it has one of these states. `action` completes "Cannot ...".
     func require(_ allowed: RestorePointStatus..., to action: String) throws {
         guard !allowed.contains(status) else { return }
-        throw Fault.conflict("Cannot \(action): the status of \(kind) \(name ?? id) is \(status.rawValue).")
+        throw Fault.conflict("Cannot \(action): the status of \(kind) \(name ?? id.text) is \(status.rawValue).")
     }
 
     func requireReadable() throws { try require(.available, .verifying, .restoring, .damaged, to: "restore it") }
@@ -90,6 +78,34 @@ struct RestorePoint: Resource {
 
     mutating func discardSnapshots(_ change: Change) throws {
         for index in parts.indices { try change.discard(parts[index].snapshot.take(), isSnapshot: true) }
+    }
+}
+
+extension RestorePointView {
+    init(_ point: RestorePoint) {
+        self.init()
+        id = point.id
+        name = point.name ?? point.id.text
+        description = point.description
+        projectID = point.projectID
+        serverID = point.serverID
+        serverName = point.serverName
+        server = point.server
+        kind = point.kind
+        status = point.status
+        failReason = point.failReason
+        isPending = point.isPending
+        percent = point.percent
+        createdAt = point.createdAt
+        verifiedAt = point.verifiedAt
+        restoreID = point.restoreID
+        target = point.archive.map { $0.target ?? BackupTargetView.local }
+        parts = point.parts.map { part in
+            Part {
+                $0.volumeID = part.volumeID
+                $0.size = part.size
+            }
+        }
     }
 }
 

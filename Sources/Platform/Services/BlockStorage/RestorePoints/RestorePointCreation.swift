@@ -16,8 +16,8 @@ struct RestorePointCreation {
         let parts = try request.disks.map { try part(for: $0, from: backup) }
         var point = RestorePoint(
             id: request.id, projectID: try call.projectID, userID: call.userID,
-            name: try Validation.requiredText(request.name, "name"),
-            description: try Validation.text(request.description, "description"), kind: request.kind,
+            name: request.name,
+            description: request.description, kind: request.kind,
             serverID: request.serverID, serverName: request.serverName, server: request.server, parts: parts,
             size: parts.map(\.size).reduce(0, +), createdAt: change.now)
         let operation = try filling(point, from: backup)
@@ -66,7 +66,7 @@ struct RestorePointCreation {
 
     private func admit(_ point: RestorePoint) throws {
         let same = "server_id = ? AND kind = ? AND name = ? AND is_temporary = 0 AND status <> 'deleting'"
-        let values = [point.serverID, point.kind.rawValue, point.name].map { SQLValue($0) }
+        let values = [point.serverID.text, point.kind.rawValue, point.name].map { SQLValue($0) }
         guard try RestorePoint.count(where: same, values, in: change.rows) == 0 else {
             throw Fault.conflict("The server already has a \(point.kind) with that name.")
         }

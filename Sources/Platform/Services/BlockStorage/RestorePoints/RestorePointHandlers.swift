@@ -4,42 +4,43 @@ import SQL
 import ServiceAPI
 import VirtualDisk
 
+extension RestorePointQuery: RecordQuery {
+    typealias Item = RestorePoint
+    static let listing = sorted(by: [])
+
+}
+
 /// The routes through which the compute service keeps the snapshots and backups of servers.
 struct RestorePointHandlers: Sendable {
     let context: Context
-
-    private static var listing: Listing<RestorePoint> {
-        let columns = ["name", "kind", "server_id", "server_name", "status"]
-        var filters = Dictionary(
-            uniqueKeysWithValues: columns.map { ($0, Listing<RestorePoint>.Filter.text(column: $0)) })
-        filters["is_temporary"] = .boolean(column: "is_temporary")
-        return Listing("restore_points", filters: filters)
-    }
 
     var routes: [Route] {
         let read = Rule.reader("volume:get_restore_points").throughService
         let rule = Rule.member("volume:change_restore_points").throughService
         return [
-            Route("GET", "/restore_points", read) { call in
-                try context.read { try Self.listing.reply(call, among: call.visibleProjects, in: $0) { $0.view } }
-            },
-            Route("GET", "/restore_points/{id}", read) { call in
-                try context.read { Reply(200, ["restore_point": try call.find(RestorePoint.self, in: $0).view]) }
-            },
-            Route("POST", "/restore_points", rule, create),
-            Route("POST", "/restore_points/import", rule, ServerBackupImport(context: context).run),
-            Route("DELETE", "/restore_points/{id}", rule, delete),
-            Route("POST", "/restore_points/{id}/take", rule, take),
-            Route("POST", "/restore_points/{id}/complete", rule, complete),
-            Route("POST", "/restore_points/{id}/abandon", rule, abandon),
-            Route("POST", "/restore_points/{id}/verify", rule, verify),
-            Route("POST", "/restore_points/{id}/restore", rule, restore),
-            Route("DELETE", "/servers/{id}", rule, forgetServer),
+            Route(.get, "/restore_points", read, run: list),
+            Route(.get, "/restore_points/{id}", read, run: show),
+            Route(.post, "/restore_points", rule, 202, run: create),
+            Route(.post, "/restore_points/import", rule, run: ServerBackupImport(context: context).run),
+            Route(.delete, "/restore_points/{id}", rule, 202, run: delete),
+            Route(.post, "/restore_points/{id}/take", rule, .errors(507), run: take),
+            Route(.post, "/restore_points/{id}/complete", rule, 202, run: complete),
+            Route(.post, "/restore_points/{id}/abandon", rule, 202, run: abandon),
+            Route(.post, "/restore_points/{id}/verify", rule, 202, run: verify),
+            Route(.post, "/restore_points/{id}/restore", rule, 202, run: restore),
+            Route(.delete, "/servers/{id}", rule, run: forgetServer),
         ]
     }
 
-    private func create(_ call: Call) throws -> Reply {
-        let request: NewRestorePoint = try call.decode("restore_point")
+    private func list(_ call: Call, _ query: RestorePointQuery) throws -> Paged<RestorePointView> {
+        try context.page(call, query) { point, _ in RestorePointView(point) }
+    }
+
+    private func show(_ call: Call) throws -> RestorePointView {
+        try context.read { RestorePointView(try call.find(RestorePoint.self, in: $0)) }
+    }
+
+    private func create(_ call: Call, _ request: NewRestorePoint) throws -> RestorePointView {
         if let time = request.time {
             let volumes = try context.read { rows in
                 try request.disks.compactMap { try Volume.find($0.volumeID, in: rows) }
@@ -51,14 +52,14 @@ struct RestorePointHandlers: Sendable {
                 context: context, call: call, request: request, change: change
             )
             .prepare()
-            return (operation, Reply(202, ["restore_point": point.view]))
+            return (operation, RestorePointView(point))
         }
     }
 
     /// It is no operation, because the guest is paused meanwhile. Each call starts afresh: the guest has run since an
     /// interrupted one.
-    private func take(_ call: Call) throws -> Reply {
-        let lock = RestorePoint.lock(call["id"])
+    private func take(_ call: Call) throws -> NoContent {
+        let lock = RestorePoint.lock(try call.pathID())
         let parts = try context.write(expecting: [lock]) { change in
             var point = try call.find(RestorePoint.self, in: change)
             guard point.isPending else { throw Fault.conflict("The \(point.kind) has been deleted.") }
@@ -78,7 +79,7 @@ struct RestorePointHandlers: Sendable {
         }
         let failure = try context.write(expecting: [lock] + parts.map { Volume.lock($0.volumeID) }) {
             change -> Fault? in
-            guard var point = try RestorePoint.find(call["id"], in: change), point.isPending,
+            guard var point = try RestorePoint.find(call.pathID(), in: change), point.isPending,
                 point.parts.compactMap(\.snapshot) == snapshots
             else {
                 for snapshot in snapshots { try change.discard(snapshot, isSnapshot: true) }
@@ -99,7 +100,7 @@ struct RestorePointHandlers: Sendable {
         return .done
     }
 
-    private func complete(_ call: Call) throws -> Reply {
+    private func complete(_ call: Call) throws -> NoContent {
         try start(call) { point, header, change in
             guard point.isPending else { return nil }
             guard point.isTaken else { throw Fault.conflict("The server's disks were not taken at one instant.") }
@@ -113,7 +114,7 @@ struct RestorePointHandlers: Sendable {
         }
     }
 
-    private func verify(_ call: Call) throws -> Reply {
+    private func verify(_ call: Call) throws -> NoContent {
         try start(call) { point, header, _ in
             try point.require(.available, .damaged, to: "verify it")
             guard let archive = point.archive else { throw Fault.invalid("Only a backup can be verified.") }
@@ -122,9 +123,8 @@ struct RestorePointHandlers: Sendable {
         }
     }
 
-    private func restore(_ call: Call) throws -> Reply {
-        let request: DiskRestore = try call.decode("restore")
-        return try start(call) { point, header, change in
+    private func restore(_ call: Call, _ request: DiskRestore) throws -> NoContent {
+        try start(call) { point, header, change in
             guard point.restoreID != request.id else { return nil }
             try point.require(.available, to: "roll back")
             let targets = try request.disks.map { pair in
@@ -145,23 +145,22 @@ struct RestorePointHandlers: Sendable {
 
     // MARK: Deleting
 
-    private func delete(_ call: Call) throws -> Reply {
-        let isForced = try call.flag("force")
-        guard !isForced || call.isAdmin else { throw Fault.forbidden("backup:force_delete") }
-        return try start(call) { point, header, _ in try deletion(of: &point, header, isForced: isForced) }
+    private func delete(_ call: Call, _ query: ForceQuery) throws -> NoContent {
+        guard !query.force || call.isAdmin else { throw Fault.forbidden("backup:force_delete") }
+        return try start(call) { point, header, _ in try deletion(of: &point, header, isForced: query.force) }
     }
 
-    private func abandon(_ call: Call) throws -> Reply {
-        try start(call, ifExists: call["id"]) { point, header, _ in
+    private func abandon(_ call: Call) throws -> NoContent {
+        try start(call, ifExists: call.pathID()) { point, header, _ in
             try point.isPending || point.isTemporary ? deletion(of: &point, header) : nil
         }
     }
 
-    private func forgetServer(_ call: Call) throws -> Reply {
+    private func forgetServer(_ call: Call) throws -> NoContent {
         let (points, window) = try context.read { rows in
             (
                 try RestorePoint.all(where: "server_id = ?", [.text(call["id"])], in: rows),
-                try ServerWindow.find(call["id"], in: rows)
+                try ServerWindow.find(call.pathID(), in: rows)
             )
         }
         if let window { try context.write { try window.delete(in: $0.rows) } }
@@ -183,15 +182,15 @@ struct RestorePointHandlers: Sendable {
     }
 
     private func start(
-        _ call: Call, ifExists id: String? = nil,
+        _ call: Call, ifExists id: RestorePointID? = nil,
         _ prepare: (inout RestorePoint, OperationHeader, Change) throws -> (any VolumeOperation)?
-    ) throws -> Reply {
+    ) throws -> NoContent {
         try context.start { change in
-            if let id, try RestorePoint.find(id, in: change) == nil { return (nil, .accepted) }
+            if let id, try RestorePoint.find(id, in: change) == nil { return (nil, .done) }
             var point = try call.find(RestorePoint.self, id, in: change)
             let operation = try prepare(&point, OperationHeader(for: point, call, change), change)
             try change.save(point)
-            return (operation, .accepted)
+            return (operation, .done)
         }
     }
 }

@@ -6,33 +6,25 @@ import VolumeBackups
 
 /// Gives the caller's project the server backups at a target that this cloud does not know. No quota holds that up.
 struct ServerBackupImport: Sendable {
-    private struct Request: Decodable {
-        let target: String
-        /// The project that has made them, in the other cloud.
-        let sourceProjectID, marker: String?
-    }
-
     /// Records that one request reads.
     private static let pageSize = 100
 
     let context: Context
 
-    func run(_ call: Call) throws -> Reply {
-        let request: Request = try call.decode("import")
-        guard request.marker.map(UUIDText.isOne) ?? true else { throw Fault.invalid("The marker is not a UUID.") }
-        do { return Reply(200, ["import": try importPage(request, call).stored]) } catch let error as BackupError {
+    func run(_ call: Call, _ request: BackupImportRequest) throws -> BackupImport {
+        do { return try importPage(request, call) } catch let error as BackupError {
             throw DiskWork.fault(error)
         }
     }
 
-    private func importPage(_ request: Request, _ call: Call) throws -> BackupImport {
+    private func importPage(_ request: BackupImportRequest, _ call: Call) throws -> BackupImport {
         let folder = ServerBackupRecord.folder
         let repository = try context.archive(at: location(request, project: "")).repository
         let ids = try repository.list(prefix: folder, after: request.marker.map { folder + $0 } ?? "")
             .map { String($0.trimmingPrefix(folder)) }.filter(UUIDText.isOne).prefix(Self.pageSize)
         var result = BackupImport()
         result.marker = ids.last
-        for id in ids where try context.read({ try RestorePoint.find(id, in: $0) }) == nil {
+        for id in ids.map({ RestorePointID($0) }) where try context.read({ try RestorePoint.find(id, in: $0) }) == nil {
             do {
                 let record = try ServerBackupRecord.read(id, from: repository)
                 guard request.sourceProjectID ?? record.projectID == record.projectID else { continue }
@@ -43,7 +35,7 @@ struct ServerBackupImport: Sendable {
         return result
     }
 
-    private func location(_ request: Request, project: String) -> ArchiveLocation {
+    private func location(_ request: BackupImportRequest, project: String) -> ArchiveLocation {
         ArchiveLocation(target: request.target, policy: nil, project: project, isEncrypted: true)
     }
 
@@ -51,7 +43,7 @@ struct ServerBackupImport: Sendable {
         try context.write(expecting: [RestorePoint.lock(record.id)]) { change in
             guard try RestorePoint.find(record.id, in: change) == nil else { return }
             let point = RestorePoint(
-                id: record.id, projectID: try call.projectID, userID: call.userID, name: record.name ?? record.id,
+                id: record.id, projectID: try call.projectID, userID: call.userID, name: record.name ?? record.id.text,
                 description: record.description, kind: .backup, serverID: record.serverID,
                 serverName: record.serverName, server: record.server, parts: record.parts,
                 size: record.parts.map(\.size).reduce(0, +), archive: archive, status: .available, isTaken: true,

@@ -10,7 +10,10 @@ struct ServerBackupRecord: StoredValue {
     private static let currentVersion = 1
 
     let version: Int
-    let id, projectID, serverID, serverName: String
+    let id: RestorePointID
+    let projectID: String
+    let serverID: ServerID
+    let serverName: String
     let name, description: String?
     let createdAt: Int64
     let server: JSONValue
@@ -34,15 +37,16 @@ struct ServerBackupRecord: StoredValue {
         }
     }
 
-    static func read(_ id: String, from repository: any BackupRepository) throws -> ServerBackupRecord {
-        let damaged = BackupError.damaged("The record of backup \(id.prefix(100)) is missing or damaged.")
-        guard UUIDText.isOne(id), let bytes = try repository.get(folder + id), let json = try? JSONValue(parsing: bytes)
+    static func read(_ id: RestorePointID, from repository: any BackupRepository) throws -> ServerBackupRecord {
+        let damaged = BackupError.damaged("The record of backup \(id.text.prefix(100)) is missing or damaged.")
+        guard UUIDText.isOne(id.text), let bytes = try repository.get(folder + id.text),
+            let json = try? JSONValue(parsing: bytes)
         else { throw damaged }
         guard json["version"]?.integer == currentVersion else {
             throw BackupError.damaged("Backup \(id) was made by a later version of Ringfort.")
         }
         guard let record = try? ValueDecoder.decode(Self.self, from: json, named: "record", source: .lenientRequest),
-            record.id == id, record.parts.allSatisfy({ (1...Validation.maxVolumeSize).contains($0.size) })
+            record.id == id, record.parts.allSatisfy({ (1...VolumeLimits.maxSize).contains($0.size) })
         else { throw damaged }
         return record
     }

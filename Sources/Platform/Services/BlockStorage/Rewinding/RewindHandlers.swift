@@ -11,38 +11,33 @@ struct RewindHandlers: Sendable {
 
     var routes: [Route] {
         [
-            Route("GET", "/volumes/{id}/os-rewind-window", .reader("volume:get")) { call in
-                try show(context.read { [try call.find(Volume.self, in: $0)] })
-            },
-            Route("POST", "/volumes/{id}/os-rewind", .member("volume:create"), rewind),
+            Route(.get, "/volumes/{id}/os-rewind-window", .reader("volume:get"), run: volumeWindow),
+            Route(.post, "/volumes/{id}/os-rewind", .member("volume:create"), 202, run: rewind),
         ]
     }
 
     var serverRoutes: [Route] {
         let rule = Rule.member("volume:rewind_window").throughService
         return [
-            Route("GET", "/servers/{id}/rewind_window", rule) { call in
-                try show(context.read { try Volume.all(ofServer: call["id"], in: $0) })
-            },
-            Route("PUT", "/servers/{id}/rewind_window", rule, setWindow),
+            Route(.get, "/servers/{id}/rewind_window", rule, run: serverWindow),
+            Route(.put, "/servers/{id}/rewind_window", rule, run: setWindow),
         ]
     }
 
-    private func show(_ volumes: [Volume]) throws -> Reply {
-        Reply(200, ["rewind_window": try rewinding.window(of: volumes).stored])
+    private func volumeWindow(_ call: Call) throws -> RewindWindow {
+        try rewinding.window(of: context.read { [try call.find(Volume.self, in: $0)] })
     }
 
-    private func setWindow(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let seconds: Int }
-        let seconds = try call.decode("rewind_window", as: Request.self).seconds
-        guard seconds == 0 || RewindHistory.windows.contains(seconds) else {
-            throw Fault.invalid("A rewind window is from 60 seconds to 30 days, or 0 for none.")
-        }
-        try context.write(expecting: [Lock.server(call["id"])]) { change in
+    private func serverWindow(_ call: Call) throws -> RewindWindow {
+        try rewinding.window(of: context.read { try Volume.all(ofServer: call.pathID(), in: $0) })
+    }
+
+    private func setWindow(_ call: Call, _ request: RewindWindowRequest) throws -> NoContent {
+        try context.write(expecting: [Lock.server(call.pathID())]) { change in
             let window = ServerWindow(
-                id: call["id"], projectID: try call.projectID, seconds: seconds, createdAt: change.now)
+                id: try call.pathID(), projectID: try call.projectID, seconds: request.seconds, createdAt: change.now)
             try window.delete(in: change.rows)
-            guard seconds > 0 else { return }
+            guard window.seconds > 0 else { return }
             for volume in try Volume.all(ofServer: window.id, in: change.rows)
             where volume.disk?.backend.driver == .file {
                 throw Fault.conflict("Volume \(volume.id) uses the file driver, which keeps no history.")
@@ -54,24 +49,18 @@ struct RewindHandlers: Sendable {
         return .done
     }
 
-    private func rewind(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let time: String
-            let name, description: String?
-        }
-        let request: Request = try call.decode("rewind")
+    private func rewind(_ call: Call, _ request: RewindVolumeRequest) throws -> VolumeView {
         let time = try Moment.instant(request.time)
         try rewinding.requireInWindow(time, of: context.read { [try call.find(Volume.self, in: $0)] })
-        var creation = CreateVolumeRequest()
-        creation.sourceVolid = call["id"]
+        var creation = NewVolume()
+        creation.sourceVolumeID = try call.pathID()
         creation.name = request.name
         creation.description = request.description
         return try context.start { change in
             var (volume, operation) = try VolumeCreation(context: context, call: call, change: change).prepare(
                 creation, image: nil)
             operation?.time = time
-            let view = try VolumeViews(call: call, backends: context.backends, rows: change.rows).basic(volume)
-            return (operation, Reply(202, ["volume": view]))
+            return (operation, try VolumeView(volume, call, in: change.rows))
         }
     }
 }

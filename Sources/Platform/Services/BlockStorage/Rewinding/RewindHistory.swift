@@ -8,7 +8,7 @@ struct ServerWindow: Record {
     static let table = "server_window"
 
     /// That of the server.
-    let id: String
+    let id: ServerID
     let projectID: String
     let seconds: Int
     let createdAt: Int64
@@ -17,13 +17,12 @@ struct ServerWindow: Record {
 /// A disk that may have a history. The row is there before the history, and until it is gone.
 struct RewindHistory: Record, Equatable {
     static let table = "rewind_history"
-    static let windows = 60...(30 * 86_400)
 
     /// That of the disk.
     let id: String
     /// Who pays for it.
     var projectID: String
-    let volumeID: String
+    let volumeID: VolumeID
     let disk: Disk
     /// The window that the disk has; 0 while that is being changed.
     var seconds: Int
@@ -47,30 +46,21 @@ struct RewindHistory: Record, Equatable {
                     seconds: max(seconds, wanted[disk.id]?.seconds ?? 0))
             }
         }
-        for type in try VolumeType.all(where: "specs LIKE ?", [.text("%\(VolumeType.rewindSpec)%")], in: rows) {
+        for type in try VolumeType.all(where: "json_has(specs, ?)", [.text(VolumeType.rewindSpec)], in: rows) {
             guard let seconds = try type.specs[VolumeType.rewindSpec].map(VolumeType.rewindSeconds) else { continue }
-            add(try Volume.all(where: "type_id = ?", [.text(type.id)], in: rows), seconds: seconds)
+            add(try Volume.all(where: "type_id = ?", [type.id.sql], in: rows), seconds: seconds)
         }
         for window in try ServerWindow.all(in: rows) {
             add(try Volume.all(ofServer: window.id, in: rows), seconds: window.seconds, project: window.projectID)
         }
         return wanted
     }
-
-    /// For metering.
-    func notify(_ event: String, _ change: Change) throws {
-        let payload: JSONValue = [
-            "rewind_history_id": id.stored, "tenant_id": projectID.stored, "volume_id": volumeID.stored,
-            "size": gibibytes.stored,
-        ]
-        try change.notify(Event("\(Self.table).\(event)", payload))
-    }
 }
 
 extension Volume {
-    static func all(ofServer id: String, in rows: SQLConnection) throws -> [Volume] {
+    static func all(ofServer id: ServerID, in rows: SQLConnection) throws -> [Volume] {
         try all(
-            where: "id IN (SELECT volume_id FROM attachment WHERE instance_id = ? AND is_managed = 1)", [.text(id)],
+            where: "id IN (SELECT volume_id FROM attachment WHERE instance_id = ? AND is_managed = 1)", [id.sql],
             in: rows)
     }
 }

@@ -7,7 +7,6 @@ import VirtualDisk
 struct Rewinding: Sendable {
     let context: Context
 
-    private static let second: Int64 = 1_000_000
     /// With less than this share of a device free, the largest history is shortened. `doctor` warns at half of it.
     private static let minFreeShare = 0.1
     /// A project whose histories take less keeps them, since dropping them would free nothing.
@@ -17,10 +16,11 @@ struct Rewinding: Sendable {
         let histories = try context.read { rows in
             try volumes.map { volume in try volume.disk.flatMap { try RewindHistory.find($0.id, in: rows) } }
         }
-        return RewindWindow(
-            seconds: histories.map { $0?.seconds ?? 0 }.min() ?? 0,
-            earliest: try earliestTime(of: volumes).map(Self.text),
-            bytes: histories.reduce(0) { $0 + ($1?.bytes ?? 0) })
+        var window = RewindWindow()
+        window.seconds = histories.map { $0?.seconds ?? 0 }.min() ?? 0
+        window.earliest = try earliestTime(of: volumes).map(Self.shown)
+        window.bytes = histories.reduce(0) { $0 + ($1?.bytes ?? 0) }
+        return window
     }
 
     func requireInWindow(_ time: Int64, of volumes: [Volume]) throws {
@@ -35,7 +35,8 @@ struct Rewinding: Sendable {
                 "The history of volume \(other.id) begins after that time. Name the other disks to rewind them.")
         }
         throw Fault.invalid(
-            "That time is outside the rewind window, which goes from \(Self.text(earliest)) to \(Moment.text(now / Self.second))."
+            "That time is outside the rewind window, which goes from \(Self.shown(earliest).text(.secondsWithZone)) "
+                + "to \(Moment(now).text(.secondsWithZone))."
         )
     }
 
@@ -53,7 +54,7 @@ struct Rewinding: Sendable {
     }
 
     /// Rounded up, so that the time shown is inside the window.
-    private static func text(_ time: Int64) -> String { Moment.text((time + second - 1) / second) }
+    private static func shown(_ time: Int64) -> Moment { Moment(seconds: (time + Moment.second - 1) / Moment.second) }
 
     /// `nil` for a disk that has been deleted.
     @discardableResult
@@ -92,7 +93,7 @@ struct Rewinding: Sendable {
             }
         }
         if history.isForeign(to: new.projectID) { try using(new.disk) { try $0.dropHistory(of: new.id) } }
-        try using(new.disk) { try $0.keepHistory(of: new.id, for: Int64(new.seconds) * Self.second) }
+        try using(new.disk) { try $0.keepHistory(of: new.id, for: Int64(new.seconds) * Moment.second) }
         history.seconds = new.seconds
         history.projectID = new.projectID
         try write(under: lease) { change in

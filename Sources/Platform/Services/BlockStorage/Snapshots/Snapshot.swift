@@ -3,19 +3,21 @@ import PlatformKit
 import SQL
 import ServiceAPI
 
+/// The contents of a volume at one instant.
 struct Snapshot: Resource {
     typealias Status = SnapshotStatus
 
-    static let (table, kind) = ("snapshot", "Snapshot")
+    static let table = "snapshot"
+    static let kind = "Snapshot"
 
-    let id: String
+    let id: SnapshotID
     var projectID: String
     var userID: String
     var name: String?
     var description: String?
-    let volumeID: String
+    let volumeID: VolumeID
     /// That of its volume.
-    var typeID: String
+    var typeID: VolumeTypeID
     /// In GiB.
     let size: Int
     var status = Status.creating
@@ -28,8 +30,6 @@ struct Snapshot: Resource {
     let createdAt: Int64
     var updatedAt: Int64?
 
-    var usage: JSONValue { ["volume_id": .string(volumeID), "volume_size": .integer(size), "status": status.stored] }
-
     /// Throws unless the snapshot has one of these states. `action` completes "Cannot ...".
     func require(_ allowed: Status..., to action: String) throws {
         guard !allowed.contains(status) else { return }
@@ -41,7 +41,7 @@ struct Snapshot: Resource {
     func requireDeletable(in rows: SQLConnection) throws {
         try require(.available, .error, .errorDeleting, to: "delete it")
         let condition = "snapshot_id = ? AND status = 'creating' AND job_id IS NOT NULL"
-        guard try Volume.count(where: condition, [.text(id)], in: rows) == 0 else {
+        guard try Volume.count(where: condition, [id.sql], in: rows) == 0 else {
             throw Fault.invalid("Invalid snapshot: A volume is being created from snapshot \(id).")
         }
     }
@@ -53,21 +53,27 @@ struct Snapshot: Resource {
     }
 
     /// Ends or supersedes the running operation.
-    mutating func settle(as status: Status) { (jobID, self.status) = (nil, status) }
+    mutating func settle(as status: Status) {
+        jobID = nil
+        self.status = status
+    }
+}
 
-    func view(inDetail: Bool) -> JSONValue {
-        let view: JSONValue = [
-            "id": .string(id), "name": JSONValue(name), "description": JSONValue(description),
-            "volume_id": .string(volumeID), "status": status.stored, "size": .integer(size),
-            "metadata": metadata.stored,
-            "created_at": Timestamp.view(createdAt), "updated_at": Timestamp.view(updatedAt),
-            "user_id": .string(userID),
-            "group_snapshot_id": .null, "consumes_quota": true,
-        ]
-        guard inDetail else { return view }
-        return view.with([
-            JSONMember("os-extended-snapshot-attributes:project_id", .string(projectID)),
-            JSONMember("os-extended-snapshot-attributes:progress", .string(progress)),
-        ])
+extension SnapshotView {
+    init(_ snapshot: Snapshot, inDetail: Bool = false) {
+        self.init()
+        id = snapshot.id
+        name = snapshot.name
+        description = snapshot.description
+        volumeID = snapshot.volumeID
+        status = snapshot.status
+        size = snapshot.size
+        metadata = snapshot.metadata
+        userID = snapshot.userID
+        createdAt = Moment(snapshot.createdAt)
+        updatedAt = snapshot.updatedAt.map { Moment($0) }
+        guard inDetail else { return }
+        projectID = snapshot.projectID
+        progress = snapshot.progress
     }
 }

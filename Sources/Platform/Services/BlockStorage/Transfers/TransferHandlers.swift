@@ -5,100 +5,65 @@ import PlatformKit
 import SQL
 import ServiceAPI
 
-/// An offer to hand a volume to another project. Only a hash of its key is stored.
-struct VolumeTransfer: Owned {
-    static let (table, kind) = ("transfer", "Transfer")
-
-    let id: String
-    let projectID: String
-    let name: String?
-    let volumeID: String
-    let keyHash: String
-    let noSnapshots: Bool
-    let createdAt: Int64
-
-    static func hash(_ key: String, of id: String) -> String {
-        String(decoding: ByteText.hex(KeyedDigest.sha256.code(of: Array(key.utf8), key: Array(id.utf8))), as: UTF8.self)
-    }
-
-    func view(_ call: Call, inDetail: Bool) -> JSONValue {
-        let summary: JSONValue = [
-            "id": .string(id), "name": JSONValue(name), "volume_id": .string(volumeID),
-            "links": call.links(call.speaks(55) ? "volume-transfers" : "os-volume-transfer", id),
-        ]
-        let detail: JSONValue = [
-            "created_at": Timestamp.view(createdAt), "no_snapshots": .bool(noSnapshots),
-            "source_project_id": .string(projectID), "destination_project_id": .null, "accepted": false,
-        ]
-        return inDetail ? summary.with(detail.members ?? []) : summary
-    }
-}
-
+/// Offers volumes to other projects, and accepts them.
 struct TransferHandlers: Sendable {
     let context: Context
 
-    func routes(_ path: String, since version: Microversion?) -> [Route] {
+    func routes(_ path: String, since minor: Int) -> [Route] {
         let read = Rule.reader("volume:get_all_transfers")
         return [
-            Route("GET", path, read, since: version) { try list($0, inDetail: false) },
-            Route("GET", "\(path)/detail", read, since: version) { try list($0, inDetail: true) },
-            Route("POST", path, .member("volume:create_transfer"), since: version, create),
-            Route("GET", "\(path)/{id}", .reader("volume:get_transfer"), since: version, show),
-            Route("DELETE", "\(path)/{id}", .member("volume:delete_transfer"), since: version, delete),
-            Route("POST", "\(path)/{id}/accept", .member("volume:accept_transfer"), since: version, accept),
+            Route(.get, path, read, .since(minor), run: list),
+            Route(.get, "\(path)/detail", read, .since(minor), run: listInDetail),
+            Route(.post, path, .member("volume:create_transfer"), [202, .since(minor)], run: create),
+            Route(.get, "\(path)/{id}", .reader("volume:get_transfer"), .since(minor), run: show),
+            Route(.delete, "\(path)/{id}", .member("volume:delete_transfer"), [202, .since(minor)], run: delete),
+            Route(.post, "\(path)/{id}/accept", .member("volume:accept_transfer"), [202, .since(minor)], run: accept),
         ]
     }
 
-    private func list(_ call: Call, inDetail: Bool) throws -> Reply {
-        let listing = Listing<VolumeTransfer>(
-            "transfers", sortKeys: ["volume_id"], optionalSortKeys: ["name"],
-            filters: ["name": .text(column: "name"), "volume_id": .text(column: "volume_id")])
-        return try context.read { rows in
-            try listing.reply(call, among: call.visibleProjects, in: rows) { $0.view(call, inDetail: inDetail) }
-        }
+    private func list(_ call: Call, _ query: TransferQuery) throws -> Paged<TransferSummary> {
+        try context.page(call, query) { transfer, _ in transfer.summary(call) }
     }
 
-    private func show(_ call: Call) throws -> Reply {
-        try context.read {
-            Reply(200, ["transfer": try call.find(VolumeTransfer.self, in: $0).view(call, inDetail: true)])
-        }
+    private func listInDetail(_ call: Call, _ query: TransferQuery) throws -> Paged<TransferView> {
+        try context.page(call, query) { transfer, _ in transfer.detail(call) }
     }
 
-    private func create(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let volumeID: String
-            let name: String?
-            let noSnapshots: Bool?
-        }
-        let request: Request = try call.decode("transfer")
-        let (id, key) = (context.world.newID(), String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self))
+    private func show(_ call: Call) throws -> TransferView {
+        try context.read { try call.find(VolumeTransfer.self, in: $0).detail(call) }
+    }
+
+    private func create(_ call: Call, _ request: CreateTransferRequest) throws -> TransferView {
+        let id = VolumeTransfer.ID(context.world.newID())
+        let key = String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self)
         return try context.write { change in
             var volume = try call.find(Volume.self, request.volumeID, in: change)
             try volume.require(.available, to: "transfer it")
             try volume.requireDetached(to: "transfer it", in: change.rows)
             try volume.requireNoPendingCopy(to: "transfer it", in: change.rows)
             for snapshot in try volume.snapshots(in: change.rows) {
-                guard request.noSnapshots != true else {
+                guard !request.noSnapshots else {
                     throw Fault.invalid("Invalid volume: Delete the volume's snapshots to transfer it without them.")
                 }
                 try snapshot.require(.available, to: "transfer its volume")
             }
             let transfer = VolumeTransfer(
-                id: id, projectID: volume.projectID, name: try Validation.text(request.name, "name"),
+                id: id, projectID: volume.projectID, name: request.name,
                 volumeID: volume.id,
-                keyHash: VolumeTransfer.hash(key, of: id), noSnapshots: request.noSnapshots ?? false,
+                keyHash: VolumeTransfer.hash(key, of: id), noSnapshots: request.noSnapshots,
                 createdAt: change.now)
             // An administrator may have reset the status of a volume that was on offer.
-            try change.rows.run("DELETE FROM transfer WHERE volume_id = ?", [.text(volume.id)])
+            try change.rows.run("DELETE FROM transfer WHERE volume_id = ?", [volume.id.sql])
             try transfer.insert(in: change.rows)
             volume.status = .awaitingTransfer
             try change.save(volume, event: "transfer.create.end")
-            return Reply(
-                202, ["transfer": transfer.view(call, inDetail: true).with([JSONMember("auth_key", .string(key))])])
+            var view = transfer.detail(call)
+            view.authKey = key
+            return view
         }
     }
 
-    private func delete(_ call: Call) throws -> Reply {
+    private func delete(_ call: Call) throws -> NoContent {
         try context.write { change in
             let transfer = try call.find(VolumeTransfer.self, in: change)
             var volume = try call.find(Volume.self, transfer.volumeID, in: change)
@@ -106,14 +71,13 @@ struct TransferHandlers: Sendable {
             if volume.status == .awaitingTransfer { volume.status = .available }
             try change.save(volume, event: "transfer.delete.end")
         }
-        return .accepted
+        return .done
     }
 
-    private func accept(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let authKey: String }
-        let (request, project) = (try call.decode("accept", as: Request.self), try call.projectID)
+    private func accept(_ call: Call, _ request: AcceptTransferRequest) throws -> TransferSummary {
+        let project = try call.projectID
         return try context.write { change in
-            guard let transfer = try VolumeTransfer.find(call["id"], in: change),
+            guard let transfer = try VolumeTransfer.find(call.pathID(), in: change),
                 var volume = try Volume.find(transfer.volumeID, in: change)
             else { throw Fault.notFound(VolumeTransfer.kind, call["id"]) }
             guard VolumeTransfer.hash(request.authKey, of: transfer.id) == transfer.keyHash else {
@@ -127,13 +91,42 @@ struct TransferHandlers: Sendable {
                     volumeSize: volume.size, of: VolumeType.of(volume, in: change.rows), in: project, change)
             }
             for var snapshot in snapshots {
-                (snapshot.projectID, snapshot.userID) = (project, call.userID)
+                snapshot.projectID = project
+                snapshot.userID = call.userID
                 try change.save(snapshot, event: "update.end")
             }
-            (volume.projectID, volume.userID, volume.status) = (project, call.userID, .available)
+            volume.projectID = project
+            volume.userID = call.userID
+            volume.status = .available
             try transfer.delete(in: change.rows)
             try change.save(volume, event: "transfer.accept.end")
-            return Reply(202, ["transfer": transfer.view(call, inDetail: false)])
+            return transfer.summary(call)
         }
     }
+}
+
+/// Selects transfers.
+private struct TransferQuery: RecordQuery {
+    typealias Item = VolumeTransfer
+    static let listing = sorted(by: ["volume_id"], texts: ["name"])
+
+    @Field(.inline) var list: VolumeListOptions
+    @Field(.column("name")) var name: [String] = []
+    @Field(.column("volume_id")) var volumeID: [VolumeID] = []
+}
+
+/// Offers a volume.
+private struct CreateTransferRequest: Document {
+    static let envelope: Envelope = "transfer"
+
+    @Field var volumeID: VolumeID
+    @Field(.volumeText) var name: String?
+    @Field(.ignoresNull) var noSnapshots = false
+}
+
+/// Takes an offered volume.
+private struct AcceptTransferRequest: Document {
+    static let envelope: Envelope = "accept"
+
+    @Field var authKey: String
 }

@@ -1,99 +1,69 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 import SQL
 
-/// Limits for the volumes of some types. Those for the front end are handed to whoever attaches a volume.
-struct QosSpec: Record {
-    enum Consumer: String, StoredValue {
-        case both
-        case frontEnd = "front-end"
-        case backEnd = "back-end"
-    }
-
-    static let table = "qos_spec"
-
-    let id: String
-    let name: String
-    var consumer = Consumer.backEnd
-    var specs: [String: String] = [:]
-    let createdAt: Int64
-
-    var view: JSONValue {
-        ["id": .string(id), "name": .string(name), "consumer": consumer.stored, "specs": specs.stored]
-    }
-
-    /// Takes `consumer` out of the keys, and adds the others.
-    mutating func set(_ keys: [String: String]) throws {
-        specs.merge(keys) { $1 }
-        if let text = specs.removeValue(forKey: "consumer") {
-            consumer = try ValueDecoder.decode(Consumer.self, from: .string(text), named: "consumer")
-        }
-        try Validation.metadata(specs)
-    }
-}
-
+/// QoS specs, and which volume types have them.
 struct QosHandlers: Sendable {
     let context: Context
 
     var routes: [Route] {
         let rule = Rule.admin("volume_extension:qos_specs_manage")
         return [
-            Route("GET", "/qos-specs", rule, list),
-            Route("POST", "/qos-specs", rule, create),
-            Route("GET", "/qos-specs/{id}", rule) { call in try context.read { reply(try find(call, $0), call) } },
-            Route("PUT", "/qos-specs/{id}", rule, update),
-            Route("DELETE", "/qos-specs/{id}", rule, delete),
-            Route("PUT", "/qos-specs/{id}/delete_keys", rule, deleteKeys),
-            Route("GET", "/qos-specs/{id}/associations", rule, associations),
-            Route("GET", "/qos-specs/{id}/associate", rule) { try associate($0, isWanted: true) },
-            Route("GET", "/qos-specs/{id}/disassociate", rule) { try associate($0, isWanted: false) },
-            Route("GET", "/qos-specs/{id}/disassociate_all", rule) { call in
+            Route(.get, "/qos-specs", rule, run: list),
+            Route(.post, "/qos-specs", rule, run: create),
+            Route(.get, "/qos-specs/{id}", rule, run: show),
+            Route(.put, "/qos-specs/{id}", rule, run: update),
+            Route(.delete, "/qos-specs/{id}", rule, 202, run: delete),
+            Route(.put, "/qos-specs/{id}/delete_keys", rule, [202, .takes("keys")], run: deleteKeys),
+            Route(.get, "/qos-specs/{id}/associations", rule, run: associations),
+            Route(.get, "/qos-specs/{id}/associate", rule, 202) { try associate($0, $1, isWanted: true) },
+            Route(.get, "/qos-specs/{id}/disassociate", rule, 202) { try associate($0, $1, isWanted: false) },
+            Route(.get, "/qos-specs/{id}/disassociate_all", rule, 202) { call -> NoContent in
                 try context.writeExclusively { try disassociateAll(find(call, $0.rows), $0.rows) }
-                return .accepted
+                return .done
             },
         ]
     }
 
     private func find(_ call: Call, _ rows: SQLConnection) throws -> QosSpec {
-        guard let spec = try QosSpec.find(call["id"], in: rows) else { throw Fault.notFound("QoS spec", call["id"]) }
+        guard let spec = try QosSpec.find(call.pathID(), in: rows) else { throw Fault.notFound("QoS spec", call["id"]) }
         return spec
     }
 
-    private func reply(_ spec: QosSpec, _ call: Call) -> Reply {
-        Reply(200, ["qos_specs": spec.view, "links": call.links("qos-specs", spec.id)])
+    private func linked(_ spec: QosSpec, _ call: Call) -> LinkedQosSpec {
+        LinkedQosSpec(qosSpecs: spec.view, links: call.links("qos-specs", spec.id))
     }
 
-    private func list(_ call: Call) throws -> Reply {
-        let listing = Listing<QosSpec>("qos_specs", sortKeys: ["name"], filters: ["name": .text(column: "name")])
-        return try context.read { try listing.reply(call, among: Page.Filter(), in: $0, view: \.view) }
+    private func show(_ call: Call) throws -> LinkedQosSpec { try context.read { linked(try find(call, $0), call) } }
+
+    private func list(_ call: Call, _ query: QosQuery) throws -> Paged<QosSpecView> {
+        try context.page(call, query, among: Page.Filter()) { spec, _ in spec.view }
     }
 
-    private func create(_ call: Call) throws -> Reply {
-        var keys: [String: String] = try call.decode("qos_specs")
-        let name = try Validation.requiredText(keys.removeValue(forKey: "name"), "name")
+    private func create(_ call: Call, _ request: CreateQosRequest) throws -> LinkedQosSpec {
+        let name = request.name
         return try context.writeExclusively { change in
             guard try QosSpec.count(where: "name = ?", [.text(name)], in: change.rows) == 0 else {
                 throw Fault.conflict("QoS Specs \(name) already exists.")
             }
             var spec = QosSpec(id: change.newID(), name: name, createdAt: change.now)
-            try spec.set(keys)
+            try spec.set(request.keys)
             try spec.insert(in: change.rows)
-            return reply(spec, call)
+            return linked(spec, call)
         }
     }
 
-    private func update(_ call: Call) throws -> Reply {
-        let keys: [String: String] = try call.decode("qos_specs")
+    private func update(_ call: Call, _ keys: QosKeys) throws -> QosKeys {
         try context.writeExclusively { change in
             var spec = try find(call, change.rows)
             try spec.set(keys)
             try spec.update(in: change.rows)
         }
-        return Reply(200, ["qos_specs": keys.stored])
+        return keys
     }
 
-    private func deleteKeys(_ call: Call) throws -> Reply {
-        let keys: [String] = try call.decode("keys")
+    private func deleteKeys(_ call: Call, _ keys: [String]) throws -> NoContent {
         try context.writeExclusively { change in
             var spec = try find(call, change.rows)
             for key in keys where spec.specs.removeValue(forKey: key) == nil {
@@ -101,43 +71,76 @@ struct QosHandlers: Sendable {
             }
             try spec.update(in: change.rows)
         }
-        return .accepted
+        return .done
     }
 
-    private func delete(_ call: Call) throws -> Reply {
+    private func delete(_ call: Call, _ query: ForceQuery) throws -> NoContent {
         try context.writeExclusively { change in
             let spec = try find(call, change.rows)
-            guard try disassociateAll(spec, change.rows) == 0 || call.flag("force") else {
+            guard try disassociateAll(spec, change.rows) == 0 || query.force else {
                 throw Fault.invalid("Qos specs still in use.")
             }
             try spec.delete(in: change.rows)
         }
-        return .accepted
+        return .done
     }
 
-    private func associations(_ call: Call) throws -> Reply {
-        let types = try context.read { try VolumeType.all(where: "qos_id = ?", [.text(find(call, $0).id)], in: $0) }
-        let views = types.map { type -> JSONValue in
-            ["association_type": "volume_type", "id": .string(type.id), "name": .string(type.name)]
-        }
-        return Reply(200, ["qos_associations": .array(views)])
+    private func associations(_ call: Call) throws -> [QosAssociationView] {
+        let types = try context.read { try VolumeType.all(where: "qos_id = ?", [find(call, $0).id.sql], in: $0) }
+        return types.map { QosAssociationView(id: $0.id, name: $0.name) }
     }
 
-    private func associate(_ call: Call, isWanted: Bool) throws -> Reply {
-        guard let typeID = call.query("vol_type_id") else { throw Fault.invalid("Volume Type id must not be None.") }
+    private func associate(_ call: Call, _ query: AssociationQuery, isWanted: Bool) throws -> NoContent {
         try context.writeExclusively { change in
             let spec = try find(call, change.rows)
-            var type = try VolumeType.find(typeID, for: call, in: change.rows)
+            var type = try VolumeType.find(query.volTypeID, for: call, in: change.rows)
             guard type.qosID == nil || type.qosID == spec.id else {
                 throw Fault.invalid("Type \(type.id) is associated with another QoS spec.")
             }
             type.qosID = isWanted ? spec.id : nil
             try type.update(in: change.rows)
         }
-        return .accepted
+        return .done
     }
 
     private func disassociateAll(_ spec: QosSpec, _ rows: SQLConnection) throws -> Int {
-        try rows.run("UPDATE volume_type SET qos_id = NULL WHERE qos_id = ?", [.text(spec.id)])
+        try rows.run("UPDATE volume_type SET qos_id = NULL WHERE qos_id = ?", [spec.id.sql])
     }
+}
+
+/// Selects QoS specs.
+private struct QosQuery: RecordQuery {
+    typealias Item = QosSpec
+    static let listing = sorted(by: ["name"])
+
+    @Field(.inline) var list: VolumeListOptions
+    @Field(.column("name")) var name: [String] = []
+}
+
+/// A new QoS spec.
+private struct CreateQosRequest: Document {
+    static let envelope: Envelope = "qos_specs"
+
+    @Field(.volumeName) var name: String
+    @Field(.inline) var keys: QosKeys
+}
+
+/// One QoS spec as a whole body.
+private struct LinkedQosSpec: Document {
+    var qosSpecs = QosSpecView()
+    var links: [LinkView] = []
+}
+
+/// Chooses a volume type by its name or id.
+private struct AssociationQuery: Query {
+    @Field var volTypeID: String
+}
+
+/// A volume type that has a QoS spec.
+private struct QosAssociationView: Document {
+    static let envelope: Envelope = "qos_association"
+
+    var associationType = "volume_type"
+    var id = VolumeTypeID.blank
+    var name = ""
 }

@@ -1,23 +1,24 @@
 import Daemon
 import JSON
 import PlatformKit
+import ServiceAPI
 import SQL
 
 /// A kind of volume. Its extra specs name a driver and a storage policy.
 struct VolumeType: Record {
     static let table = "volume_type"
-    static let defaultID = "5d1f0c3e-7a42-4b6e-9c58-0e2a6f4d8b17"
+    static let defaultID = VolumeTypeID("5d1f0c3e-7a42-4b6e-9c58-0e2a6f4d8b17")
     static let minSizeSpec = "provisioning:min_vol_size"
     static let maxSizeSpec = "provisioning:max_vol_size"
     static let rewindSpec = "ringfort:rewind_window"
     static let zonesSpec = "RESKEY:availability_zones"
 
-    let id: String
+    let id: VolumeTypeID
     var name: String
     var description: String?
     var isPublic: Bool
     var specs: [String: String]
-    var qosID: String?
+    var qosID: QosSpecID?
     let createdAt: Int64
 
     /// The types that a caller may see and use.
@@ -48,23 +49,23 @@ struct VolumeType: Record {
     /// The type of a project's volumes that name none.
     static func `default`(of project: String, in rows: SQLConnection) throws -> VolumeType {
         let own = try rows.row("SELECT type_id FROM default_type WHERE project_id = ?", [.text(project)])
-        return try existing(own?.text("type_id") ?? defaultID, in: rows)
+        return try existing(own?.value("type_id", as: VolumeTypeID.self) ?? defaultID, in: rows)
     }
 
-    private static func existing(_ id: String, in rows: SQLConnection) throws -> VolumeType {
+    private static func existing(_ id: VolumeTypeID, in rows: SQLConnection) throws -> VolumeType {
         guard let type = try find(id, in: rows) else { throw Fault.notFound("Volume type", id) }
         return type
     }
 
     /// Whether a volume or a snapshot has this type, or is getting it.
     func isInUse(in rows: SQLConnection) throws -> Bool {
-        try Volume.count(where: "type_id = ?1 OR reserved_type_id = ?1", [.text(id)], in: rows) > 0
-            || Snapshot.count(where: "type_id = ?", [.text(id)], in: rows) > 0
+        try Volume.count(where: "type_id = ?1 OR reserved_type_id = ?1", [id.sql], in: rows) > 0
+            || Snapshot.count(where: "type_id = ?", [id.sql], in: rows) > 0
     }
 
     static func rewindSeconds(_ spec: String) throws -> Int {
         guard let seconds = Int(spec) ?? Quantities.wholeSeconds(spec).map({ Int($0) }),
-            RewindHistory.windows.contains(seconds)
+            RewindWindow.lengths.contains(seconds)
         else { throw Fault.invalid("The extra spec \(rewindSpec) must be a duration from 1m to 30d, such as 24h.") }
         return seconds
     }
@@ -84,12 +85,15 @@ struct VolumeType: Record {
         let forUsers = [Self.zonesSpec, Self.rewindSpec, "multiattach", "replication_enabled"]
         return specs.filter { call.isAdmin || forUsers.contains($0.key) }
     }
+}
 
-    func view(for call: Call) -> JSONValue {
-        [
-            "id": .string(id), "name": .string(name), "description": JSONValue(description),
-            "is_public": .bool(isPublic),
-            "extra_specs": visibleSpecs(for: call).stored,
-        ]
+extension VolumeTypeView {
+    init(_ type: VolumeType, _ call: Call) {
+        self.init()
+        id = type.id
+        name = type.name
+        description = type.description
+        isPublic = type.isPublic
+        extraSpecs = type.visibleSpecs(for: call)
     }
 }

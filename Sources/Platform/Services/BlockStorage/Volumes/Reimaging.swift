@@ -10,19 +10,17 @@ struct Reimaging: Sendable {
     /// Marks a spare volume that holds the former contents of another.
     private static let exchangedKey = "exchanged_with"
 
-    var actions: [Action] { [Action("os-reimage", .member("volume:reimage"), since: 68, reimage)] }
-
-    var serverRoutes: [Route] {
-        [Route("PUT", "/volumes/{id}/exchange", Rule.member("volume:exchange").throughService, exchange)]
+    var actions: [RouteAction] {
+        [RouteAction("os-reimage", .member("volume:reimage"), [202, .since(68)], run: reimage)]
     }
 
-    private func reimage(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let imageID: String
-            let reimageReserved: Bool?
-        }
-        let request: Request = try call.decode("os-reimage")
-        guard UUIDText.isOne(request.imageID), let image = try context.images(for: call).find(request.imageID) else {
+    var serverRoutes: [Route] {
+        [Route(.put, "/volumes/{id}/exchange", Rule.member("volume:exchange").throughService, run: exchange)]
+    }
+
+    private func reimage(_ call: Call, _ request: ReimageRequest) throws -> NoContent {
+        guard UUIDText.isOne(request.imageID.text), let image = try context.images(for: call).find(request.imageID)
+        else {
             throw Fault.invalid("Invalid image identifier or unable to access requested image.")
         }
         guard !image.isEmpty || image.bootSnapshotID != nil else {
@@ -51,13 +49,12 @@ struct Reimaging: Sendable {
                 wasInError: volume.status == .error)
             volume.begin(operation.header, as: .downloading)
             try change.save(volume, event: "reimage.start")
-            return (operation, .accepted)
+            return (operation, .done)
         }
     }
 
     /// Swaps the disks of a stopped server's root volume and a spare one, or swaps them back. Safe to repeat.
-    private func exchange(_ call: Call) throws -> Reply {
-        let request: DiskExchange = try call.decode("exchange")
+    private func exchange(_ call: Call, _ request: DiskExchange) throws -> NoContent {
         try context.write { change in
             var spare = try call.find(Volume.self, request.spareID, in: change)
             guard (spare.metadata[Self.exchangedKey] != nil) != request.isExchanged else { return }
@@ -78,10 +75,16 @@ struct Reimaging: Sendable {
             swap(&volume.size, &spare.size)
             swap(&volume.bootable, &spare.bootable)
             swap(&volume.imageMetadata, &spare.imageMetadata)
-            spare.metadata[Self.exchangedKey] = request.isExchanged ? volume.id : nil
+            spare.metadata[Self.exchangedKey] = request.isExchanged ? volume.id.text : nil
             try change.save(spare)
             try change.save(volume, event: "update.end")
         }
         return .done
     }
+}
+
+/// Names the image that a volume gets.
+private struct ReimageRequest: Document {
+    @Field var imageID: ImageID
+    var reimageReserved: Bool?
 }

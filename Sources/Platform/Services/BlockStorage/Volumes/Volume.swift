@@ -3,12 +3,14 @@ import PlatformKit
 import SQL
 import ServiceAPI
 
+/// A disk that a project can attach to a server.
 struct Volume: Resource {
     typealias Status = VolumeStatus
 
-    static let (table, kind) = ("volume", "Volume")
+    static let table = "volume"
+    static let kind = "Volume"
 
-    let id: String
+    let id: VolumeID
     var projectID: String
     var userID: String
     var name: String?
@@ -16,33 +18,25 @@ struct Volume: Resource {
     /// In GiB.
     var size: Int
     var status: Status
-    var typeID: String
+    var typeID: VolumeTypeID
     var bootable = false
     /// `nil` until somebody sets the flag.
     var isReadonly: Bool?
     var metadata: [String: String] = [:]
     var imageMetadata: [String: String] = [:]
-    var snapshotID: String?
-    var sourceVolid: String?
+    var snapshotID: SnapshotID?
+    var sourceVolid: VolumeID?
     /// `nil` until the volume has been created.
     var disk: Disk?
     var migrationStatus: String?
     var jobID: String?
     /// The size and the type that the running operation leads to. They count against quotas meanwhile.
     var reservedSize: Int?
-    var reservedTypeID: String?
+    var reservedTypeID: VolumeTypeID?
     let createdAt: Int64
     var updatedAt: Int64?
     /// A label for clients that place servers near their volumes. Every host reaches every volume.
     var zone = HostService.zone
-
-    var usage: JSONValue {
-        [
-            "availability_zone": .string(zone),
-            "size": .integer(size), "status": status.stored, "volume_type": .string(typeID),
-            "snapshot_id": JSONValue(snapshotID), "launched_at": Timestamp.view(createdAt),
-        ]
-    }
 
     /// Throws unless the volume has one of these states. `action` completes "Cannot ...".
     func require(_ allowed: Status..., to action: String) throws {
@@ -68,11 +62,11 @@ struct Volume: Resource {
     }
 
     func attachments(in rows: SQLConnection) throws -> [VolumeAttachment] {
-        try VolumeAttachment.all(where: "volume_id = ? ORDER BY created_at", [.text(id)], in: rows)
+        try VolumeAttachment.all(where: "volume_id = ? ORDER BY created_at", [id.sql], in: rows)
     }
 
     func snapshots(in rows: SQLConnection) throws -> [Snapshot] {
-        try Snapshot.all(where: "volume_id = ? ORDER BY created_at", [.text(id)], in: rows)
+        try Snapshot.all(where: "volume_id = ? ORDER BY created_at", [id.sql], in: rows)
     }
 
     /// Throws if the volume has an attachment, whatever an administrator has set its status to.
@@ -86,9 +80,9 @@ struct Volume: Resource {
     func requireNoPendingCopy(to action: String, in rows: SQLConnection) throws {
         let pending =
             try Volume.count(
-                where: "source_volid = ? AND status = 'creating' AND job_id IS NOT NULL", [.text(id)], in: rows)
+                where: "source_volid = ? AND status = 'creating' AND job_id IS NOT NULL", [id.sql], in: rows)
             + Snapshot.count(
-                where: "volume_id = ? AND status = 'creating' AND job_id IS NOT NULL", [.text(id)], in: rows)
+                where: "volume_id = ? AND status = 'creating' AND job_id IS NOT NULL", [id.sql], in: rows)
         guard pending == 0 else {
             throw Fault.invalid("Invalid volume: Cannot \(action) while a snapshot or a clone of it is being created.")
         }
@@ -103,7 +97,9 @@ struct Volume: Resource {
     /// Ends or supersedes the running operation. Without a `status` the volume gets the one that its attachments imply.
     mutating func settle(as status: Status? = nil, in rows: SQLConnection) throws {
         let attached = Set(try attachments(in: rows).map(\.status))
-        (jobID, reservedSize, reservedTypeID) = (nil, nil, nil)
+        jobID = nil
+        reservedSize = nil
+        reservedTypeID = nil
         let implied: [(VolumeAttachment.Status, Status)] = [
             (.attached, .inUse), (.attaching, .attaching), (.reserved, .reserved),
         ]

@@ -8,30 +8,33 @@ import SQL
 struct VolumeActions: Sendable {
     let context: Context
 
-    var all: [Action] {
+    var all: [RouteAction] {
         [
-            Action("os-extend", .member("volume:extend"), extend),
-            Action("os-retype", .member("volume:retype"), retype),
-            Action("revert", .member("volume:revert_to_snapshot"), since: 40, revert),
-            Action("os-volume_upload_image", .member("volume_extension:volume_actions:upload_image"), upload),
-            Action("os-set_bootable", .member("volume:update"), setBootable),
-            Action("os-update_readonly_flag", .member("volume:update_readonly_flag"), setReadonly),
-            Action("os-set_image_metadata", .member("volume_extension:volume_image_metadata:set"), setImageMetadata),
-            Action(
-                "os-unset_image_metadata", .member("volume_extension:volume_image_metadata:remove"), unsetImageMetadata),
-            Action("os-show_image_metadata", .reader("volume_extension:volume_image_metadata:show")) { call in
-                try context.read { Reply(200, ["metadata": try call.find(Volume.self, in: $0).imageMetadata.stored]) }
-            },
-            Action("os-reset_status", .admin("volume_extension:volume_admin_actions:reset_status"), resetStatus),
-            Action("os-force_delete", .admin("volume_extension:volume_admin_actions:force_delete")) {
+            RouteAction("os-extend", .member("volume:extend"), 202, run: extend),
+            RouteAction("os-retype", .member("volume:retype"), 202, run: retype),
+            RouteAction("revert", .member("volume:revert_to_snapshot"), [202, .since(40)], run: revert),
+            RouteAction(
+                "os-volume_upload_image", .member("volume_extension:volume_actions:upload_image"), 202, run: upload),
+            RouteAction("os-set_bootable", .member("volume:update"), 200, run: setBootable),
+            RouteAction("os-update_readonly_flag", .member("volume:update_readonly_flag"), 202, run: setReadonly),
+            RouteAction(
+                "os-set_image_metadata", .member("volume_extension:volume_image_metadata:set"), run: setImageMetadata),
+            RouteAction(
+                "os-unset_image_metadata", .member("volume_extension:volume_image_metadata:remove"), 200,
+                run: unsetImageMetadata),
+            RouteAction(
+                "os-show_image_metadata", .reader("volume_extension:volume_image_metadata:show"), run: showImageMetadata
+            ),
+            RouteAction(
+                "os-reset_status", .admin("volume_extension:volume_admin_actions:reset_status"), 202, run: resetStatus),
+            RouteAction("os-force_delete", .admin("volume_extension:volume_admin_actions:force_delete"), 202) {
                 try VolumeHandlers(context: context).delete($0, isForced: true, cascades: false)
             },
         ]
     }
 
-    private func extend(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let newSize: Int }
-        let size = try Validation.size(call.decode("os-extend", as: Request.self).newSize)
+    private func extend(_ call: Call, _ request: ExtendVolumeRequest) throws -> NoContent {
+        let size = request.newSize
         return try context.start { change in
             var volume = try call.find(Volume.self, in: change)
             try requireExtendable(volume, call, in: change.rows)
@@ -50,7 +53,7 @@ struct VolumeActions: Sendable {
             volume.reservedSize = size
             volume.begin(operation.header, as: .extending)
             try change.save(volume, event: "resize.start")
-            return (operation, .accepted)
+            return (operation, .done)
         }
     }
 
@@ -73,22 +76,12 @@ struct VolumeActions: Sendable {
         }
     }
 
-    private func retype(_ call: Call) throws -> Reply {
-        enum Policy: String, Decodable {
-            case never
-            case onDemand = "on-demand"
-        }
-        struct Request: Decodable {
-            let newType: String
-            let migrationPolicy: Policy?
-        }
-        let request: Request = try call.decode("os-retype")
-        return try context.start { change in
+    private func retype(_ call: Call, _ request: RetypeVolumeRequest) throws -> NoContent {
+        try context.start { change in
             var volume = try call.find(Volume.self, in: change)
             try volume.require(.available, .inUse, to: "retype it")
-            let (type, disk) = (
-                try VolumeType.find(request.newType, for: call, in: change.rows), try volume.existingDisk()
-            )
+            let type = try VolumeType.find(request.newType, for: call, in: change.rows)
+            let disk = try volume.existingDisk()
             guard type.id != volume.typeID else {
                 throw Fault.invalid("Invalid input received: New volume type must be different from the current one.")
             }
@@ -105,7 +98,7 @@ struct VolumeActions: Sendable {
                 }
                 volume.typeID = type.id
                 try change.save(volume, event: "retype")
-                return (nil, .accepted)
+                return (nil, .done)
             }
             guard request.migrationPolicy == .onDemand else {
                 throw Fault.invalid(
@@ -120,22 +113,21 @@ struct VolumeActions: Sendable {
             let operation = RetypeVolume(
                 header: OperationHeader(for: volume, call, change), disk: disk,
                 snapshot: change.newDisk(in: disk.backend), target: change.newDisk(in: backend), size: volume.size)
-            (volume.reservedTypeID, volume.migrationStatus) = (type.id, "migrating")
+            volume.reservedTypeID = type.id
+            volume.migrationStatus = "migrating"
             volume.begin(operation.header, as: .retyping)
             try change.save(volume)
-            return (operation, .accepted)
+            return (operation, .done)
         }
     }
 
-    private func revert(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let snapshotID: String }
-        let request: Request = try call.decode("revert")
-        return try context.start { change in
+    private func revert(_ call: Call, _ request: RevertRequest) throws -> NoContent {
+        try context.start { change in
             var volume = try call.find(Volume.self, in: change)
             guard var snapshot = try volume.snapshots(in: change.rows).first(where: { $0.id == request.snapshotID })
             else {
                 throw Fault.invalid(
-                    "Snapshot \(request.snapshotID.prefix(100)) is not a snapshot of volume \(volume.id).")
+                    "Snapshot \(request.snapshotID.text.prefix(100)) is not a snapshot of volume \(volume.id).")
             }
             guard volume.status == .available, snapshot.status == .available else {
                 throw Fault.conflict("Cannot revert volume \(volume.id): it and its snapshot must be available.")
@@ -150,34 +142,21 @@ struct VolumeActions: Sendable {
             snapshot.begin(operation.header, as: .restoring)
             try change.save(volume, event: "revert.start")
             try change.save(snapshot)
-            return (operation, .accepted)
+            return (operation, .done)
         }
     }
 
-    private func upload(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let imageName: String
-            let diskFormat, containerFormat, visibility: String?
-            /// An image that the compute service has created for the volume's bytes.
-            let imageID: String?
-            let force, protected: Bool?
-        }
-        let request: Request = try call.decode("os-volume_upload_image")
-        let (format, container) = (request.diskFormat.nonEmpty ?? "raw", request.containerFormat.nonEmpty ?? "bare")
-        guard ["raw", "qcow2", "vmdk", "vdi", "vhd", "vhdx"].contains(format), container == "bare" else {
-            throw Fault.invalid(
-                "The disk format must be raw, qcow2, vmdk, vdi, vhd or vhdx, and the container format bare.")
-        }
+    private func upload(_ call: Call, _ request: UploadVolumeRequest) throws -> VolumeUploadView {
         func uploadable(_ rows: SQLConnection) throws -> (Volume, Disk) {
             let volume = try call.find(Volume.self, in: rows)
-            try volume.require(.available, request.force == true ? .inUse : .available, to: "upload it")
+            try volume.require(.available, request.force ? .inUse : .available, to: "upload it")
             return (volume, try volume.diskToCopy(in: rows))
         }
         let properties = try context.read(uploadable).0.imageMetadata.filter { key, _ in
             !ImageClient.managedFields.contains(key) && !ImageClient.originProperties.contains(key)
         }
         let images = try context.images(for: call)
-        let visibility = request.visibility.nonEmpty ?? "private"
+        let format = request.diskFormat
         let existing = try request.imageID.map { id in
             guard call.isByService, call.caller?.isService == true, let image = try images.find(id) else {
                 throw Fault.invalid("Only a service can upload to an existing image.")
@@ -187,12 +166,13 @@ struct VolumeActions: Sendable {
         let image =
             try existing
             ?? images.create(
-                name: Validation.requiredText(request.imageName, "image_name"), diskFormat: format,
-                containerFormat: container, visibility: visibility, isProtected: request.protected ?? false,
+                name: FieldOption.volumeName.check(request.imageName, named: "image_name"), diskFormat: format,
+                containerFormat: request.containerFormat, visibility: request.visibility,
+                isProtected: request.protected,
                 properties: properties)
         do {
             return try context.start { change in
-                try change.locks.require(Volume.lock(call["id"]))
+                try change.locks.require(Volume.lock(call.pathID()))
                 var (volume, disk) = try uploadable(change.rows)
                 let isShared = existing != nil && disk.backend.driver == .store && format == "qcow2"
                 let operation = UploadVolume(
@@ -201,15 +181,7 @@ struct VolumeActions: Sendable {
                     sharedSize: isShared ? volume.size.gibibytes : nil)
                 volume.begin(operation.header, as: .uploading)
                 try change.save(volume)
-                let view: JSONValue = [
-                    "id": .string(volume.id), "updated_at": Timestamp.view(change.now), "status": volume.status.stored,
-                    "display_description": JSONValue(volume.description), "size": .integer(volume.size),
-                    "volume_type": try VolumeType.of(volume, in: change.rows).view(for: call),
-                    "image_id": .string(image.id), "image_name": .string(request.imageName),
-                    "container_format": .string(container), "disk_format": .string(format),
-                    "visibility": .string(visibility), "protected": .bool(request.protected ?? false),
-                ]
-                return (operation, Reply(202, ["os-volume_upload_image": view]))
+                return (operation, try VolumeUploadView(volume, to: image.id, request, call, change))
             }
         } catch let fault as Fault {
             if existing == nil { try? images.delete(image.id) }
@@ -217,55 +189,42 @@ struct VolumeActions: Sendable {
         }
     }
 
-    private func setBootable(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let bootable: Bool }
-        let request: Request = try call.decode("os-set_bootable")
+    private func setBootable(_ call: Call, _ request: BootableRequest) throws -> NoContent {
         try update(call) { $0.bootable = request.bootable }
-        return Reply(200)
+        return .done
     }
 
-    private func setReadonly(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let readonly: Bool }
-        let request: Request = try call.decode("os-update_readonly_flag")
+    private func setReadonly(_ call: Call, _ request: ReadOnlyVolumeRequest) throws -> NoContent {
         try update(call) { volume in
             try volume.require(.available, to: "change its read-only flag")
             volume.isReadonly = request.readonly
         }
-        return .accepted
+        return .done
     }
 
-    private func setImageMetadata(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let metadata: [String: String] }
-        let items = try Validation.metadata(call.decode("os-set_image_metadata", as: Request.self).metadata)
+    private func setImageMetadata(_ call: Call, _ request: ImageMetadata) throws -> ImageMetadata {
         let volume = try update(call) { volume in
-            volume.imageMetadata.merge(items) { $1 }
-            try Validation.metadata(volume.imageMetadata.mapValues { _ in "" })
+            volume.imageMetadata.merge(request.metadata) { $1 }
+            try FieldOption.volumeMetadata.check(volume.imageMetadata.mapValues { _ in "" }, named: "metadata")
         }
-        return Reply(200, ["metadata": volume.imageMetadata.stored])
+        return ImageMetadata(metadata: volume.imageMetadata)
     }
 
-    private func unsetImageMetadata(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let key: String }
-        let key = try call.decode("os-unset_image_metadata", as: Request.self).key
+    private func showImageMetadata(_ call: Call) throws -> ImageMetadata {
+        let volume = try context.read { try call.find(Volume.self, in: $0) }
+        return ImageMetadata(metadata: volume.imageMetadata)
+    }
+
+    private func unsetImageMetadata(_ call: Call, _ request: ImageMetadataKey) throws -> NoContent {
         try update(call) { volume in
-            guard volume.imageMetadata.removeValue(forKey: key) != nil else {
-                throw Fault.notFound("Image metadata item", key)
+            guard volume.imageMetadata.removeValue(forKey: request.key) != nil else {
+                throw Fault.notFound("Image metadata item", request.key)
             }
         }
-        return Reply(200)
+        return .done
     }
 
-    private func resetStatus(_ call: Call) throws -> Reply {
-        enum AttachStatus: String, Decodable { case attached, detached }
-        struct Request: Decodable {
-            let status: Volume.Status?
-            let attachStatus: AttachStatus?
-            let migrationStatus: String?
-        }
-        let request: Request = try call.decode("os-reset_status")
-        guard request.status != nil || request.attachStatus != nil || request.migrationStatus != nil else {
-            throw Fault.invalid("Must specify 'status', 'attach_status' or 'migration_status' for update.")
-        }
+    private func resetStatus(_ call: Call, _ request: ResetVolumeRequest) throws -> NoContent {
         if request.attachStatus == .detached { try Attaching(context: context).detach(call) { _ in true } }
         try context.write { change in
             var volume = try call.find(Volume.self, in: change)
@@ -273,12 +232,12 @@ struct VolumeActions: Sendable {
                 throw Fault.invalid("Invalid volume: Volume \(volume.id) has no attachment. Create one to attach it.")
             }
             if let status = request.status { try volume.settle(as: status, in: change.rows) }
-            if let status = try Validation.text(request.migrationStatus, "migration_status") {
+            if let status = request.migrationStatus {
                 volume.migrationStatus = status == "none" ? nil : status
             }
             try change.save(volume, event: "reset_status.end")
         }
-        return .accepted
+        return .done
     }
 
     @discardableResult
@@ -290,4 +249,24 @@ struct VolumeActions: Sendable {
             return volume
         }
     }
+}
+
+/// Names the snapshot to go back to.
+private struct RevertRequest: Document {
+    @Field var snapshotID: SnapshotID
+}
+
+/// Says whether a server can boot from a volume.
+private struct BootableRequest: Document {
+    @Field var bootable: Bool
+}
+
+/// The properties that a volume has from its image.
+private struct ImageMetadata: Document {
+    @Field([.required, .volumeMetadata]) var metadata: [String: String] = [:]
+}
+
+/// Names one of those properties.
+private struct ImageMetadataKey: Document {
+    @Field var key: String
 }

@@ -4,36 +4,6 @@ import ServiceAPI
 import PlatformKit
 import SQL
 
-/// The body of `POST /volumes`.
-struct CreateVolumeRequest: Decodable {
-    var id: String?
-    var size: Int?
-    var name, displayName, description, displayDescription, volumeType, availabilityZone: String?
-    var snapshotID, sourceVolid, imageRef, imageID, backupID, consistencygroupID, groupID: String?
-    var metadata: [String: String]?
-    var multiattach: Bool?
-    /// Only from the compute service.
-    var restorePoint: RestorePointDisk?
-
-    var image: String? { imageRef.nonEmpty ?? imageID.nonEmpty }
-
-    func validate(_ call: Call, _ context: Context) throws {
-        guard [snapshotID.nonEmpty, sourceVolid.nonEmpty, image, backupID.nonEmpty].compactMap({ $0 }).count <= 1 else {
-            throw Fault.invalid("Invalid input received: May specify only one of snapshot, image, volume or backup.")
-        }
-        guard id == nil || call.isByService || !call.speaks(53) else { throw Fault.chosenID }
-        guard backupID.nonEmpty == nil || call.speaks(47) else {
-            throw Fault.invalid("backup_id needs microversion 3.47 or later.")
-        }
-        if let group = groupID.nonEmpty ?? consistencygroupID.nonEmpty { throw Fault.notFound("Group", group) }
-        guard restorePoint == nil || call.isByService else {
-            throw Fault.invalid("Restore a disk of a server with the compute API.")
-        }
-        guard multiattach != true else { throw Fault.invalid("Multiattach is not supported.") }
-        try context.requireZone(availabilityZone, call)
-    }
-}
-
 /// Turns a request into a new volume and the operation that creates its disk.
 struct VolumeCreation {
     let context: Context
@@ -45,39 +15,39 @@ struct VolumeCreation {
         var contents = VolumeSource.blank
         var minSize = 1
         var defaultSize: Int?
-        var typeID: String?
+        var typeID: VolumeTypeID?
         var backend: Backend?
     }
 
     /// `image` has been looked up with the caller's token, and is `nil` if it was not found.
     /// There is no operation if no backend suits the volume.
-    func prepare(_ request: CreateVolumeRequest, image: ImageClient.Image?) throws -> (
+    func prepare(_ request: NewVolume, image: ImageClient.Image?) throws -> (
         volume: Volume, operation: CreateVolume?
     ) {
         var volume = Volume(
             id: try call.newID(request.id, change), projectID: try call.projectID, userID: call.userID,
-            name: try Validation.text(request.name ?? request.displayName, "name"),
-            description: try Validation.text(request.description ?? request.displayDescription, "description"),
-            size: 0, status: .creating, typeID: "", metadata: try Validation.metadata(request.metadata),
+            name: request.name,
+            description: request.description,
+            size: 0, status: .creating, typeID: .blank, metadata: request.metadata ?? [:],
             createdAt: change.now)
         let header = OperationHeader(for: volume, call, change)
         let source = try image.map { try use($0, &volume) } ?? useSource(request, &volume)
         let origin =
             try volume.sourceVolid ?? volume.snapshotID.flatMap { try Snapshot.find($0, in: change)?.volumeID }
         volume.zone =
-            try request.availabilityZone.nonEmpty ?? origin.flatMap { try Volume.find($0, in: change)?.zone }
+            try request.availabilityZone ?? origin.flatMap { try Volume.find($0, in: change)?.zone }
             ?? volume.zone
         guard let size = request.size ?? source.defaultSize else {
             throw Fault.invalid("Invalid input received: 'size' is a required property.")
         }
-        volume.size = try Validation.size(size)
+        volume.size = try FieldOption.volumeSize.check(size, named: "size")
         guard size >= source.minSize else {
             throw Fault.invalid(
                 "Invalid input received: Volume size '\(size)'GB cannot be smaller than its source, \(source.minSize)GB."
             )
         }
         let type =
-            try request.volumeType.nonEmpty.map { try VolumeType.find($0, for: call, in: change.rows) }
+            try request.volumeType.map { try VolumeType.find($0, for: call, in: change.rows) }
             ?? source.typeID.flatMap { try VolumeType.find($0, in: change.rows) }
             ?? type(namedBy: image, for: volume) ?? VolumeType.default(of: volume.projectID, in: change.rows)
         volume.typeID = type.id
@@ -124,22 +94,24 @@ struct VolumeCreation {
         return format
     }
 
-    private func useSource(_ request: CreateVolumeRequest, _ volume: inout Volume) throws -> Source {
-        if let id = request.image { return try useDeletedImage(id, &volume) }
+    private func useSource(_ request: NewVolume, _ volume: inout Volume) throws -> Source {
+        if let id = request.imageID { return try useDeletedImage(id, &volume) }
         if let disk = request.restorePoint { return try use(disk, &volume) }
-        if let id = request.snapshotID.nonEmpty {
+        if let id = request.snapshotID {
             return try use(call.find(Snapshot.self, id, in: change), &volume)
         }
-        if let id = request.sourceVolid.nonEmpty {
+        if let id = request.sourceVolumeID {
             let other = try call.find(Volume.self, id, in: change)
             try other.require(.available, .inUse, to: "clone it")
-            (volume.sourceVolid, volume.bootable, volume.imageMetadata) = (id, other.bootable, other.imageMetadata)
+            volume.sourceVolid = id
+            volume.bootable = other.bootable
+            volume.imageMetadata = other.imageMetadata
             let disk = try other.diskToCopy(in: change.rows)
             return Source(
                 contents: .volume(disk, through: change.newDisk(in: disk.backend)), minSize: other.size,
                 defaultSize: other.size, typeID: other.typeID, backend: other.disk?.backend)
         }
-        guard let id = request.backupID.nonEmpty else { return Source() }
+        guard let id = request.backupID else { return Source() }
         let backup = try call.find(Backup.self, id, in: change)
         try backup.require(.available, to: "restore it")
         return Source(contents: .backup(backup.id, backup.archive), minSize: backup.size, defaultSize: backup.size)
@@ -167,15 +139,16 @@ struct VolumeCreation {
     }
 
     /// The compute service rescues a server with its image even after that has been deleted.
-    private func useDeletedImage(_ id: String, _ volume: inout Volume) throws -> Source {
+    private func useDeletedImage(_ id: ImageID, _ volume: inout Volume) throws -> Source {
         guard call.isByService, volume.projectID == VolumeClient.serverDiskProject else {
             throw Fault.invalid("Invalid image identifier or unable to access requested image.")
         }
         try change.locks.require(Lock.image(id))
-        guard let base = try ImageBase.all(where: "image_id = ? ORDER BY id", [.text(id)], in: change.rows).first else {
-            throw Fault.invalid("Image \(id.prefix(100)) has been deleted, and no copy is left. Name another image.")
+        guard let base = try ImageBase.all(where: "image_id = ? ORDER BY id", [id.sql], in: change.rows).first else {
+            throw Fault.invalid(
+                "Image \(id.text.prefix(100)) has been deleted, and no copy is left. Name another image.")
         }
-        volume.imageMetadata = ["image_id": id]
+        volume.imageMetadata = ["image_id": id.text]
         volume.bootable = true
         return Source(
             contents: .snapshot(base.disk), minSize: Int((base.size + 1.gibibytes - 1) >> 30),
@@ -185,14 +158,15 @@ struct VolumeCreation {
     /// For an image without data. Cinder uses its snapshot from 3.46 on. Without one, the volume is blank.
     private func useSnapshot(of image: ImageClient.Image, _ volume: inout Volume) throws -> Source {
         guard let id = image.bootSnapshotID else {
-            (volume.imageMetadata, volume.bootable) = (["image_id": image.id], true)
+            volume.imageMetadata = ["image_id": image.id.text]
+            volume.bootable = true
             return Source(minSize: max(1, image.minDisk))
         }
         // The image's owner chose this id, so the caller's rights must not count: the caller may be an administrator.
         guard let snapshot = try Snapshot.find(id, in: change), snapshot.projectID == volume.projectID else {
             throw Fault(
                 404,
-                "Image \(image.id) stands for volume snapshot \(id.prefix(100)), which has been deleted or belongs to "
+                "Image \(image.id) stands for volume snapshot \(id.text.prefix(100)), which has been deleted or belongs to "
                     + "another project.")
         }
         return try use(snapshot, &volume)
@@ -233,14 +207,16 @@ struct VolumeCreation {
         for key in ["checksum", "container_format", "disk_format", "min_disk", "min_ram", "size"] {
             metadata[key] = image.fields[key]
         }
-        (metadata["image_id"], metadata["image_name"]) = (image.id, image.fields["name"])
-        (volume.imageMetadata, volume.bootable) = (metadata, true)
+        metadata["image_id"] = image.id.text
+        metadata["image_name"] = image.fields["name"]
+        volume.imageMetadata = metadata
+        volume.bootable = true
         var source = ImageSource(id: image.id, format: format, checksum: image.checksum, ovaFile: ova?.disk.file)
         if let ova, ova.number > 1 {
             source.ovaDisk = ova.number
             return Source(contents: .image(source), minSize: ova.disk.gibibytes)
         }
-        source.hasBase = try ImageBase.count(where: "image_id = ?", [.text(image.id)], in: change.rows) > 0
+        source.hasBase = try ImageBase.count(where: "image_id = ?", [image.id.sql], in: change.rows) > 0
         let bytes = image.virtualSize ?? image.size ?? 0
         return Source(
             contents: .image(source), minSize: max(image.minDisk, bytes >> 30 + (bytes & (1 << 30 - 1)).signum()))

@@ -3,94 +3,88 @@ import ServiceAPI
 import PlatformKit
 import SQL
 
+extension VolumeQuery: RecordQuery {
+    typealias Item = Volume
+    static let listing = sorted(by: ["size", "status", "bootable"], texts: ["name"], numbers: ["updated_at"])
+
+    func narrow(_ filter: inout RecordFilter, _ call: Call) throws {
+        try filter.match(metadata, named: "metadata", itemsOf: "metadata")
+        try filter.match(glanceMetadata, named: "glance_metadata", itemsOf: "image_metadata")
+        try filter.match(createdAt, timeIn: "created_at")
+        try filter.match(updatedAt, timeIn: "updated_at")
+        filter.match(groupID, constant: nil)
+    }
+}
+
+/// Whose volumes are summed up.
+struct VolumeTotalsQuery: Query {
+    @Field(.volumeFlag) var allTenants = false
+}
+
+/// Lists, creates, updates and deletes volumes.
 struct VolumeHandlers: Sendable {
     let context: Context
 
-    static var listing: Listing<Volume> {
-        Listing(
-            "volumes", sortKeys: ["size", "status", "bootable"], optionalSortKeys: ["name", "updated_at"],
-            filters: [
-                "name": .text(column: "name"), "display_name": .text(column: "name"), "status": .text(column: "status"),
-                "description": .text(column: "description"), "size": .integer(column: "size"),
-                "bootable": .boolean(column: "bootable"), "metadata": .metadata(column: "metadata"),
-                "glance_metadata": .metadata(column: "image_metadata"), "project_id": .text(column: "project_id"),
-                "user_id": .text(column: "user_id"), "volume_type_id": .text(column: "type_id"),
-                "snapshot_id": .text(column: "snapshot_id"), "source_volid": .text(column: "source_volid"),
-                "migration_status": .text(column: "migration_status"), "created_at": .time(column: "created_at"),
-                "updated_at": .time(column: "updated_at"), "availability_zone": .text(column: "zone"),
-                "group_id": .constant(nil), "consumes_quota": .boolean(column: "1"),
-            ])
+    func list(_ call: Call, _ query: VolumeQuery) throws -> Paged<VolumeDataSummary<VolumeView>> {
+        try context.page(call, query) { volume, _ in VolumeDataSummary(volume, call) }
     }
 
-    private func views(_ call: Call, _ rows: SQLConnection) -> VolumeViews {
-        VolumeViews(call: call, backends: context.backends, rows: rows)
+    func listInDetail(_ call: Call, _ query: VolumeQuery) throws -> Paged<VolumeView> {
+        try context.page(call, query) { try VolumeView(inDetail: $0, call, context.backends, in: $1) }
     }
 
-    func list(_ call: Call, inDetail: Bool) throws -> Reply {
-        try context.read { rows in
-            let views = views(call, rows)
-            return try Self.listing.reply(call, among: call.visibleProjects, in: rows) {
-                inDetail ? try views.detail($0) : views.summary($0)
-            }
-        }
+    func show(_ call: Call) throws -> VolumeView {
+        try context.read { try VolumeView(inDetail: call.find(Volume.self, in: $0), call, context.backends, in: $0) }
     }
 
-    func show(_ call: Call) throws -> Reply {
-        try context.read { Reply(200, ["volume": try views(call, $0).detail(call.find(Volume.self, in: $0))]) }
-    }
-
-    func summary(_ call: Call) throws -> Reply {
-        let visible = try call.visibleProjects
+    func summary(_ call: Call, _ query: VolumeTotalsQuery) throws -> VolumeTotalsView {
+        let visible = try call.visibleProjects(all: query.allTenants)
+        let source = "FROM volume WHERE \(visible.sql)"
         let (totals, metadata) = try context.read { rows in
-            (
-                try rows.row(
-                    "SELECT count(*) AS n, sum(size) AS total FROM volume WHERE \(visible.sql)", visible.values),
-                call.speaks(36)
-                    ? try rows.rows("SELECT DISTINCT metadata FROM volume WHERE \(visible.sql)", visible.values) : []
-            )
+            let totals = try rows.row("SELECT count(*) AS n, sum(size) AS total \(source)", visible.values)
+            return (totals, call.speaks(36) ? try rows.rows("SELECT DISTINCT metadata \(source)", visible.values) : [])
         }
         var values: [String: Set<String>] = [:]
         for row in metadata {
-            for member in try JSONValue(parsing: Array((row.text("metadata") ?? "").utf8)).members ?? [] {
-                values[member.name, default: []].insert(member.value.string ?? "")
+            for (key, value) in try row.value("metadata", as: [String: String].self) {
+                values[key, default: []].insert(value)
             }
         }
-        let summary: JSONValue = [
-            "total_count": totals?.integer("n")?.stored ?? 0, "total_size": totals?.integer("total")?.stored ?? 0,
-            "metadata": .object(
-                values.keys.sorted().map { JSONMember($0, .array((values[$0] ?? []).sorted().map(\.stored))) }),
-        ]
-        return Reply(200, ["volume-summary": summary])
+        return VolumeTotalsView(
+            totalCount: totals?.integer("n") ?? 0, totalSize: totals?.integer("total") ?? 0,
+            metadata: values.mapValues { $0.sorted() })
     }
 
-    func create(_ call: Call) throws -> Reply {
-        let request: CreateVolumeRequest = try call.decode(
-            "volume", source: call.speaks(53) ? .request : .lenientRequest)
-        try request.validate(call, context)
-        let image = try request.image.flatMap { UUIDText.isOne($0) ? try context.images(for: call).find($0) : nil }
+    func create(_ call: Call, _ request: NewVolume) throws -> VolumeView {
+        // `NewVolume` cannot check these, since the compute API reads it too, under its own microversions.
+        guard request.id == nil || call.isByService || !call.speaks(53) else { throw Fault.chosenID }
+        guard request.backupID == nil || call.speaks(47) else {
+            throw Fault.invalid("backup_id needs microversion 3.47 or later.")
+        }
+        guard request.restorePoint == nil || call.isByService else {
+            throw Fault.invalid("Restore a disk of a server with the compute API.")
+        }
+        try context.requireZone(request.availabilityZone, call)
+        let image = try request.imageID.flatMap {
+            UUIDText.isOne($0.text) ? try context.images(for: call).find($0) : nil
+        }
         return try context.start { change in
-            let (volume, operation) = try VolumeCreation(context: context, call: call, change: change).prepare(
-                request, image: image)
-            return (operation, Reply(202, ["volume": try views(call, change.rows).basic(volume)]))
+            let creation = VolumeCreation(context: context, call: call, change: change)
+            let (volume, operation) = try creation.prepare(request, image: image)
+            return (operation, try VolumeView(volume, call, in: change.rows))
         }
     }
 
-    func update(_ call: Call) throws -> Reply {
-        try context.write { change in
-            var volume = try call.find(Volume.self, in: change)
-            try UpdateRequest.apply(call, to: &volume)
-            try change.save(volume, event: "update.end")
-            return Reply(200, ["volume": try views(call, change.rows).basic(volume)])
-        }
+    func update(_ call: Call, _ request: Deferred<UpdateRequest<Volume>>) throws -> VolumeView {
+        try context.write { try VolumeView($0.update(call, request), call, in: $0.rows) }
     }
 
-    func delete(_ call: Call) throws -> Reply {
-        let isForced = try call.speaks(23) && call.flag("force")
-        guard !isForced || call.isAdmin else { throw Fault.forbidden("volume:force_delete") }
-        return try delete(call, isForced: isForced, cascades: call.flag("cascade"))
+    func delete(_ call: Call, _ query: DeleteVolumeQuery) throws -> NoContent {
+        guard !query.force || call.isAdmin else { throw Fault.forbidden("volume:force_delete") }
+        return try delete(call, isForced: query.force, cascades: query.cascade)
     }
 
-    func delete(_ call: Call, isForced: Bool, cascades: Bool) throws -> Reply {
+    func delete(_ call: Call, isForced: Bool, cascades: Bool) throws -> NoContent {
         try context.start { change in
             var volume = try call.find(Volume.self, in: change)
             if !isForced {
@@ -110,7 +104,7 @@ struct VolumeHandlers: Sendable {
             }
             volume.begin(header, as: .deleting)
             try change.save(volume, event: "delete.start")
-            return (DeleteVolume(header: header), .accepted)
+            return (DeleteVolume(header: header), .done)
         }
     }
 }

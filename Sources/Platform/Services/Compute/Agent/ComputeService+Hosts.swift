@@ -75,10 +75,10 @@ extension ComputeService {
     package func bootFile(_ id: String, from offset: Int) throws -> [UInt8] {
         let images = try context.images(as: .nova, "")
         var bytes: [UInt8] = []
-        let size = try images.find(id)?.size
+        let size = try images.find(ImageID(id))?.size
         guard offset == 0 || offset < size ?? 0 else { return [] }
         let range = size.flatMap { $0 > Self.bootFilePiece ? offset..<min($0, offset + Self.bootFilePiece) : nil }
-        try images.download(id, range: range) { bytes += $0.readableBytesView }
+        try images.download(ImageID(id), range: range) { bytes += $0.readableBytesView }
         return bytes
     }
 

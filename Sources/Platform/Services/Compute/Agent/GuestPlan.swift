@@ -14,7 +14,7 @@ struct GuestPlan {
     let server: Server
 
     func assignment(on host: String, for operation: String?) -> GuestAssignment {
-        var guest = GuestAssignment(id: server.id, generation: server.updatedAt, operation: operation)
+        var guest = GuestAssignment(id: server.id.text, generation: server.updatedAt, operation: operation)
         if server.lastJobID != nil, [server.host, server.otherHost].contains(host) {
             guest.place = .busy
         } else if server.isUnconfirmed == true {
@@ -27,8 +27,8 @@ struct GuestPlan {
         guest.disks = server.disks.map(guestDisk)
         guest.interfaces = server.interfaces.map(guestInterface)
         guest.plugged =
-            server.disks.filter(\.isInGuest).map(\.volumeID)
-            + server.interfaces.filter(\.isInGuest).compactMap(\.portID)
+            server.disks.filter(\.isInGuest).map(\.volumeID.text)
+            + server.interfaces.filter(\.isInGuest).compactMap(\.portID?.text)
         let properties = server.image.properties
         let seconds = properties["os_shutdown_timeout"].flatMap { Int($0) } ?? Self.shutdownTimeout
         guest.shutdownSeconds = min(max(0, seconds), Self.maxShutdownTimeout)
@@ -39,7 +39,7 @@ struct GuestPlan {
 
     func specification() throws -> GuestSpecification {
         var guest = GuestSpecification(
-            id: server.id, name: server.name, number: server.number, vcpus: server.flavor.vcpus,
+            id: server.id.text, name: server.name, number: server.number, vcpus: server.flavor.vcpus,
             memoryMiB: server.flavor.ram)
         let firmware = server.disks.filter { $0.isInGuest && $0.role == .firmware }
         let disks = server.disks.filter { $0.isInGuest && $0.role != .firmware }
@@ -54,7 +54,7 @@ struct GuestPlan {
         guest.interfaces = server.interfaces.filter(\.isInGuest).map(guestInterface)
         let image = rescue.isEmpty ? server.image : server.rescueImage ?? server.image
         let images = try context.images(as: .nova, "")
-        func file(_ id: String) -> BootFile { BootFile(imageID: id) { try images.download(id, $0) } }
+        func file(_ id: ImageID) -> BootFile { BootFile(imageID: id.text) { try images.download(id, $0) } }
         (guest.kernel, guest.ramdisk) = (image.kernelID.map(file), image.ramdiskID.map(file))
         (guest.imageProperties, guest.extraSpecs) = (image.properties, server.flavor.specs)
         guest.options = GuestProperties(image: image.properties, flavor: server.flavor).options
@@ -80,7 +80,8 @@ struct GuestPlan {
 
     private func guestDisk(_ disk: ServerDisk) -> GuestDisk {
         GuestDisk(
-            volumeID: disk.volumeID, attachmentID: disk.attachmentID, device: disk.device, bootIndex: disk.bootIndex,
+            volumeID: disk.volumeID.text, attachmentID: disk.attachmentID.text, device: disk.device,
+            bootIndex: disk.bootIndex,
             isCDROM: disk.role == .cdrom, isReadOnly: disk.isReadOnly, bus: bus(of: disk))
     }
 
@@ -95,6 +96,6 @@ struct GuestPlan {
     }
 
     private func guestInterface(_ interface: ServerInterface) -> GuestInterface {
-        GuestInterface(portID: interface.portID ?? "", macAddress: interface.macAddress, mtu: interface.mtu)
+        GuestInterface(portID: interface.portID?.text ?? "", macAddress: interface.macAddress, mtu: interface.mtu)
     }
 }

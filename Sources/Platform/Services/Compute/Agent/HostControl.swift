@@ -88,9 +88,9 @@ struct HostControl: ControlPlane {
             guard !guest.hasOperation else { return guest }
             guest.state = try row.value("vm_state")
             guest.power = try row.value("power_state")
-            guest.portIDs = try row.value("interfaces", as: [ServerInterface].self).compactMap(\.portID)
+            guest.portIDs = try row.value("interfaces", as: [ServerInterface].self).compactMap(\.portID?.text)
             guest.volumeIDs = try row.value("disks", as: [ServerDisk].self).filter { $0.state == .attached }.map(
-                \.volumeID)
+                \.volumeID.text)
             return guest
         }
     }
@@ -118,7 +118,8 @@ struct HostControl: ControlPlane {
 
     private func server(_ id: String, for operation: String? = nil) throws -> Server? {
         try context.read { rows in
-            try operation == nil || ServerAction.isRunning(operation, in: rows) ? Server.find(id, in: rows) : nil
+            try operation == nil || ServerAction.isRunning(operation, in: rows)
+                ? Server.find(ServerID(id), in: rows) : nil
         }
     }
 
@@ -128,8 +129,9 @@ struct HostControl: ControlPlane {
         ]
         let state = [.active, .paused, .suspended].contains(seen.state) ? states[power] ?? seen.state : seen.state
         guard power != seen.power || state != seen.state else { return }
-        try context.write(locking: [.server(seen.id)]) { change in
-            guard var server = try Server.find(seen.id, in: change.rows), server.updatedAt == seen.generation else {
+        try context.write(locking: [.server(ServerID(seen.id))]) { change in
+            guard var server = try Server.find(ServerID(seen.id), in: change.rows), server.updatedAt == seen.generation
+            else {
                 return
             }
             server.vmState = state
@@ -147,8 +149,9 @@ struct HostControl: ControlPlane {
             _ = try ServerResources(context: context, server: known).bind(
                 known.portIDs, to: name, limits: known.flavor.portLimits)
         }
-        try context.write(locking: [.server(seen.id)]) { change in
-            guard var server = try Server.find(seen.id, in: change.rows), server.updatedAt == seen.generation else {
+        try context.write(locking: [.server(ServerID(seen.id))]) { change in
+            guard var server = try Server.find(ServerID(seen.id), in: change.rows), server.updatedAt == seen.generation
+            else {
                 return
             }
             server.host = name
@@ -162,7 +165,7 @@ struct HostControl: ControlPlane {
     // MARK: For operations
 
     func size(ofVolume id: String) throws -> Int {
-        guard let volume = try context.volumes(as: .nova, "").find(VolumeView.self, id) else {
+        guard let volume = try context.volumes(as: .nova, "").find(VolumeView.self, VolumeID(id)) else {
             throw Fault.notFound("Volume", id)
         }
         return volume.size << 30
@@ -170,7 +173,7 @@ struct HostControl: ControlPlane {
 
     func migrationTarget(of id: String) throws -> MigrationTarget {
         try context.read { rows in
-            guard let server = try Server.find(id, in: rows),
+            guard let server = try Server.find(ServerID(id), in: rows),
                 let host = try Host.find(named: server.otherHost, in: rows)
             else { throw Context.hostDown }
             let migration = try server.migrationID.flatMap { try Migration.find($0, in: rows) }

@@ -1,5 +1,6 @@
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// An id such as `3:2c-3072m-20g` means the flavor 3 with fewer vCPUs, less memory or a smaller root disk.
 ///
@@ -9,14 +10,14 @@ extension Flavor {
     private static let minReducedMemory = 64
 
     /// What follows the colon; `nil` for a stored flavor.
-    var reducedSizes: String? { id.split(separator: ":").dropFirst().first.map(String.init) }
+    var reducedSizes: String? { id.text.split(separator: ":").dropFirst().first.map(String.init) }
 
     /// A stored flavor, or a reduced one.
-    static func findUsable(_ id: String, for call: Call, in rows: SQLConnection) throws -> Flavor {
-        guard let colon = id.firstIndex(of: ":") else { return try find(id, for: call, in: rows) }
-        let whole = try find(String(id[..<colon]), for: call, in: rows)
-        let sizes = id[colon...].split { !$0.isNumber }.compactMap { Int($0) }
-        guard sizes.count == 3, id == "\(whole.id):\(sizes[0])c-\(sizes[1])m-\(sizes[2])g" else {
+    static func findUsable(_ id: FlavorID, for call: Call, in rows: SQLConnection) throws -> Flavor {
+        guard let colon = id.text.firstIndex(of: ":") else { return try find(id, for: call, in: rows) }
+        let whole = try find(FlavorID(String(id.text[..<colon])), for: call, in: rows)
+        let sizes = id.text[colon...].split { !$0.isNumber }.compactMap { Int($0) }
+        guard sizes.count == 3, id.text == "\(whole.id):\(sizes[0])c-\(sizes[1])m-\(sizes[2])g" else {
             throw Fault.notFound("Flavor", id)
         }
         // A disk of 0 would have the image's size, which can be more.

@@ -1,44 +1,31 @@
-import JSON
-import ServiceAPI
 import PlatformKit
 import SQL
+import ServiceAPI
 
+/// `os-aggregates`, and the availability zones that they make.
 struct AggregateHandlers: Sendable {
     let context: Context
-
-    private struct Request: Decodable { let name, availabilityZone: String? }
 
     var routes: [Route] {
         let rule = Rule.admin("os-aggregates")
         let actions = [
-            Action("add_host", rule) { try changeHosts($0, adds: true) },
-            Action("remove_host", rule) { try changeHosts($0, adds: false) }, Action("set_metadata", rule, setMetadata),
+            RouteAction("add_host", rule) { try changeHosts($0, $1, adds: true) },
+            RouteAction("remove_host", rule) { try changeHosts($0, $1, adds: false) },
+            RouteAction("set_metadata", rule, run: setMetadata),
         ]
         return [
-            Route("GET", "/os-aggregates", rule) { call in
-                let all = try context.read { try Aggregate.all(where: "1 = 1 ORDER BY number", in: $0) }
-                return call.list("aggregates", all.map { $0.view(call) })
+            Route(.get, "/os-aggregates", rule, run: list),
+            Route(.post, "/os-aggregates", rule, run: create),
+            Route(.get, "/os-aggregates/{id}", rule, run: show),
+            Route(.put, "/os-aggregates/{id}", rule, run: update),
+            Route(.delete, "/os-aggregates/{id}", rule, 200, run: delete),
+            Route("/os-aggregates/{id}/action", rule, actions: actions),
+            Route(.post, "/os-aggregates/{id}/images", rule, [202, .since(81)], run: cacheImages),
+            Route(.get, "/os-availability-zone", .anybody("os_compute_api:os-availability-zone:list")) { _ in
+                try zones(inDetail: false)
             },
-            Route("POST", "/os-aggregates", rule, create),
-            Route("GET", "/os-aggregates/{id}", rule) { call in
-                Reply(200, ["aggregate": try context.read { try find(call, $0) }.view(call)])
-            },
-            Route("PUT", "/os-aggregates/{id}", rule, update),
-            Route("DELETE", "/os-aggregates/{id}", rule) { call in
-                try context.write { change in
-                    let aggregate = try find(call, change.rows)
-                    guard aggregate.hosts.isEmpty else { throw Fault.invalid("The aggregate still has hosts.") }
-                    try aggregate.delete(in: change.rows)
-                }
-                return Reply(200)
-            },
-            Route("POST", "/os-aggregates/{id}/action", rule, actions: actions),
-            Route("POST", "/os-aggregates/{id}/images", rule, in: 81...latest, cacheImages),
-            Route("GET", "/os-availability-zone", .anybody("os_compute_api:os-availability-zone:list")) {
-                try zones($0, inDetail: false)
-            },
-            Route("GET", "/os-availability-zone/detail", .admin("os-availability-zone:detail")) {
-                try zones($0, inDetail: true)
+            Route(.get, "/os-availability-zone/detail", .admin("os-availability-zone:detail")) { _ in
+                try zones(inDetail: true)
             },
         ]
     }
@@ -49,56 +36,56 @@ struct AggregateHandlers: Sendable {
         return found
     }
 
-    private func create(_ call: Call) throws -> Reply {
-        let request: Request = try call.request("aggregate")
-        return try context.write { change in
+    private func list(_ call: Call) throws -> [AggregateView] {
+        try context.read { try Aggregate.all(where: "1 = 1 ORDER BY number", in: $0) }.map { AggregateView($0) }
+    }
+
+    private func show(_ call: Call) throws -> AggregateView { try context.read { AggregateView(try find(call, $0)) } }
+
+    private func create(_ call: Call, _ request: AggregateRequest) throws -> AggregateView {
+        try context.write { change in
             var aggregate = Aggregate(
-                id: change.newID(), number: try change.nextNumber(of: Aggregate.table), name: request.name ?? "",
+                id: AggregateID(change.newID()), number: try change.nextNumber(of: Aggregate.table), name: request.name,
                 createdAt: change.now)
             aggregate.metadata[Aggregate.zoneKey] = request.availabilityZone
             try check(aggregate, status: 400, change.rows)
             try aggregate.insert(in: change.rows)
-            return Reply(200, ["aggregate": aggregate.view(call, isNew: true)])
+            return AggregateView(aggregate, isNew: true)
         }
     }
 
-    private func update(_ call: Call) throws -> Reply {
-        let request: Request = try call.request("aggregate")
-        let hasZone = call.body["aggregate"]?.members?.contains { $0.name == Aggregate.zoneKey } ?? false
-        guard hasZone || request.name != nil else { throw Fault.invalid("aggregate", "There is nothing to change.") }
-        return try change(call) { aggregate, _ in
-            aggregate.name = request.name ?? aggregate.name
-            if hasZone { aggregate.metadata[Aggregate.zoneKey] = request.availabilityZone }
+    private func update(_ call: Call, _ request: Update<AggregateRequest>) throws -> AggregateView {
+        try change(call) { aggregate, _ in
+            request.fields.$name.apply(to: &aggregate.name)
+            request.fields.$availabilityZone.apply(to: &aggregate.metadata[Aggregate.zoneKey])
         }
+    }
+
+    private func delete(_ call: Call) throws -> NoContent {
+        try context.write { change in
+            let aggregate = try find(call, change.rows)
+            guard aggregate.hosts.isEmpty else { throw Fault.invalid("The aggregate still has hosts.") }
+            try aggregate.delete(in: change.rows)
+        }
+        return .done
     }
 
     /// Hosts read disks from the store and never download an image, so an active one is as ready as it can be on them.
-    private func cacheImages(_ call: Call) throws -> Reply {
-        struct Item: Decodable { let id: String }
+    private func cacheImages(_ call: Call, _ request: Deferred<CacheImagesRequest>) throws -> NoContent {
         _ = try context.read { try find(call, $0) }
-        let items = call.body["cache"]?.array ?? []
-        try Validation.number(items.count, "number of images in cache", min: 1, max: Validation.maxItems)
-        let ids = try items.map { try Validation.uuid((call.request($0, named: "cache", [:]) as Item).id, "id") }
-        guard Set(ids).count == ids.count else { throw Fault.invalid("cache", "An image is named twice.") }
-        for id in ids { _ = try DiskPlan(context: context, call: call).find(image: id) }
-        return .accepted
+        for image in try request.decode().cache { _ = try DiskPlan(context: context, call: call).find(image: image.id) }
+        return .done
     }
 
-    private func setMetadata(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let metadata: JSONValue }
-        let request: Request = try call.request("set_metadata")
-        guard let items = request.metadata.members, items.allSatisfy({ $0.value == .null || $0.value.string != nil })
-        else { throw Fault.invalid("metadata", "Its values must be strings or null.") }
-        return try change(call) { aggregate, _ in
-            for item in items { aggregate.metadata[item.name] = item.value.string }
+    private func setMetadata(_ call: Call, _ request: AggregateMetadataRequest) throws -> AggregateView {
+        try change(call) { aggregate, _ in
+            for (key, value) in request.metadata { aggregate.metadata[key] = value }
         }
     }
 
-    private func changeHosts(_ call: Call, adds: Bool) throws -> Reply {
-        struct Request: Decodable { let host: String }
-        let request: Request = try call.request(adds ? "add_host" : "remove_host")
-        var (provider, id) = ("", "")
-        let reply = try change(call, status: 409) { aggregate, rows in
+    private func changeHosts(_ call: Call, _ request: AggregateHostRequest, adds: Bool) throws -> AggregateView {
+        var provider: ProviderID?
+        let view = try change(call, status: 409) { aggregate, rows in
             guard let host = try Host.find(named: request.host, in: rows),
                 adds || aggregate.hosts.contains(host.name)
             else { throw Fault.notFound("Compute host", request.host) }
@@ -106,18 +93,19 @@ struct AggregateHandlers: Sendable {
                 throw Fault.conflict("The aggregate already has host \(host.name).")
             }
             aggregate.hosts = aggregate.hosts.filter { $0 != host.name } + (adds ? [host.name] : [])
-            (provider, id) = (host.id, aggregate.id)
+            provider = host.id
         }
+        guard let provider else { return view }
         try context.placement(call.id).changeAggregates(of: provider) {
-            $0 = adds ? $0.union([id]) : $0.subtracting([id])
+            $0 = adds ? $0.union([view.uuid]) : $0.subtracting([view.uuid])
         }
-        return reply
+        return view
     }
 
     /// `status` is the response to a change that conflicts with zones.
     private func change(
         _ call: Call, status: UInt16 = 400, _ body: (inout Aggregate, SQLConnection) throws -> Void
-    ) throws -> Reply {
+    ) throws -> AggregateView {
         try context.write { change in
             var aggregate = try find(call, change.rows)
             try body(&aggregate, change.rows)
@@ -130,20 +118,18 @@ struct AggregateHandlers: Sendable {
                 SELECT DISTINCT host, requested_zone FROM server
                 WHERE deleted_at IS NULL AND host IS NOT NULL AND requested_zone IS NOT NULL
                 """)
-            if let row = pinned.first(where: { zones[$0.text("host") ?? ""] != $0.text("requested_zone") }) {
-                throw Fault(status, "Host \(row.text("host") ?? "") has servers that must stay in their zone.")
+            for row in pinned {
+                guard let host = row.text("host"), zones[host] != row.text("requested_zone") else { continue }
+                throw Fault(status, "Host \(host) has servers that must stay in their zone.")
             }
-            return Reply(200, ["aggregate": aggregate.view(call)])
+            return AggregateView(aggregate)
         }
     }
 
     private func check(_ aggregate: Aggregate, status: UInt16, _ rows: SQLConnection) throws {
-        try Validation.name(aggregate.name)
-        try Validation.metadata(aggregate.metadata)
-        if let zone = aggregate.zone, try Validation.name(zone, Aggregate.zoneKey).contains(":") {
-            throw Fault.invalid(Aggregate.zoneKey, "It must not contain ':'.")
-        }
-        for other in try Aggregate.all(where: "id <> ?", [.text(aggregate.id)], in: rows) {
+        try FieldOption.serverMetadata.check(aggregate.metadata, named: "metadata")
+        try FieldOption.zoneName.check(aggregate.zone, named: Aggregate.zoneKey)
+        for other in try Aggregate.all(where: "id <> ?", [aggregate.id.sql], in: rows) {
             guard other.name != aggregate.name else { throw Fault.conflict("Aggregate \(other.name) already exists.") }
             guard let zone = other.zone, aggregate.zone ?? zone != zone else { continue }
             guard Set(other.hosts).isDisjoint(with: aggregate.hosts) else {
@@ -152,23 +138,9 @@ struct AggregateHandlers: Sendable {
         }
     }
 
-    private func zones(_ call: Call, inDetail: Bool) throws -> Reply {
+    private func zones(inDetail: Bool) throws -> [ComputeZoneView] {
         let (hosts, zones) = try context.read { (try Host.all(in: $0), try Zones(in: $0)) }
-        let views = Dictionary(grouping: hosts) { zones[$0.name] }.sorted { $0.key < $1.key }.map {
-            zone, hosts -> JSONValue in
-            let services = hosts.map { host -> JSONMember in
-                let state: JSONValue = [
-                    "available": host.isUp(at: context.world.now).stored, "active": .bool(!host.isDisabled),
-                    "updated_at": Timestamp.view(host.updatedAt),
-                ]
-                return JSONMember(host.name, [HostHandlers.binary: state])
-            }
-            let isAvailable = hosts.contains { !$0.isDisabled }
-            return [
-                "zoneName": zone.stored, "zoneState": ["available": isAvailable.stored],
-                "hosts": inDetail ? .object(services) : .null,
-            ]
-        }
-        return call.list("availabilityZoneInfo", views)
+        return Dictionary(grouping: hosts) { zones[$0.name] }.sorted { $0.key < $1.key }
+            .map { ComputeZoneView($0.key, of: $0.value, inDetail: inDetail, at: context.world.now) }
     }
 }

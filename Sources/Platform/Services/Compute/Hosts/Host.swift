@@ -1,14 +1,16 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// A node that runs guests. The API shows it as a service and as a hypervisor; its id is also its resource provider's.
 struct Host: Record {
     static let table = "compute_host"
     /// A host is down when its last heartbeat is older.
-    static let timeout = 60 * Timestamp.second
+    static let timeout = 60 * Moment.second
+    /// The name of its service.
+    static let binary = "nova-compute"
 
-    let id: String
+    let id: ProviderID
     let number: Int
     let name: String
     var nodeID = ""
@@ -37,7 +39,7 @@ struct Host: Record {
     /// The time since its last heartbeat. One from a clock that was far ahead says nothing about now.
     func silence(at now: Int64) -> Int64 { updatedAt - now > Self.maxLead ? .max : now - updatedAt }
 
-    static let maxLead = 120 * Timestamp.second
+    static let maxLead = 120 * Moment.second
 
     /// Whether all its servers are leaving it.
     var isVacated: Bool { lostAt != nil || disabledReason == Maintenance.reason }
@@ -48,6 +50,20 @@ struct Host: Record {
 
     static func find(named name: String?, in rows: SQLConnection) throws -> Host? {
         try all(where: "name = ?", [.text(name ?? "")], in: rows).first
+    }
+
+    static func allByNumber(in rows: SQLConnection) throws -> [Host] {
+        try all(where: "1 = 1 ORDER BY number", in: rows)
+    }
+
+    /// The one whose service or hypervisor the path names; see `HostIDView`.
+    static func find(inPathOf call: Call, _ rows: SQLConnection) throws -> Host {
+        let found =
+            call.minor >= 53
+            ? try find(ProviderID(FieldOption.uuid.check(call["id"], named: "id").lowercased()), in: rows)
+            : try all(where: "number = ?", [.integer(Int64(call["id"]) ?? -1)], in: rows).first
+        guard let found else { throw Fault.notFound("Compute host", call["id"]) }
+        return found
     }
 
     /// The host that a request names, which must exist.
@@ -66,7 +82,7 @@ struct Aggregate: Record {
     static let table = "host_aggregate"
     static let zoneKey = "availability_zone"
 
-    let id: String
+    let id: AggregateID
     let number: Int
     var name: String
     var hosts: [String] = []
@@ -75,16 +91,6 @@ struct Aggregate: Record {
     var updatedAt: Int64?
 
     var zone: String? { metadata[Self.zoneKey] }
-
-    func view(_ call: Call, isNew: Bool = false) -> JSONValue {
-        let view: JSONValue = [
-            "id": number.stored, "uuid": id.stored, "name": name.stored, "availability_zone": zone.stored,
-            "created_at": Timestamp.view(createdAt), "updated_at": Timestamp.view(updatedAt), "deleted": false,
-            "deleted_at": .null,
-        ]
-        let contents: JSONValue = isNew ? [:] : ["hosts": hosts.stored, "metadata": metadata.stored]
-        return call.versioned(view + contents, ["uuid": 41...latest])
-    }
 }
 
 /// The availability zone of each host.

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 
@@ -7,15 +6,12 @@ struct LegacyHostHandlers: Sendable {
     let context: Context
 
     var routes: [Route] {
-        let (rule, minors) = (Rule.admin("os-hosts"), 1...42)
-        let refuse: Route.Handler = { call in
-            _ = try context.read { try find(call, $0) }
-            throw Fault.invalid("Hosts cannot be controlled through this API. Use os-services.")
-        }
+        let rule = Rule.admin("os-hosts")
         return [
-            Route("GET", "/os-hosts", rule, in: minors, list), Route("GET", "/os-hosts/{id}", rule, in: minors, show),
-            Route("PUT", "/os-hosts/{id}", rule, in: minors, refuse),
-            Route("GET", "/os-hosts/{id}/{power}", rule, in: minors, refuse),
+            Route(.get, "/os-hosts", rule, .until(42), run: list),
+            Route(.get, "/os-hosts/{id}", rule, .until(42), run: show),
+            Route(.put, "/os-hosts/{id}", rule, .until(42), run: refuse),
+            Route(.get, "/os-hosts/{id}/{power}", rule, .until(42), run: refuse),
         ]
     }
 
@@ -26,33 +22,62 @@ struct LegacyHostHandlers: Sendable {
         return host
     }
 
-    private func list(_ call: Call) throws -> Reply {
-        let (hosts, zones) = try context.read { (try Host.all(where: "is_disabled = 0", in: $0), try Zones(in: $0)) }
-        let chosen = hosts.filter { call.query("zone").nonEmpty ?? zones[$0.name] == zones[$0.name] }
-        return call.list(
-            "hosts", chosen.map { ["host_name": $0.name.stored, "service": "compute", "zone": zones[$0.name].stored] })
+    private func refuse(_ call: Call) throws -> NoContent {
+        _ = try context.read { try find(call, $0) }
+        throw Fault.invalid("Hosts cannot be controlled through this API. Use os-services.")
     }
 
-    private func show(_ call: Call) throws -> Reply {
+    private func list(_ call: Call, _ query: LegacyHostQuery) throws -> [LegacyHostView] {
+        let (hosts, zones) = try context.read { (try Host.all(where: "is_disabled = 0", in: $0), try Zones(in: $0)) }
+        let views = hosts.map { LegacyHostView(hostName: $0.name, zone: zones[$0.name]) }
+        return views.filter { query.zone == nil || $0.zone == query.zone }
+    }
+
+    private func show(_ call: Call) throws -> [HostUsageView] {
         let select = """
             SELECT project_id, sum(cores) AS cores, sum(ram) AS ram FROM server
             WHERE host = ? AND deleted_at IS NULL GROUP BY project_id
             """
         let (host, rows) = try context.read { (try find(call, $0), try $0.rows(select, [.text(call["id"])])) }
-        let projects = rows.map { ($0.text("project_id") ?? "", $0.number("cores"), $0.number("ram")) }
-        let (cores, ram) = (projects.reduce(0) { $0 + $1.1 }, projects.reduce(0) { $0 + $1.2 })
-        let totals: [(String, Int, Int)] = [
-            ("(total)", host.vcpus, host.ram), ("(used_now)", cores, ram + Host.reservedMemory(of: host.ram)),
-            ("(used_max)", cores, ram),
-        ]
-        let views = (totals + projects).map { project, cores, ram -> JSONValue in
-            [
-                "resource": [
-                    "host": host.name.stored, "project": project.stored, "cpu": cores.stored, "memory_mb": ram.stored,
-                    "disk_gb": 0,
-                ]
-            ]
+        func usage(_ project: String, _ cores: Int, _ ram: Int) -> HostUsageView {
+            HostUsageView(resource: HostUsageView.Amounts(host: host.name, project: project, cpu: cores, memoryMB: ram))
         }
-        return call.list("host", views)
+        let cores = rows.reduce(0) { $0 + $1.number("cores") }
+        let ram = rows.reduce(0) { $0 + $1.number("ram") }
+        let totals = [
+            usage("(total)", host.vcpus, host.ram), usage("(used_now)", cores, ram + Host.reservedMemory(of: host.ram)),
+            usage("(used_max)", cores, ram),
+        ]
+        return try totals + rows.map { usage(try $0.value("project_id"), $0.number("cores"), $0.number("ram")) }
     }
+}
+
+/// `GET /os-hosts`.
+struct LegacyHostQuery: Query {
+    @Field(.emptyIsNil) var zone: String?
+}
+
+/// A host in that list.
+struct LegacyHostView: Document {
+    static let envelope: Envelope = "host"
+
+    var hostName = ""
+    var service = "compute"
+    var zone = ""
+}
+
+/// An entry of `GET /os-hosts/{id}`.
+struct HostUsageView: Document {
+    /// What one project uses, or a total.
+    struct Amounts: Document {
+        var host = ""
+        var project = ""
+        var cpu = 0
+        var memoryMB = 0
+        var diskGB = 0
+    }
+
+    static let envelope = Envelope(nil, list: "host")
+
+    var resource = Amounts()
 }

@@ -7,7 +7,7 @@ struct Scheduler {
     /// A host that passes all constraints.
     struct Choice: Sendable {
         let name: String
-        let provider: String
+        let provider: ProviderID
     }
 
     /// Hosts that placement is asked for at first.
@@ -58,7 +58,7 @@ struct Scheduler {
         guard excluded != nil, requested == nil else { return [] }
         return try rows.rows(
             "SELECT destination FROM server_migration WHERE server_id = ? AND status = 'error' AND updated_at > ?",
-            [.text(server.id), .integer(context.world.now - 3600 * Timestamp.second)]
+            [server.id.sql, .integer(context.world.now - 3600 * Moment.second)]
         ).compactMap { $0.text("destination") }
     }
 
@@ -69,7 +69,7 @@ struct Scheduler {
         var request = request
         request.limit = limit
         request.mostFree = "MEMORY_MB"
-        var free: [String: Int] = [:]
+        var free: [ProviderID: Int] = [:]
         do {
             for host in try placement.candidates(request) {
                 free[host.provider] = (host.capacity["MEMORY_MB"] ?? 0) - (host.used["MEMORY_MB"] ?? 0)
@@ -109,7 +109,10 @@ struct Scheduler {
             "SELECT name, id FROM compute_host WHERE is_disabled = 0 AND is_forced_down = 0 "
                 + "AND updated_at > ? AND updated_at <= ?",
             [.integer(context.world.now - Host.timeout), .integer(context.world.now + Host.maxLead)]
-        ).map { Choice(name: $0.text("name") ?? "", provider: $0.text("id") ?? "") }
+        ).compactMap { row -> Choice? in
+            guard let name = row.text("name"), let id = row.text("id") else { return nil }
+            return Choice(name: name, provider: ProviderID(id))
+        }
         func keep(_ reason: String, _ isAllowed: (String) -> Bool) throws {
             hosts.removeAll { !isAllowed($0.name) }
             if hosts.isEmpty { throw Self.noValidHost(reason) }
@@ -149,9 +152,9 @@ struct Scheduler {
     }
 
     /// The hosts of those of the servers that are in the same project.
-    private func hosts(of servers: [String], _ rows: SQLConnection) throws -> Set<String> {
+    private func hosts(of servers: [ServerID], _ rows: SQLConnection) throws -> Set<String> {
         let select = "SELECT host FROM server WHERE id = ? AND project_id = ?"
-        return Set(try servers.compactMap { try rows.row(select, [.text($0), .text(server.projectID)])?.text("host") })
+        return Set(try servers.compactMap { try rows.row(select, [$0.sql, .text(server.projectID)])?.text("host") })
     }
 
     private func scoped(_ prefix: String, _ items: [String: String]) -> [(String, String)] {

@@ -1,5 +1,6 @@
 import Encoding
 import PlatformKit
+import ServiceAPI
 
 /// A public key as a user has pasted it, in a form that OpenSSH in the guest reads.
 ///

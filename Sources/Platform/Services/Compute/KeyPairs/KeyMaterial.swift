@@ -1,5 +1,6 @@
 import CCrypto
 import PlatformKit
+import ServiceAPI
 
 /// Generates and checks keys with libcrypto.
 enum KeyMaterial {

@@ -10,17 +10,17 @@ struct MetadataDocuments: GuestDocuments {
     let server: Server
 
     var projectID: String { server.projectID }
-    var portIDs: [String] { server.portIDs }
+    var portIDs: [String] { server.portIDs.map(\.text) }
     var keyName: String? { server.keyName }
     var postedPassword: String? { server.postedPassword }
-    var userData: [UInt8]? { server.userData.flatMap(Validation.base64) }
+    var userData: [UInt8]? { server.userData.flatMap(ServerLimits.bytes) }
 
     func file(_ name: String) throws -> [UInt8]? { try file(name, isForDrive: false) }
 
     private func file(_ name: String, isForDrive: Bool) throws -> [UInt8]? {
         switch name {
-        case "meta_data.json": try metaData(isForDrive: isForDrive).encoded
-        case "network_data.json": try networkData().encoded
+        case "meta_data.json": try metaData(isForDrive: isForDrive).stored.encoded
+        case "network_data.json": try GuestNetworkData(server, context.networks("")).stored.encoded
         case "vendor_data.json", "vendor_data2.json": Array("{}".utf8)
         case "user_data": userData
         default: nil
@@ -39,107 +39,116 @@ struct MetadataDocuments: GuestDocuments {
 
     private func zone() throws -> String { try context.read { try Zones(in: $0)[server.host ?? ""] } }
 
-    private func metaData(isForDrive: Bool) throws -> JSONValue {
-        let seed = ByteText.base64((0..<512).map { _ in UInt8.random(in: .min ... .max) })
-        let interfaces: [JSONValue] = server.interfaces.filter { $0.tag != nil }.map {
-            ["type": "nic", "bus": "none", "mac": $0.macAddress.stored, "tags": [$0.tag.stored]]
-        }
-        let disks: [JSONValue] = server.disks.filter { $0.tag != nil && $0.isInGuest }.map {
-            ["type": "disk", "bus": "none", "serial": $0.volumeID.stored, "tags": [$0.tag.stored]]
-        }
-        var document: JSONValue = [
-            "uuid": server.id.stored, "name": server.name.stored, "hostname": server.hostname.stored,
-            "project_id": server.projectID.stored, "launch_index": server.launchIndex.stored,
-            "availability_zone": try zone().stored, "meta": server.metadata.stored,
-            "devices": .array(interfaces + disks),
-            "random_seed": String(decoding: seed, as: UTF8.self).stored,
-        ]
-        if let name = server.keyName {
-            let key: JSONValue = ["name": name.stored, "type": server.keyType.stored, "data": server.publicKey.stored]
-            document = document + ["public_keys": [name: server.publicKey.stored], "keys": [key]]
-        }
-        guard isForDrive, let password = try server.password(with: context.passwords) else { return document }
-        return document + ["admin_pass": password.stored]
+    private func metaData(isForDrive: Bool) throws -> GuestMetadata {
+        var document = GuestMetadata(server, zone: try zone())
+        if isForDrive { document.adminPass = try server.password(with: context.passwords) }
+        return document
     }
 
-    func ec2() throws -> JSONValue {
-        func address(_ kind: ServerAddress.Kind) -> JSONValue {
-            (server.addresses.all.first { $0.version == 4 && $0.kind == kind }?.address ?? "").stored
-        }
-        let groups = server.securityGroups.map(\.name).joined(separator: "\n")
-        let tree: JSONValue = [
-            "ami-launch-index": .string("\(server.launchIndex)"), "instance-type": server.flavor.name.stored,
-            "instance-id": .string("i-\(Server.instanceName(server.number).suffix(8))"), "instance-action": "none",
-            "hostname": server.hostname.stored, "local-hostname": server.hostname.stored,
-            "public-hostname": server.hostname.stored, "local-ipv4": address(.fixed),
-            "public-ipv4": address(.floating),
-            "reservation-id": server.reservationID.stored, "security-groups": groups.stored,
-            "placement": ["availability-zone": try zone().stored],
-            "block-device-mapping": ["ami": "vda", "root": DiskPlan.rootDevice.stored],
-        ]
-        return server.keyName == nil ? tree : tree + ["public-keys": ["0": ["openssh-key": server.publicKey.stored]]]
+    func ec2() throws -> JSONValue { EC2Metadata(server, zone: try zone()).stored }
+}
+
+/// `meta_data.json`.
+private struct GuestMetadata: Document {
+    /// A port or a disk that has a tag.
+    struct Device: Document {
+        var type = ""
+        var bus = "none"
+        @Field(.omitsNil) var mac: String? = nil
+        @Field(.omitsNil) var serial: VolumeID? = nil
+        var tags: [String] = []
     }
 
-    private func networkData() throws -> JSONValue {
-        let client = context.networks("")
-        let ports = try client.list(PortView.self, where: "id", in: server.portIDs)
-        let subnets = try client.list(SubnetView.self, where: "id", in: ports.flatMap(\.fixedIPs).map(\.subnetID))
-        let bridged = try NetworkPlan.networksWithExternalDHCP(
-            ports.filter(\.fixedIPs.isEmpty).map(\.networkID), client)
-        var (links, networks, services) = ([JSONValue](), [JSONValue](), [JSONValue]())
+    struct Key: Document {
+        var name, type, data: String?
+    }
+
+    var uuid = ServerID.blank
+    var name = ""
+    var hostname = ""
+    var projectID = ""
+    var launchIndex = 0
+    var availabilityZone = ""
+    var meta: [String: String] = [:]
+    var devices: [Device] = []
+    var randomSeed = ""
+    @Field(.omitsNil) var publicKeys: [String: String?]?
+    @Field(.omitsNil) var keys: [Key]?
+    @Field(.omitsNil) var adminPass: String?
+}
+
+extension GuestMetadata {
+    init(_ server: Server, zone: String) {
+        self.init()
+        uuid = server.id
+        name = server.name
+        hostname = server.hostname
+        projectID = server.projectID
+        launchIndex = server.launchIndex
+        availabilityZone = zone
+        meta = server.metadata
         for interface in server.interfaces {
-            guard let port = ports.first(where: { $0.id == interface.portID }) else { continue }
-            let link = "tap\(port.id.prefix(11))"
-            links.append([
-                "id": link.stored, "vif_id": interface.portID.stored, "type": "ovs", "mtu": interface.mtu.stored,
-                "ethernet_mac_address": interface.macAddress.stored,
-            ])
-            func add(_ configuration: JSONValue) {
-                let names: JSONValue = [
-                    "id": .string("network\(networks.count)"), "link": link.stored,
-                    "network_id": interface.networkID.stored,
-                ]
-                networks.append(names + configuration)
-            }
-            if bridged.contains(port.networkID) { add(["type": "ipv4_dhcp"]) }
-            for fixed in port.fixedIPs {
-                guard let subnet = subnets.first(where: { $0.id == fixed.subnetID }) else {
-                    continue
-                }
-                let servers: [JSONValue] = subnet.dnsNameservers.map { ["type": "dns", "address": $0.stored] }
-                services += servers.filter { !services.contains($0) }
-                add(Self.configuration(fixed.ipAddress, in: subnet, servers: servers))
-            }
+            if let tag = interface.tag { devices.append(Device(type: "nic", mac: interface.macAddress, tags: [tag])) }
         }
-        return ["links": .array(links), "networks": .array(networks), "services": .array(services)]
+        for disk in server.disks where disk.isInGuest {
+            if let tag = disk.tag { devices.append(Device(type: "disk", serial: disk.volumeID, tags: [tag])) }
+        }
+        let seed = ByteText.base64((0..<512).map { _ in UInt8.random(in: .min ... .max) })
+        randomSeed = String(decoding: seed, as: UTF8.self)
+        guard let keyName = server.keyName else { return }
+        publicKeys = [keyName: server.publicKey]
+        keys = [Key(name: keyName, type: server.keyType, data: server.publicKey)]
+    }
+}
+
+/// The tree of files below `meta-data` in EC2's layout.
+private struct EC2Metadata: Document {
+    struct Placement: Document {
+        @Field("availability-zone") var zone = ""
     }
 
-    private static func configuration(_ address: String, in subnet: SubnetView, servers: [JSONValue]) -> JSONValue {
-        let isV6 = address.contains(":")
-        if subnet.enableDHCP {
-            return ["type": .string(isV6 ? "ipv6_\(subnet.ipv6AddressMode ?? "dhcp")" : "ipv4_dhcp")]
-        }
-        let gateway = subnet.gatewayIP.map { [(isV6 ? "::/0" : "0.0.0.0/0", $0)] } ?? []
-        let routes = (gateway + subnet.hostRoutes.map { ($0.destination, $0.nexthop) })
-            .map { range, hop -> JSONValue in
-                [
-                    "network": String(range.prefix { $0 != "/" }).stored, "netmask": netmask(range).stored,
-                    "gateway": hop.stored,
-                ]
-            }
-        return [
-            "type": .string(isV6 ? "ipv6" : "ipv4"), "ip_address": address.stored,
-            "netmask": netmask(subnet.cidr).stored, "routes": .array(routes), "services": .array(servers),
-        ]
+    struct Devices: Document {
+        var ami = "vda"
+        var root = DiskPlan.rootDevice
     }
 
-    private static func netmask(_ cidr: String) -> String {
-        let length = Int(cidr.split(separator: "/").last ?? "") ?? 0
-        let (width, count, radix, separator) = cidr.contains(":") ? (16, 8, 16, ":") : (8, 4, 10, ".")
-        let parts = (0..<count).map { index -> String in
-            let ones: Int = min(width, max(0, length - index * width))
-            return String(((1 << ones) - 1) << (width - ones), radix: radix)
+    struct Key: Document {
+        @Field("openssh-key") var text: String? = nil
+    }
+
+    @Field("ami-launch-index") var launchIndex = ""
+    @Field("instance-type") var flavor = ""
+    @Field("instance-id") var id = ""
+    @Field("instance-action") var action = "none"
+    var hostname = ""
+    @Field("local-hostname") var localHostname = ""
+    @Field("public-hostname") var publicHostname = ""
+    @Field("local-ipv4") var localAddress = ""
+    @Field("public-ipv4") var publicAddress = ""
+    @Field("reservation-id") var reservationID = ""
+    @Field("security-groups") var securityGroups = ""
+    var placement = Placement()
+    @Field("block-device-mapping") var devices = Devices()
+    @Field(["public-keys", .omitsNil]) var keys: [Int: Key]?
+}
+
+extension EC2Metadata {
+    init(_ server: Server, zone: String) {
+        func address(_ kind: ServerAddress.Kind) -> String {
+            server.addresses.all.first { $0.version == 4 && $0.kind == kind }?.address ?? ""
         }
-        return parts.joined(separator: separator)
+        self.init()
+        launchIndex = "\(server.launchIndex)"
+        flavor = server.flavor.name
+        id = "i-\(Server.instanceName(server.number).suffix(8))"
+        hostname = server.hostname
+        localHostname = server.hostname
+        publicHostname = server.hostname
+        localAddress = address(.fixed)
+        publicAddress = address(.floating)
+        reservationID = server.reservationID
+        securityGroups = server.securityGroups.map(\.name).joined(separator: "\n")
+        placement.zone = zone
+        if server.keyName != nil { keys = [0: Key(text: server.publicKey)] }
     }
 }

@@ -1,6 +1,7 @@
 import HostNetwork
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// The metadata service.
 struct MetadataHandler {
@@ -19,7 +20,7 @@ struct MetadataHandler {
             return try store(request.body, for: documents.server)
         }
         if path.last == "public-ipv4" {
-            try NetworkCache(context: context).refresh(id: request.deviceID)
+            try NetworkCache(context: context).refresh(id: documents.server.id)
             documents = try self.documents(of: request.deviceID) ?? documents
         }
         return try documents.respond(to: request)
@@ -36,7 +37,7 @@ struct MetadataHandler {
     }
 
     private func documents(of id: String) throws -> MetadataDocuments? {
-        guard let server = try context.read({ try Server.find(id, in: $0) }), server.deletedAt == nil else {
+        guard let server = try context.read({ try Server.find(ServerID(id), in: $0) }), server.deletedAt == nil else {
             return nil
         }
         return MetadataDocuments(context: context, server: server)
@@ -51,7 +52,7 @@ struct MetadataHandler {
         let changed = try context.write(locking: [.server(server.id)]) { change in
             try change.rows.run(
                 "UPDATE server SET posted_password = ? WHERE id = ? AND posted_password IS NULL",
-                [.text(String(decoding: password, as: UTF8.self)), .text(server.id)])
+                [.text(String(decoding: password, as: UTF8.self)), server.id.sql])
         }
         return MetadataResponse(status: changed == 0 ? 409 : 200)
     }

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -7,14 +6,16 @@ import ServiceAPI
 struct MigrationActions: Sendable {
     let context: Context
 
-    var all: [Action] {
-        [
-            Action("resize", .writer("servers:resize"), resize),
-            Action("confirmResize", .writer("servers:confirm_resize")) { try confirm($0) },
-            Action("revertResize", .writer("servers:revert_resize")) { try revert($0) },
-            Action("migrate", .admin("os-migrate-server:migrate"), migrate),
-            Action("os-migrateLive", .admin("os-migrate-server:migrate_live"), migrateLive),
-            Action("evacuate", .admin("os-evacuate"), evacuate),
+    var all: [RouteAction] {
+        let coldRule = Rule.admin("os-migrate-server:migrate")
+        return [
+            RouteAction("resize", .writer("servers:resize"), 202, run: resize),
+            RouteAction("confirmResize", .writer("servers:confirm_resize"), run: confirm),
+            RouteAction("revertResize", .writer("servers:revert_resize"), 202, run: revert),
+            RouteAction("migrate", coldRule, [202, .until(55)]) { (call: Call) in try migrate(call, MigrateRequest()) },
+            RouteAction("migrate", coldRule, [202, .since(56)], run: migrate),
+            RouteAction("os-migrateLive", .admin("os-migrate-server:migrate_live"), 202, run: migrateLive),
+            RouteAction("evacuate", .admin("os-evacuate"), 200, run: evacuate),
         ]
     }
 
@@ -22,7 +23,7 @@ struct MigrationActions: Sendable {
     private func begin(
         _ type: Migration.Kind, _ server: inout Server, host: String? = nil, flavor: Flavor? = nil, _ call: Call,
         _ change: Change
-    ) throws -> String {
+    ) throws -> MigrationID {
         _ = try Host.requested(host, in: change.rows)
         guard host == nil || host != server.host else { throw Fault.invalid("The target host can't be the same one.") }
         // A host that returns reconnects its guests once its heartbeat is stored and it finds no evacuation.
@@ -43,12 +44,7 @@ struct MigrationActions: Sendable {
         return migration.id
     }
 
-    private func resize(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let flavorRef: JSONValue
-            let diskConfig: ServerFields.DiskConfig?
-        }
-        let request: Request = try call.request("resize")
+    private func resize(_ call: Call, _ request: ResizeServerRequest) throws -> NoContent {
         try context.start(call) { server, header, change in
             let (old, new) = (server.flavor, try Flavor.referenced(by: request.flavorRef, call, in: change.rows))
             try server.require([.active, .stopped], to: "resize", call)
@@ -60,16 +56,16 @@ struct MigrationActions: Sendable {
             }
             try PropertyRules.check(flavor: new.specs)
             try GuestProperties(image: server.image.properties, flavor: new).checkCombination()
-            let growth = ["cores": new.vcpus - old.vcpus, "ram": new.ram - old.ram]
+            let growth: [ComputeQuota: Int] = [.cores: new.vcpus - old.vcpus, .ram: new.ram - old.ram]
             try Usage.require(growth, in: server.projectID, user: server.userID, change.rows)
             (server.cores, server.ram) = (max(old.vcpus, new.vcpus), max(old.ram, new.ram))
-            server.diskConfig = request.diskConfig?.rawValue ?? server.diskConfig
+            server.diskConfig = request.diskConfig ?? server.diskConfig
             var operation = ResizeServer(
                 header: header, migrationID: try begin(.resize, &server, flavor: new, call, change))
             try stageDisks(for: new, &server, &operation, change)
             return operation
         }
-        return .accepted
+        return .done
     }
 
     /// A disk grows by a larger clone, so that reverting can go back to the original.
@@ -86,7 +82,8 @@ struct MigrationActions: Sendable {
             if role == .root, before > 0, after > before, after <= disk.size { continue }
             guard after > before, after >= disk.size else { throw Fault.invalid("Unable to resize disk down.") }
             var larger = disk
-            (larger.source, larger.sourceID) = (.clone, disk.volumeID)
+            larger.source = .clone
+            larger.sourceID = disk.volumeID.text
             larger.size = role == .root ? after : disk.size + after - before
             operation.staged += server.stage([larger], change)
             operation.replaced.append(disk.volumeID)
@@ -105,61 +102,47 @@ struct MigrationActions: Sendable {
         }
     }
 
-    private func confirm(_ call: Call) throws -> Reply {
+    private func confirm(_ call: Call) throws -> NoContent {
         try context.start(call) { server, header, _ in
             try server.require([.resized], to: ConfirmResize.names.action, call)
-            return ConfirmResize(header: header, migrationID: server.migrationID ?? "")
+            return ConfirmResize(header: header, migrationID: try server.pendingMigration())
         }
         return .done
     }
 
-    private func revert(_ call: Call) throws -> Reply {
+    private func revert(_ call: Call) throws -> NoContent {
         try context.start(call) { server, header, change in
             try server.require([.resized], to: RevertResize.names.action, call)
             guard try Host.find(named: server.otherHost, in: change.rows)?.isUp(at: change.now) == true else {
                 throw Fault.conflict("The server's previous host is down.")
             }
-            return RevertResize(header: header, migrationID: server.migrationID ?? "")
+            return RevertResize(header: header, migrationID: try server.pendingMigration())
         }
-        return .accepted
+        return .done
     }
 
-    private func migrate(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let host: String? }
-        let host = call.minor >= 56 ? try (call.request("migrate") as Request).host : nil
+    private func migrate(_ call: Call, _ request: MigrateRequest) throws -> NoContent {
         try context.start(call) { server, header, change in
             try server.require([.active, .stopped], to: "migrate", call)
-            let migration = try begin(.migration, &server, host: host, call, change)
-            return MigrateServer(header: header, migrationID: migration, host: host)
+            let migration = try begin(.migration, &server, host: request.host, call, change)
+            return MigrateServer(header: header, migrationID: migration, host: request.host)
         }
-        return .accepted
+        return .done
     }
 
-    private func migrateLive(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let host: String?
-            let blockMigration: JSONValue?
-            let diskOverCommit, force: Bool?
-        }
-        let request: Request = try call.request("os-migrateLive", ["disk_over_commit": 1...24, "force": 30...67])
+    private func migrateLive(_ call: Call, _ request: LiveMigrateRequest) throws -> NoContent {
         try context.start(call) { server, header, change in
             try server.require([.active, .paused], to: "os-migrateLive", call)
-            guard request.blockMigration.flatMap({ ValueDecoder.boolean($0.string ?? $0.text) }) != true else {
+            guard request.blockMigration?.first != true else {
                 throw Fault.invalid("Block migration can not be used with shared storage.")
             }
             let migration = try begin(.live, &server, host: request.host, call, change)
             return LiveMigrateServer(header: header, migrationID: migration, host: request.host)
         }
-        return .accepted
+        return .done
     }
 
-    private func evacuate(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let host, adminPass: String?
-            let onSharedStorage, force: Bool?
-        }
-        let request: Request = try call.request("evacuate", ["onSharedStorage": 1...13, "force": 29...67])
-        guard request.adminPass == nil else { throw Fault.invalid("The server keeps its disks, and so its password.") }
+    private func evacuate(_ call: Call, _ request: EvacuateRequest) throws -> NoContent {
         try context.start(call) { server, header, change in
             let states: [Server.State] = [.active, .stopped, .error] + (call.isByService ? [.paused] : [])
             try server.require(states, to: "evacuate", call)
@@ -168,6 +151,13 @@ struct MigrationActions: Sendable {
                 header: header, migrationID: migration, host: request.host,
                 stops: call.minor >= 95 && !call.isByService ? true : nil)
         }
-        return Reply(200)
+        return .done
+    }
+}
+
+extension Server {
+    fileprivate func pendingMigration() throws -> MigrationID {
+        guard let migrationID else { throw Fault.conflict("Instance \(id) has not been resized.") }
+        return migrationID
     }
 }

@@ -9,14 +9,14 @@ struct AttachPort: ServerOperation {
         task: nil, action: "attach_interface", step: "compute_attach_interface", event: "interface_attach")
 
     var header: OperationHeader
-    let portID: String
+    let portID: PortID
 
     /// For the port to come up.
     private static let seconds = 30
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let plug = ServerStep(
-            "plug port", common.ordering(.attachPort, portID), undo: common.ordering(.detachPort, portID))
+            "plug port", common.ordering(.attachPort, portID.text), undo: common.ordering(.detachPort, portID.text))
         let steps = [
             bind(common), common.checkBindings(only: portID), plug.then { server, _ in server.markPlugged(portID) },
             common.awaitPorts(only: portID, seconds: Self.seconds),

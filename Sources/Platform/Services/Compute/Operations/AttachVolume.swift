@@ -9,7 +9,7 @@ struct AttachVolume: ServerOperation {
 
     var header: OperationHeader
     /// That volume.
-    let staged: [String]
+    let staged: [VolumeID]
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let plug = staged.prefix(1).map { volume in

@@ -8,7 +8,7 @@ struct ConfirmResize: MoveOperation {
         task: .resizeConfirming, action: "confirmResize", step: "compute_confirm_resize", event: "resize.confirm")
 
     var header: OperationHeader
-    let migrationID: String
+    let migrationID: MigrationID
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let move = moving(common)

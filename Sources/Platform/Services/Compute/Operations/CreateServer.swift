@@ -11,7 +11,7 @@ struct CreateServer: ServerOperation {
     /// The host that an administrator has asked for.
     let host: String?
     /// All of its volumes.
-    let staged: [String]
+    let staged: [VolumeID]
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let launch = common.finish { server, change in

@@ -8,11 +8,11 @@ struct DetachPort: ServerOperation {
         task: nil, action: "detach_interface", step: "compute_detach_interface", event: "interface_detach")
 
     var header: OperationHeader
-    let portID: String
+    let portID: PortID
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let unplug = ServerStep(
-            "unplug port", common.ordering(.detachPort, portID), undo: common.ordering(.attachPort, portID))
+            "unplug port", common.ordering(.detachPort, portID.text), undo: common.ordering(.attachPort, portID.text))
         let refresh = ServerStep("refresh addresses") { server in
             try NetworkCache(context: common.context).refresh(id: server.id)
             return nil

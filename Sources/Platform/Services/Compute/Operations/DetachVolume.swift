@@ -9,7 +9,7 @@ struct DetachVolume: ServerOperation {
 
     var header: OperationHeader
     /// That volume.
-    let replaced: [String]
+    let replaced: [VolumeID]
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let unplug = replaced.prefix(1).map { volume in

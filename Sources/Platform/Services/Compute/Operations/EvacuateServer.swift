@@ -8,7 +8,7 @@ struct EvacuateServer: MoveOperation {
         task: .rebuilding, action: "evacuate", step: "compute_rebuild_instance", event: "evacuate")
 
     var header: OperationHeader
-    let migrationID: String
+    let migrationID: MigrationID
     /// The host that an administrator has asked for.
     let host: String?
     /// From microversion 2.95 on, the guest is not started.

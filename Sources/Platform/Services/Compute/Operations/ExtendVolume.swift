@@ -9,7 +9,7 @@ struct ExtendVolume: ServerOperation {
 
     var header: OperationHeader
     /// That volume.
-    let replaced: [String]
+    let replaced: [VolumeID]
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let extend = ServerStep("extend disk") { server in

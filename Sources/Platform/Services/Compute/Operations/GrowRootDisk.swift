@@ -8,7 +8,7 @@ struct GrowRootDisk: ServerOperation {
         task: nil, action: "grow_root_disk", step: "compute_grow_root_disk", event: "root_disk.grow")
 
     var header: OperationHeader
-    let volumeID: String
+    let volumeID: VolumeID
     /// In GiB. The request has recorded it in the server, where it counts against the quota.
     let size: Int
 
@@ -21,7 +21,7 @@ struct GrowRootDisk: ServerOperation {
                 throw Fault.conflict(try volumes.problem(of: volumeID) ?? "The disk could not be extended.")
             }
             if volume.status != .extending { try volumes.extend(volumeID, to: size) }
-            throw Wait(for: "volume \(volumeID)", until: Signal(.volume, volumeID))
+            throw Wait(for: "volume \(volumeID)", until: Signal(.volume, volumeID.text))
         }
         return [extend, common.finish()]
     }

@@ -9,7 +9,7 @@ struct LiveMigrateServer: MoveOperation {
         task: .migrating, action: "live-migration", step: "compute_live_migration", event: "live_migration._post")
 
     var header: OperationHeader
-    let migrationID: String
+    let migrationID: MigrationID
     /// The host that an administrator has asked for.
     let host: String?
 
@@ -43,13 +43,14 @@ struct LiveMigrateServer: MoveOperation {
             server in
             var disks = server.disks
             disks.update(where: { $0.staleAttachmentID != nil }) {
-                ($0.attachmentID, $0.staleAttachmentID) = ($0.staleAttachmentID ?? "", $0.attachmentID)
+                $0.exchangeAttachments()
             }
             // The source's export is still served, so this fences nobody.
             try common.resources.dropStaleAttachments(of: disks)
             return { server, _ in
                 server.disks.update(where: { $0.staleAttachmentID != nil }) {
-                    ($0.attachmentID, $0.staleAttachmentID) = ($0.staleAttachmentID ?? "", nil)
+                    $0.exchangeAttachments()
+                    $0.staleAttachmentID = nil
                 }
             }
         }

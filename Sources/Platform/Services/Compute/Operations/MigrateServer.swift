@@ -8,7 +8,7 @@ struct MigrateServer: MoveOperation {
         task: .resizePrep, action: "migrate", step: "compute_finish_resize", event: "resize")
 
     var header: OperationHeader
-    let migrationID: String
+    let migrationID: MigrationID
     /// The host that an administrator has asked for.
     let host: String?
 

@@ -8,13 +8,13 @@ struct RebuildServer: ServerOperation {
 
     var header: OperationHeader
     /// The new volumes, and those that they replace.
-    var staged: [String] = []
-    var replaced: [String] = []
+    var staged: [VolumeID] = []
+    var replaced: [VolumeID] = []
     /// What it goes back to if it fails while the server still has its old disk.
-    var previousImageID: String?
+    var previousImageID: ImageID?
     var previousImage: BootImage?
     /// For a root volume, which keeps its id: a volume with the new image, with which it exchanges its disk.
-    var spare: String?
+    var spare: VolumeID?
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         // Once the old disks are discarded, the new ones are all that the server has.
@@ -60,18 +60,18 @@ struct RebuildServer: ServerOperation {
         }
     }
 
-    private func createSpare(_ spare: String, _ common: ServerSteps) -> ServerStep {
+    private func createSpare(_ spare: VolumeID, _ common: ServerSteps) -> ServerStep {
         ServerStep("create spare volume") { server in
             try common.resources.create(server.disks(among: [spare]))
             guard try common.resources.firstUnready(of: server.disks(among: [spare])) == nil else {
-                throw Wait(for: "volume \(spare)", until: Signal(.volume, spare))
+                throw Wait(for: "volume \(spare)", until: Signal(.volume, spare.text))
             }
             return nil
         }
     }
 
     /// The spare volume holds the old contents until the point of no return discards it.
-    private func exchange(_ spare: String, _ common: ServerSteps) -> ServerStep {
+    private func exchange(_ spare: VolumeID, _ common: ServerSteps) -> ServerStep {
         func setting(isExchanged: Bool) -> ServerStep.Work {
             { server in
                 guard let root = server.rootDisk?.volumeID,
@@ -80,7 +80,7 @@ struct RebuildServer: ServerOperation {
                 do {
                     try common.volumes().apply(DiskExchange(spareID: spare, isExchanged: isExchanged), to: root)
                 } catch let fault as Fault where fault.code == DiskExchange.busy {
-                    throw Wait(for: "volume \(root)", until: Signal(.volume, root))
+                    throw Wait(for: "volume \(root)", until: Signal(.volume, root.text))
                 } catch let fault as Fault where fault.status == 404 && !isExchanged {
                     // Without both volumes there is nothing to exchange back.
                 }

@@ -8,8 +8,8 @@ struct RescueServer: ServerOperation {
 
     var header: OperationHeader
     /// The rescue disk, and any that an earlier rescue has left.
-    let staged: [String]
-    let replaced: [String]
+    let staged: [VolumeID]
+    let replaced: [VolumeID]
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let swapDisks = common.swapDisks(staged).then { server, _ in

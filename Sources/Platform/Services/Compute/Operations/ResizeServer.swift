@@ -8,10 +8,10 @@ struct ResizeServer: MoveOperation {
         task: .resizePrep, action: "resize", step: "compute_finish_resize", event: "resize")
 
     var header: OperationHeader
-    let migrationID: String
+    let migrationID: MigrationID
     /// The volumes for the new flavor, and those that they replace.
-    var staged: [String] = []
-    var replaced: [String] = []
+    var staged: [VolumeID] = []
+    var replaced: [VolumeID] = []
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         moving(common).coldMove(on: nil, mayStay: true, staged: staged, replaced: replaced)

@@ -8,7 +8,7 @@ struct RevertResize: MoveOperation {
         task: .resizeReverting, action: "revertResize", step: "compute_revert_resize", event: "resize.revert")
 
     var header: OperationHeader
-    let migrationID: String
+    let migrationID: MigrationID
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let move = moving(common)

@@ -10,13 +10,13 @@ struct RollBackServer: ServerOperation {
 
     var header: OperationHeader
     /// The snapshot to go back to, and that of the present.
-    let sourceID, presentID: String
+    let sourceID, presentID: RestorePointID
     let disks: [DiskPair]
     /// A firmware disk that the server had then, and lacks now.
-    let staged: [String]
+    let staged: [VolumeID]
     /// What the server booted then; `nil` if its root disk stays.
     let image: BootImage?
-    let imageID: String?
+    let imageID: ImageID?
 
     func steps(_ common: ServerSteps) -> [ServerStep] {
         let createDisks = common.createDisks(staged).undoing { server in
@@ -75,7 +75,7 @@ struct RollBackServer: ServerOperation {
         ServerStep("await source") { _ in
             guard try !endsWaiting(common) else { throw Context.hostDown }
             let source = try common.volumes().show(RestorePointView.self, sourceID)
-            if source.condition == .busy { throw Wait(for: "the disks", until: Signal(.volume, sourceID)) }
+            if source.condition == .busy { throw Wait(for: "the disks", until: Signal(.volume, sourceID.text)) }
             guard source.status == .available else {
                 throw Fault.conflict(source.failReason ?? "The snapshot has been deleted.")
             }
@@ -93,14 +93,14 @@ struct RollBackServer: ServerOperation {
                 throw fault.with(Step.notDone)
             }
             let source = try volumes.show(RestorePointView.self, sourceID)
-            if source.status == .restoring { throw Wait(for: "the disks", until: Signal(.volume, sourceID)) }
+            if source.status == .restoring { throw Wait(for: "the disks", until: Signal(.volume, sourceID.text)) }
             if let problem = source.failReason { throw Fault.conflict(problem).with(Step.notDone) }
             return { server, _ in try record(source, in: &server) }
         } undo: { _ in
             // After several crashes in a row the engine turns back anyway, and the next undo boots the guest.
             guard let source = try common.volumes().find(RestorePointView.self, sourceID), source.restoreID == header.id
             else { return nil }
-            if source.status == .restoring { throw Wait(for: "the disks", until: Signal(.volume, sourceID)) }
+            if source.status == .restoring { throw Wait(for: "the disks", until: Signal(.volume, sourceID.text)) }
             guard source.failReason == nil else { return nil }
             return { server, _ in try record(source, in: &server) }
         }.failing(.undoIfNotDone)

@@ -58,7 +58,7 @@ extension ServerOperation {
         }
         plan.hasHappened = { try common.hasHappened($0) || endsWaiting(common) }
         plan.locks = [Lock.server(header.serverID).name]
-        plan.endSignals = [Signal(.server, header.serverID)]
+        plan.endSignals = [Signal(.server, header.serverID.text)]
         return plan
     }
 }
@@ -102,7 +102,8 @@ struct OperationNames: Sendable {
 /// What every operation of the service has.
 struct OperationHeader: StoredValue {
     let id: String
-    let serverID, projectID, userID, requestID: String
+    let serverID: ServerID
+    let projectID, userID, requestID: String
     let isByAdmin: Bool
     /// The server's state when the operation was requested.
     let stateBefore: Server.State
@@ -123,7 +124,7 @@ struct OperationHeader: StoredValue {
     var caller: Caller { .member(userID, of: projectID, isAdmin: isByAdmin) }
 
     /// Whose turn it takes. A project has two queues, and so half of the threads at most.
-    var queue: String { "\(projectID) \((serverID.utf8.first ?? 0) % 2)" }
+    var queue: String { "\(projectID) \((serverID.text.utf8.first ?? 0) % 2)" }
 
     /// A stopped server stays so when it is rebuilt or moved.
     var resumedState: Server.State { stateBefore == .stopped ? .stopped : .active }

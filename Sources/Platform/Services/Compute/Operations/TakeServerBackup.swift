@@ -7,5 +7,5 @@ struct TakeServerBackup: RestorePointOperation {
     static let names = OperationNames.plain("take_backup", task: .imageBackup)
 
     var header: OperationHeader
-    let pointID: String
+    let pointID: RestorePointID
 }

@@ -7,5 +7,5 @@ struct TakeServerSnapshot: RestorePointOperation {
     static let names = OperationNames.plain("take_snapshot", task: .imageSnapshot)
 
     var header: OperationHeader
-    let pointID: String
+    let pointID: RestorePointID
 }

@@ -1,178 +1,141 @@
-import JSON
-import ServiceAPI
 import PlatformKit
+import ServiceAPI
 
-/// The deprecated routes through which old clients reach images and volumes. They end with microversion 2.35.
+/// The deprecated routes through which old clients reach volumes and snapshots. They end with microversion 2.35.
 struct StorageProxies: Sendable {
     let context: Context
 
-    private static let old = 1...35
-    /// The other service decides what the caller may do.
-    private static let rule = Rule.anybody("os_compute_api:proxy")
-
     var routes: [Route] {
-        images + metadataChanges + routes(VolumeView.self, Self.view) + routes(SnapshotView.self, Self.view)
+        let creations = [
+            Route(.post, "/os-volumes", .proxy, [.until(35), .errors(413)], run: createVolume),
+            Route(.post, "/os-snapshots", .proxy, [.until(35), .errors(413)], run: createSnapshot),
+        ]
+        return creations + routes(ProxyVolumeView.init(of:)) + routes(ProxySnapshotView.init(of:))
     }
 
-    private func imageClient(_ call: Call) throws -> ImageClient {
-        try ImageClient(context.service("image"), as: call.user, requestID: call.id, isByService: false)
-    }
-
-    private func volumeClient(_ call: Call) throws -> VolumeClient {
+    private func client(_ call: Call) throws -> VolumeClient {
         try VolumeClient(context.service("volume"), as: call.user, requestID: call.id, isByService: false)
     }
 
-    // MARK: Images
-
-    private var images: [Route] {
-        [
-            Route("GET", "/images", Self.rule, in: Self.old) { try listImages($0, inDetail: false) },
-            Route("GET", "/images/detail", Self.rule, in: Self.old) { try listImages($0, inDetail: true) },
-            Route("GET", "/images/{id}", Self.rule, in: Self.old) {
-                Reply(200, ["image": try view(image: image($0), $0, inDetail: true)])
-            },
-            Route("DELETE", "/images/{id}", Self.rule, in: Self.old) { call in
-                try imageClient(call).remove(call["id"])
-                return .done
-            },
-            Route("GET", "/images/{id}/metadata", Self.rule, in: 1...38) {
-                Reply(200, ["metadata": try image($0).properties.stored])
-            },
-            Route("GET", "/images/{id}/metadata/{key}", Self.rule, in: 1...38) { call in
-                guard let value = try image(call).properties[call["key"]] else {
-                    throw Fault.notFound("Metadata item", call["key"])
-                }
-                return Reply(200, ["meta": [call["key"]: value.stored]])
-            },
-        ]
-    }
-
-    private var metadataChanges: [Route] {
-        let path = "/images/{id}/metadata"
-        return [
-            Route("POST", path, Self.rule, in: 1...38) {
-                Reply(200, ["metadata": try patch($0, set: $0.decode("metadata"))])
-            },
-            Route("PUT", path, Self.rule, in: 1...38) { call in
-                let items: [String: String] = try call.decode("metadata")
-                let others = try image(call).properties.keys.filter { items[$0] == nil }
-                return Reply(200, ["metadata": try patch(call, set: items, remove: others)])
-            },
-            Route("PUT", path + "/{key}", Self.rule, in: 1...38) { call in
-                let item: [String: String] = try call.decode("meta")
-                guard Array(item.keys) == [call["key"]] else { throw Fault.invalid("Request body and URI mismatch") }
-                _ = try patch(call, set: item)
-                return Reply(200, ["meta": item.stored])
-            },
-            Route("DELETE", path + "/{key}", Self.rule, in: 1...38) { call in
-                guard try image(call).properties[call["key"]] != nil else {
-                    throw Fault.notFound("Metadata item", call["key"])
-                }
-                _ = try patch(call, remove: [call["key"]])
-                return .done
-            },
-        ]
-    }
-
-    /// Changes the properties of the image in the path, and returns them all.
-    private func patch(_ call: Call, set items: [String: String] = [:], remove names: [String] = []) throws -> JSONValue
-    {
-        guard try ImageClient.managedFields.isDisjoint(with: Validation.metadata(items).keys) else {
-            throw Fault.invalid("metadata", "It names a field of the image.")
-        }
-        try context.images(as: call.user, call.id).change(call["id"], setting: items, removing: names)
-        return try image(call).properties.stored
-    }
-
-    private func image(_ call: Call) throws -> ImageClient.Image { try imageClient(call).show(call["id"]) }
-
-    private func listImages(_ call: Call, inDetail: Bool) throws -> Reply {
-        let names = ["name": "name", "type": "image_type", "marker": "marker"]
-        let limit = min(try call.number("limit") ?? 1000, 1000)
-        let query = call.query.compactMap { name, value -> (name: String, value: String)? in
-            switch name {
-            case "server": ("instance_uuid", String(value.split(separator: "/").last ?? ""))
-            case "status": (name, value.lowercased())
-            case "changes-since": ("updated_at", "gte:\(value)")
-            default: names[name].map { ($0, value) }
-            }
-        }
-        let found = try imageClient(call).list(query, limit: limit)
-        let (ram, disk) = (try call.number("minRam") ?? 0, try call.number("minDisk") ?? 0)
-        let chosen = found.filter { $0.minRAM >= ram && $0.minDisk >= disk }
-        let next = found.count == limit ? found.last?.id : nil
-        return call.list("images", chosen.map { view(image: $0, call, inDetail: inDetail) }, next: next)
-    }
-
-    private func view(image: ImageClient.Image, _ call: Call, inDetail: Bool) -> JSONValue {
-        let summary: JSONValue = [
-            "id": image.id.stored, "name": image.name.stored, "links": call.links("images", image.id),
-        ]
-        guard inDetail else { return summary }
-        let statuses: [ImageClient.Image.Status: String] = [
-            .active: "ACTIVE", .queued: "SAVING", .saving: "SAVING", .killed: "ERROR",
-        ]
-        let details: JSONValue = [
-            "status": (statuses[image.status] ?? "UNKNOWN").stored, "metadata": image.properties.stored,
-            "progress": .integer(image.status == .active ? 100 : 0), "minRam": image.minRAM.stored,
-            "minDisk": image.minDisk.stored, "created": image.createdAt.stored, "updated": image.updatedAt.stored,
-            "OS-EXT-IMG-SIZE:size": image.size.stored,
-        ]
-        guard let server = image.fields["instance_uuid"], UUIDText.isOne(server) else { return summary + details }
-        return summary + details + ["server": ["id": server.stored, "links": call.links("servers", server)]]
-    }
-
-    // MARK: Volumes and snapshots
-
-    private func routes<View: VolumeResource>(_ type: View.Type, _ view: @escaping @Sendable (View) -> JSONValue)
+    private func routes<Resource: VolumeResource, View: Document>(_ view: @escaping @Sendable (Resource) -> View)
         -> [Route]
     {
-        let kind = View.name
-        let path = "/os-\(kind)s"
-        let list: Route.Handler = { call in
-            call.list(kind + "s", try call.slice(volumeClient(call).list(View.self).map(view)))
+        @Sendable func list(_ call: Call, _ part: SliceQuery) throws -> [View] {
+            part.slice(try client(call).list(Resource.self)).map(view)
         }
+        @Sendable func show(_ call: Call) throws -> View { view(try client(call).show(Resource.self, call.pathID())) }
+        @Sendable func delete(_ call: Call) throws -> NoContent {
+            _ = try show(call)
+            try client(call).delete(Resource.self, call.pathID())
+            return .done
+        }
+        let path = "/os-\(Resource.name)s"
         return [
-            Route("GET", path, Self.rule, in: Self.old, list),
-            Route("GET", path + "/detail", Self.rule, in: Self.old, list),
-            Route("POST", path, Self.rule, in: Self.old) { call in
-                let fields = (try call.object(kind).members ?? []).map {
-                    JSONMember($0.name.replacing("display_", with: ""), $0.value)
-                }
-                return Reply(200, [kind: view(try volumeClient(call).create(View.self, passing: .object(fields)))])
-            },
-            Route("GET", path + "/{id}", Self.rule, in: Self.old) { call in
-                Reply(200, [kind: view(try volumeClient(call).show(View.self, call["id"]))])
-            },
-            Route("DELETE", path + "/{id}", Self.rule, in: Self.old) { call in
-                _ = try volumeClient(call).show(View.self, call["id"])
-                try volumeClient(call).delete(View.self, call["id"])
-                return .accepted
-            },
+            Route(.get, path, .proxy, .until(35), run: list),
+            Route(.get, "\(path)/detail", .proxy, .until(35), run: list),
+            Route(.get, "\(path)/{id}", .proxy, .until(35), run: show),
+            Route(.delete, "\(path)/{id}", .proxy, [202, .until(35)], run: delete),
         ]
     }
 
-    @Sendable private static func view(_ snapshot: SnapshotView) -> JSONValue {
-        [
-            "id": snapshot.id.stored, "status": snapshot.status.stored, "size": snapshot.size.stored,
-            "createdAt": snapshot.createdAt.stored, "displayName": snapshot.name.stored,
-            "displayDescription": snapshot.description.stored, "volumeId": snapshot.volumeID.stored,
-        ]
+    private func createVolume(_ call: Call, _ request: ProxyVolumeRequest) throws -> ProxyVolumeView {
+        ProxyVolumeView(of: try client(call).create(request.volume))
     }
 
-    @Sendable private static func view(_ volume: VolumeView) -> JSONValue {
-        let attachments: [JSONValue] = volume.attachments.filter { $0.serverID != nil }.map {
-            [
-                "id": volume.id.stored, "volumeId": volume.id.stored, "serverId": $0.serverID.stored,
-                "device": $0.device.stored,
-            ]
+    private func createSnapshot(_ call: Call, _ request: ProxySnapshotRequest) throws -> ProxySnapshotView {
+        var snapshot = request.snapshot
+        snapshot.description = snapshot.description ?? request.displayDescription
+        return ProxySnapshotView(of: try client(call).create(snapshot))
+    }
+}
+
+/// Block storage's request, with unknown members refused at every microversion.
+struct ProxyVolumeRequest: Document {
+    static let envelope: Envelope = "volume"
+
+    @Field(.inline) var volume: NewVolume
+}
+
+/// Block storage's request, with Nova's name for the description.
+struct ProxySnapshotRequest: Document {
+    static let envelope: Envelope = "snapshot"
+
+    @Field(.inline) var snapshot: NewSnapshot
+    var displayDescription: String?
+}
+
+/// A volume in Nova's format.
+struct ProxyVolumeView: Document {
+    /// Its use by a server.
+    struct Attachment: Document {
+        @Field var id: VolumeID
+        @Field("volumeId") var volumeID: VolumeID
+        @Field("serverId") var serverID: ServerID
+        var device: String?
+    }
+
+    static let envelope: Envelope = "volume"
+
+    @Field var id: VolumeID
+    @Field var status: VolumeStatus
+    var size = 0
+    @Field("createdAt") var createdAt: Moment
+    @Field("displayName") var name: String?
+    @Field("displayDescription") var description: String?
+    @Field("availabilityZone") var availabilityZone: String
+    @Field("volumeType") var volumeType: String?
+    @Field("snapshotId") var snapshotID: SnapshotID?
+    var metadata: [String: String] = [:]
+    var attachments: [Attachment] = []
+}
+
+extension ProxyVolumeView {
+    init(of volume: VolumeView) {
+        self.init()
+        id = volume.id
+        status = volume.status
+        size = volume.size
+        createdAt = volume.createdAt
+        name = volume.name
+        description = volume.description
+        availabilityZone = volume.availabilityZone
+        volumeType = volume.volumeType
+        snapshotID = volume.snapshotID
+        metadata = volume.metadata
+        for use in volume.attachments {
+            guard let server = use.serverID else { continue }
+            var attachment = Attachment()
+            attachment.id = volume.id
+            attachment.volumeID = volume.id
+            attachment.serverID = server
+            attachment.device = use.device
+            attachments.append(attachment)
         }
-        return [
-            "id": volume.id.stored, "status": volume.status.stored, "size": volume.size.stored,
-            "createdAt": volume.createdAt.stored, "displayName": volume.name.stored,
-            "displayDescription": volume.description.stored, "availabilityZone": volume.availabilityZone.stored,
-            "volumeType": volume.volumeType.stored, "snapshotId": volume.snapshotID.stored,
-            "metadata": volume.metadata.stored, "attachments": .array(attachments),
-        ]
+    }
+}
+
+/// A volume's snapshot in Nova's format.
+struct ProxySnapshotView: Document {
+    static let envelope: Envelope = "snapshot"
+
+    @Field var id: SnapshotID
+    @Field var status: SnapshotStatus
+    var size = 0
+    @Field("createdAt") var createdAt: Moment
+    @Field("displayName") var name: String?
+    @Field("displayDescription") var description: String?
+    @Field("volumeId") var volumeID: VolumeID
+}
+
+extension ProxySnapshotView {
+    init(of snapshot: SnapshotView) {
+        self.init()
+        id = snapshot.id
+        status = snapshot.status
+        size = snapshot.size
+        createdAt = snapshot.createdAt
+        name = snapshot.name
+        description = snapshot.description
+        volumeID = snapshot.volumeID
     }
 }

@@ -1,79 +1,138 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// `os-simple-tenant-usage`: for how long servers existed in a period. They count with their latest flavor.
 struct UsageReports: Sendable {
+    private static let listing = Page.Listing(Server.table, isNewestFirst: false, limits: (1000, 1000))
+
     let context: Context
 
     var routes: [Route] {
         [
-            Route("GET", "/os-simple-tenant-usage", .admin("os-simple-tenant-usage:list")) { call in
-                let (reports, next) = try reports(call, project: nil, inDetail: call.query("detailed") == "1")
-                return call.list("tenant_usages", reports, next: next)
-            },
-            Route("GET", "/os-simple-tenant-usage/{id}", .reader("os-simple-tenant-usage:show")) { call in
-                guard call.isAdmin || call["id"] == call.caller?.project?.id else {
-                    throw Fault.forbidden("os_compute_api:os-simple-tenant-usage:show")
-                }
-                let (reports, next) = try reports(call, project: call["id"], inDetail: true)
-                let list = call.list("tenant_usage", [], next: next).body ?? [:]
-                return Reply(200, list.with([JSONMember("tenant_usage", reports.first ?? [:])]))
-            },
+            Route(.get, "/os-simple-tenant-usage", .admin("os-simple-tenant-usage:list"), run: list),
+            Route(.get, "/os-simple-tenant-usage/{id}", .reader("os-simple-tenant-usage:show"), run: show),
         ]
     }
 
-    private func reports(_ call: Call, project: String?, inDetail: Bool) throws -> ([JSONValue], next: String?) {
-        try call.allowQuery(["start", "end", "detailed", "limit", "marker"])
+    private func list(_ call: Call, _ query: UsageQuery) throws -> Paged<ProjectUsageView> {
+        try reports(call, query, project: nil, inDetail: query.detailed == "1")
+    }
+
+    private func show(_ call: Call, _ query: Deferred<UsageQuery>) throws -> ProjectUsagePage {
+        guard call.isAdmin || call["id"] == call.caller?.project?.id else {
+            throw Fault.forbidden("os_compute_api:os-simple-tenant-usage:show")
+        }
+        let found = try reports(call, query.decode(), project: call["id"], inDetail: true)
+        var page = ProjectUsagePage()
+        if let report = found.items.first { page.tenantUsage = .first(report) }
+        if !found.links.isEmpty { page.tenantUsageLinks = found.links }
+        return page
+    }
+
+    private func reports(_ call: Call, _ query: UsageQuery, project: String?, inDetail: Bool) throws -> Paged<
+        ProjectUsageView
+    > {
         let now = context.world.now
-        let (start, end) = (try call.time("start") ?? now, try call.time("end") ?? now)
-        guard start < end || call.query("start") == nil && start == end else {
+        let start = query.start?.microseconds ?? now
+        let end = query.end?.microseconds ?? now
+        guard start < end || query.start == nil && start == end else {
             throw Fault.invalid("Invalid start time. The start time cannot occur after the end time.")
         }
         let stop = min(end, now)
         var filter = Page.Filter()
         filter.add("launched_at < ? AND (deleted_at IS NULL OR deleted_at > ?)", [.integer(stop), .integer(start)])
         if let project { filter.add("project_id = ?", [.text(project)]) }
-        let listing = Page.Listing(Server.table, isNewestFirst: false, limits: (1000, 1000))
-        let page = try Page(call.minor >= 40 ? call : call.with(query: []), listing)
+        let page = try Page(call, Self.listing, query.page, query.order)
         let columns = "id, name, project_id, flavor, vm_state, launched_at, deleted_at"
         let rows = try context.read { try page.rows(columns, where: filter, in: $0) }
-        let usages = try rows.map { try usage(of: $0, from: start, to: stop, now: now) }
-        let reports = Dictionary(grouping: usages) { $0.tenantID }.sorted { $0.key < $1.key }.map {
-            project, servers -> JSONValue in
-            func total(_ amount: (ServerUsage) -> Int) -> JSONValue {
-                .number(servers.map { $0.hours * Double(amount($0)) }.reduce(0, +))
-            }
-            let report: JSONValue = [
-                "tenant_id": project.stored, "start": Timestamp.view(start), "stop": Timestamp.view(stop),
-                "total_hours": total { _ in 1 }, "total_vcpus_usage": total(\.vcpus),
-                "total_memory_mb_usage": total(\.memoryMB), "total_local_gb_usage": total(\.localGB),
-            ]
-            return inDetail ? report + ["server_usages": servers.stored] : report
+        let usages = try rows.map { try ServerUsageView($0, from: start, to: stop, now: now) }
+        let reports = Dictionary(grouping: usages, by: \.tenantID).sorted { $0.key < $1.key }.map { project, servers in
+            var report = ProjectUsageView()
+            report.tenantID = project
+            report.start = Moment(start)
+            report.stop = Moment(stop)
+            for server in servers { report.add(server) }
+            if inDetail { report.serverUsages = servers }
+            return report
         }
-        return (reports, call.minor >= 40 ? page.marker(after: rows) : nil)
+        return Paged(reports, next: call.minor >= 40 ? page.marker(after: rows) : nil, call)
     }
+}
 
-    private func usage(of row: SQLRow, from start: Int64, to stop: Int64, now: Int64) throws -> ServerUsage {
-        let flavor: Flavor = try row.value("flavor")
-        let (launched, ended) = (row.integer("launched_at") ?? start, row.integer("deleted_at"))
-        let duration = max(0, min(stop, ended ?? stop) - max(start, launched))
-        return try ServerUsage(
-            instanceID: row.value("id"), name: row.value("name"), tenantID: row.value("project_id"),
-            flavor: flavor.name,
-            vcpus: flavor.vcpus, memoryMB: flavor.ram, localGB: flavor.disk + flavor.ephemeral,
-            hours: Double(duration) / 3.6e9, startedAt: Timestamp.view(launched), endedAt: Timestamp.view(ended),
-            state: ended == nil ? row.value("vm_state") : "terminated",
-            uptime: ((ended ?? now) - launched) / Timestamp.second)
+/// The period of a report, and the page of its servers.
+struct UsageQuery: Query {
+    static let unknownMembers: UnknownMembers? = .refusedSince(75)
+
+    var start, end: Moment?
+    /// Only `1` has an effect.
+    var detailed: String?
+    @Field([.inline, .since(40)]) var page: PageQuery
+    @Field([.inline, .since(40), .until(74)]) var order: SortQuery
+}
+
+/// The report of one project, which is empty if the page has no servers.
+struct ProjectUsagePage: Document {
+    var tenantUsage = Either<ProjectUsageView, EmptyDocument>.second(EmptyDocument())
+    @Field(.omitsNil) var tenantUsageLinks: [LinkView]?
+}
+
+/// What a project's servers have used, as amounts times hours.
+struct ProjectUsageView: Document {
+    static let envelope: Envelope = "tenant_usage"
+
+    var tenantID = ""
+    @Field var start: Moment
+    @Field var stop: Moment
+    var totalHours = 0.0
+    @Field("total_vcpus_usage") var vcpuHours = 0.0
+    @Field("total_memory_mb_usage") var memoryHours = 0.0
+    @Field("total_local_gb_usage") var diskHours = 0.0
+    @Field(.omitsNil) var serverUsages: [ServerUsageView]?
+
+    mutating func add(_ server: ServerUsageView) {
+        totalHours += server.hours
+        vcpuHours += server.hours * Double(server.vcpus)
+        memoryHours += server.hours * Double(server.memoryMB)
+        diskHours += server.hours * Double(server.localGB)
     }
 }
 
 /// One server in a report.
-private struct ServerUsage: StoredValue {
-    let instanceID, name, tenantID, flavor: String
-    let vcpus, memoryMB, localGB: Int
-    let hours: Double
-    let startedAt, endedAt: JSONValue
-    let state: String
-    let uptime: Int64
+struct ServerUsageView: Document {
+    @Field var instanceID: ServerID
+    var name = ""
+    var tenantID = ""
+    var flavor = ""
+    var vcpus = 0
+    var memoryMB = 0
+    var localGB = 0
+    var hours = 0.0
+    @Field var startedAt: Moment
+    var endedAt: Moment?
+    var state = ""
+    /// In seconds.
+    var uptime: Int64 = 0
+}
+
+extension ServerUsageView {
+    init(_ row: SQLRow, from start: Int64, to stop: Int64, now: Int64) throws {
+        let size: Flavor = try row.value("flavor")
+        let launched = row.integer("launched_at") ?? start
+        let ended = row.integer("deleted_at")
+        let duration = max(0, min(stop, ended ?? stop) - max(start, launched))
+        self.init()
+        instanceID = try row.value("id")
+        name = try row.value("name")
+        tenantID = try row.value("project_id")
+        flavor = size.name
+        vcpus = size.vcpus
+        memoryMB = size.ram
+        localGB = size.disk + size.ephemeral
+        hours = Double(duration) / 3.6e9
+        startedAt = Moment(launched)
+        endedAt = ended.map { Moment($0) }
+        state = try ended == nil ? row.value("vm_state") : "terminated"
+        uptime = ((ended ?? now) - launched) / Moment.second
+    }
 }

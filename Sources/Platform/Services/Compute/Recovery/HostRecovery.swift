@@ -39,7 +39,7 @@ struct HostRecovery: Sendable {
         guard context.configuration.cluster.canDeclareHostsLost else { return }
         for server in try context.read(Self.stranded) where server.lastJobID == nil && goesOn() {
             guard Self.exemption(of: server) == nil, try moves.isDue(server),
-                try moves.request("evacuate", [:], on: server)
+                try moves.request(EvacuateRequest(), on: server)
             else { continue }
             context.logger.notice(
                 "Restarting a server of a lost host",

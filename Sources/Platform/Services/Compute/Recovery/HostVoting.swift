@@ -6,7 +6,7 @@ import Synchronization
 
 /// Probes the hosts that have stopped their heartbeats, and declares one lost when a majority of the voters agree.
 final class HostVoting: Sendable {
-    private static let voteLifetime = 10 * Timestamp.second
+    private static let voteLifetime = 10 * Moment.second
 
     private let context: Context
     private let watch = Mutex(HostWatch())

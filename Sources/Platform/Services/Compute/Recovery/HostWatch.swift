@@ -3,17 +3,17 @@ import PlatformKit
 /// Decides which hosts one node votes to declare lost. It does no I/O; times are in microseconds.
 struct HostWatch {
     /// A host whose last heartbeat is older is probed.
-    static let probeAge = 10 * Timestamp.second
+    static let probeAge = 10 * Moment.second
     /// By then a host that is only cut off has taken its guests off the network.
-    static let voteAge = 20 * Timestamp.second
+    static let voteAge = 20 * Moment.second
     /// For so long it must have ignored every probe.
-    private static let minSilence = 4 * Timestamp.second
+    private static let minSilence = 4 * Moment.second
     /// A longer time between two passes means that the database, or this node, was away.
-    private static let maxGap = 8 * Timestamp.second
+    private static let maxGap = 8 * Moment.second
     /// Longer than a failover of the database.
-    private static let longOutage = 60 * Timestamp.second
+    private static let longOutage = 60 * Moment.second
     /// After a long outage, the hosts that are not back yet get so long to boot.
-    static let bootTime = 180 * Timestamp.second
+    static let bootTime = 180 * Moment.second
 
     private var lastPass: Int64?
     /// When this node started, or a long outage ended.

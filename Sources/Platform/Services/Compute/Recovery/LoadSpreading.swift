@@ -1,4 +1,3 @@
-import JSON
 import Logging
 import PlatformKit
 import SQL
@@ -12,7 +11,7 @@ final class LoadSpreading: Sendable {
     /// Runs for which that must have held. After a move, the load gets `settlingRuns` to show its effect.
     private static let (minRuns, settlingRuns) = (10, 3)
     /// A server that has migrated is left alone for so long, so that none goes back and forth.
-    private static let restTime = 6 * 3600 * Timestamp.second
+    private static let restTime = 6 * 3600 * Moment.second
 
     private let context: Context
     private let moves: OwnMoves
@@ -41,7 +40,7 @@ final class LoadSpreading: Sendable {
         }
         guard !due.isEmpty, let lease = try context.leases.acquire("spreading") else { return }
         defer { lease.release() }
-        let since = now - Int64(Self.settlingRuns) * 60 * Timestamp.second
+        let since = now - Int64(Self.settlingRuns) * 60 * Moment.second
         guard try context.read({ try Migration.count(where: "updated_at > ?", [.integer(since)], in: $0) }) == 0 else {
             return
         }
@@ -61,8 +60,7 @@ final class LoadSpreading: Sendable {
             for server in servers where 2 * host.load * server.ram <= (host.load - target.load) * total {
                 guard server.lastJobID == nil, server.lockedBy == nil, try isRested(server),
                     try fits(server, on: target),
-                    try moves.request(
-                        "os-migrateLive", ["host": target.name.stored, "block_migration": "auto"], on: server)
+                    try moves.request(LiveMigrateRequest(host: target.name), on: server)
                 else { continue }
                 context.logger.notice(
                     "Migrating a server to spread the load",

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -38,7 +37,7 @@ struct Maintenance: Sendable {
         }
         for server in away where server.lastJobID == nil {
             if try context.read({ try Self.awaitsConfirmation(server, in: $0) }) {
-                try moves.request("confirmResize", .null, on: server)
+                try moves.confirmMigration(of: server)
             } else if server.deletedAt != nil || !hosts.contains(where: { $0.name == server.returnsTo }) {
                 try note(server, returnsTo: nil)
             }
@@ -47,7 +46,7 @@ struct Maintenance: Sendable {
             if nodes.contains(host.nodeID) {
                 try empty(host)
             } else if host.disabledReason == Self.reason {
-                try update(host, ["status": "enabled"])
+                try moves.set(host, to: .enabled)
             } else if host.isUp(at: context.world.now) {
                 try bringBack(away.filter { $0.returnsTo == host.name }, to: host)
             }
@@ -56,7 +55,7 @@ struct Maintenance: Sendable {
 
     private func empty(_ host: Host) throws {
         guard host.isDisabled else {
-            return try update(host, ["status": "disabled", "disabled_reason": .string(Self.reason)])
+            return try moves.set(host, to: .disabled, because: Self.reason)
         }
         guard host.isUp(at: context.world.now) else { return }
         let servers = try context.read {
@@ -90,17 +89,13 @@ struct Maintenance: Sendable {
 
     private func move(_ server: Server, to host: String?) throws -> Bool {
         try server.vmState == .stopped
-            ? moves.request("migrate", ["host": host.stored], on: server)
-            : moves.request("os-migrateLive", ["host": host.stored, "block_migration": "auto"], on: server)
-    }
-
-    private func update(_ host: Host, _ fields: JSONValue) throws {
-        try moves.send("PUT", ["os-services", host.id], fields, VolumeClient.serverDiskProject)
+            ? moves.request(MigrateRequest(host: host), on: server)
+            : moves.request(LiveMigrateRequest(host: host), on: server)
     }
 
     private func note(_ server: Server, returnsTo host: String?) throws {
         try context.write(locking: [.server(server.id)]) { change in
-            try change.rows.run("UPDATE server SET returns_to = ? WHERE id = ?", [SQLValue(host), .text(server.id)])
+            try change.rows.run("UPDATE server SET returns_to = ? WHERE id = ?", [SQLValue(host), server.id.sql])
         }
     }
 }

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -19,7 +18,7 @@ struct MigrationRetry: Sendable {
         for failed in try context.read({ try Migration.all(where: "may_retry = 1", in: $0) }) {
             let server = try context.write(locking: [.server(failed.serverID)]) { change -> Server? in
                 let taken = try change.rows.run(
-                    "UPDATE server_migration SET may_retry = NULL WHERE id = ? AND may_retry = 1", [.text(failed.id)])
+                    "UPDATE server_migration SET may_retry = NULL WHERE id = ? AND may_retry = 1", [failed.id.sql])
                 guard taken > 0, let server = try Server.find(failed.serverID, in: change.rows),
                     server.deletedAt == nil, server.lastJobID == nil,
                     try OwnMoves.migrations(of: server, in: change.rows).first?.id == failed.id
@@ -27,7 +26,7 @@ struct MigrationRetry: Sendable {
                 return server
             }
             guard let server, try hasUntriedHost(server) else { continue }
-            try moves.request("os-migrateLive", ["host": .null, "block_migration": "auto"], on: server)
+            try moves.request(LiveMigrateRequest(host: nil), on: server)
         }
     }
 

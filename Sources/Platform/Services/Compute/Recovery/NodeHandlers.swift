@@ -1,23 +1,19 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
 
 /// `/ringfort/nodes`: the real load of the nodes' hosts, and how far one has been emptied or filled again.
 struct NodeHandlers: Sendable {
-    /// Of the servers for which a reason is looked up.
-    private static let maxExplained = 50
-
     let context: Context
 
     var routes: [Route] {
         [
-            Route("GET", "/ringfort/nodes", .admin("os-hypervisors"), list),
-            Route("GET", "/ringfort/nodes/{node}/maintenance", .admin("os-services"), show),
+            Route(.get, "/ringfort/nodes", .admin("os-hypervisors"), run: list),
+            Route(.get, "/ringfort/nodes/{node}/maintenance", .admin("os-services"), run: show),
         ]
     }
 
-    private func list(_ call: Call) throws -> Reply {
+    private func list(_ call: Call) throws -> [NodeView] {
         let (hosts, counts) = try context.read { rows in
             (
                 try Host.all(where: "1 = 1 ORDER BY name", in: rows),
@@ -25,25 +21,21 @@ struct NodeHandlers: Sendable {
                     "SELECT host, count(*) AS n, sum(ram) AS ram FROM server WHERE deleted_at IS NULL GROUP BY host")
             )
         }
-        let servers = Dictionary(counts.map { ($0.text("host") ?? "", $0) }) { first, _ in first }
-        let views = hosts.map { host -> JSONValue in
+        let servers = Dictionary(counts.map { ($0.text("host"), $0) }) { first, _ in first }
+        return hosts.map { host in
             let isUp = host.isUp(at: context.world.now)
-            let state =
+            let state: NodeView.State =
                 host.disabledReason == Maintenance.reason
-                ? "maintenance" : host.lostAt != nil ? "lost" : !isUp ? "down" : host.isDisabled ? "disabled" : "up"
+                ? .maintenance : host.lostAt != nil ? .lost : !isUp ? .down : host.isDisabled ? .disabled : .up
             let allocated = (servers[host.name]?.number("ram") ?? 0) + Host.reservedMemory(of: host.ram)
-            return [
-                "id": host.nodeID.stored, "host": host.name.stored, "state": state.stored,
-                "servers": (servers[host.name]?.number("n") ?? 0).stored,
-                "cpus": host.vcpus.stored, "cpu_percent": (isUp ? host.cpuPercent : nil).stored,
-                "used_memory_mb": (isUp ? host.usedRam : nil).stored, "memory_mb": host.ram.stored,
-                "allocated_memory_mb": allocated.stored,
-            ]
+            return NodeView(
+                id: host.nodeID, host: host.name, state: state, servers: servers[host.name]?.number("n") ?? 0,
+                cpus: host.vcpus, cpuPercent: isUp ? host.cpuPercent : nil, usedMemoryMB: isUp ? host.usedRam : nil,
+                memoryMB: host.ram, allocatedMemoryMB: allocated)
         }
-        return Reply(200, ["nodes": .array(views)])
     }
 
-    private func show(_ call: Call) throws -> Reply {
+    private func show(_ call: Call) throws -> MaintenanceProgress {
         let (host, servers, away) = try context.read { rows in
             let host = try Host.all(where: "node_id = ?", [.text(call["node"])], in: rows).first
             let name = [SQLValue.text(host?.name ?? "")]
@@ -54,18 +46,22 @@ struct NodeHandlers: Sendable {
             )
         }
         let isOn = context.configuration.cluster.nodesInMaintenance.contains(call["node"])
-        let stuck = try servers.filter { isOn && $0.lastJobID == nil }.prefix(Self.maxExplained).compactMap { server in
-            try obstacle(to: server, on: host).map { reason -> JSONValue in
-                ["id": server.id.stored, "name": server.name.stored, "reason": reason.stored]
-            }
+        var progress = MaintenanceProgress()
+        progress.enabled = isOn
+        progress.applied = host.map { isOn ? $0.isDisabled : $0.disabledReason != Maintenance.reason } ?? true
+        progress.host = host?.name
+        progress.hostUp = host?.isUp(at: context.world.now) ?? false
+        progress.servers = servers.count
+        progress.serversToReturn = away
+        for server in servers.filter({ isOn && $0.lastJobID == nil }).prefix(MaintenanceProgress.maxStuckServers) {
+            guard let reason = try obstacle(to: server, on: host) else { continue }
+            var stuck = MaintenanceProgress.StuckServer()
+            stuck.id = server.id
+            stuck.name = server.name
+            stuck.reason = reason
+            progress.stuckServers.append(stuck)
         }
-        let isApplied = host.map { isOn ? $0.isDisabled : $0.disabledReason != Maintenance.reason } ?? true
-        let view: JSONValue = [
-            "enabled": isOn.stored, "applied": isApplied.stored, "host": (host?.name).stored,
-            "host_up": (host?.isUp(at: context.world.now) ?? false).stored, "servers": servers.count.stored,
-            "servers_to_return": away.stored, "stuck_servers": .array(stuck),
-        ]
-        return Reply(200, ["maintenance": view])
+        return progress
     }
 
     private func obstacle(to server: Server, on host: Host?) throws -> String? {
@@ -74,7 +70,7 @@ struct NodeHandlers: Sendable {
                 try OwnMoves.migrations(of: server, in: rows).prefix(2),
                 try Maintenance.awaitsConfirmation(server, in: rows),
                 try ServerAction.all(
-                    where: "server_id = ? ORDER BY created_at DESC LIMIT 1", [.text(server.id)], in: rows
+                    where: "server_id = ? ORDER BY created_at DESC LIMIT 1", [server.id.sql], in: rows
                 )
                 .first?.problem
             )
@@ -86,4 +82,22 @@ struct NodeHandlers: Sendable {
         let keepsFailing = last.count == 2 && last.allSatisfy { $0.status == .error && $0.userID == OwnMoves.user }
         return keepsFailing ? "Its migration has failed twice: \(problem ?? "")" : nil
     }
+}
+
+/// A node's host with its load.
+struct NodeView: Document {
+    /// The first of these that applies.
+    enum State: String, FieldChoice { case maintenance, lost, down, disabled, up }
+
+    static let envelope: Envelope = "node"
+
+    var id = ""
+    var host = ""
+    var state = State.up
+    var servers = 0
+    var cpus = 0
+    /// `nil` unless it is up.
+    var cpuPercent, usedMemoryMB: Int?
+    var memoryMB = 0
+    var allocatedMemoryMB = 0
 }

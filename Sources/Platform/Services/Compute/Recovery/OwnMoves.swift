@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -10,18 +9,18 @@ final class OwnMoves: Sendable {
     static let user = "ringfort"
 
     /// Before a server for which no host was found is looked at again.
-    private static let searchPause = 10 * Timestamp.second
+    private static let searchPause = 10 * Moment.second
     /// After a move that has failed. It doubles with each failure in a row.
-    private static let (firstPause, longestPause) = (15 * Timestamp.second, 1800 * Timestamp.second)
+    private static let (firstPause, longestPause) = (15 * Moment.second, 1800 * Moment.second)
 
     private let context: Context
-    private let searchedAt = Mutex<[String: Int64]>([:])
+    private let searchedAt = Mutex<[ServerID: Int64]>([:])
 
     init(context: Context) { self.context = context }
 
     /// The server's latest migrations, newest first.
     static func migrations(of server: Server, in rows: SQLConnection) throws -> [Migration] {
-        try Migration.all(where: "server_id = ? ORDER BY number DESC LIMIT 8", [.text(server.id)], in: rows)
+        try Migration.all(where: "server_id = ? ORDER BY number DESC LIMIT 8", [server.id.sql], in: rows)
     }
 
     /// Why no other host can take the server; `nil` if one can.
@@ -56,17 +55,29 @@ final class OwnMoves: Sendable {
 
     /// Returns false if the server no longer allows the action.
     @discardableResult
-    func request(_ action: String, _ arguments: JSONValue, on server: Server) throws -> Bool {
-        do {
-            try send(
-                "POST", ["servers", server.id, "action"], .object([JSONMember(action, arguments)]), server.projectID)
-        } catch let fault as Fault where [400, 404, 409].contains(fault.status) { return false }
+    func request(_ action: some ServerActionRequest, on server: Server) throws -> Bool {
+        try isAccepted(for: server) { try $0.act(on: server.id, action) }
+    }
+
+    func confirmMigration(of server: Server) throws {
+        _ = try isAccepted(for: server) { try $0.act(on: server.id, .confirmResize) }
+    }
+
+    func set(_ host: Host, to status: HostStatus, because reason: String? = nil) throws {
+        var changes = HostServiceChanges()
+        changes.status = status
+        changes.disabledReason = reason
+        _ = try context.service("compute").send(
+            "PUT", ["v2.1", "os-services", host.id.text], body: changes.requestBody(),
+            as: .service(Self.user, in: VolumeClient.serverDiskProject), requestID: newRequestID())
+    }
+
+    private func isAccepted(for server: Server, _ send: (ComputeClient) throws -> Void) throws -> Bool {
+        let caller = Caller.service(Self.user, in: server.projectID)
+        let client = ComputeClient(try context.service("compute"), as: caller, requestID: newRequestID())
+        do { try send(client) } catch let fault as Fault where [400, 404, 409].contains(fault.status) { return false }
         return true
     }
 
-    func send(_ method: String, _ path: [String], _ body: JSONValue, _ project: String) throws {
-        _ = try context.service("compute").send(
-            method, ["v2.1"] + path, body: body, as: .service(Self.user, in: project),
-            requestID: "req-" + context.world.newID())
-    }
+    private func newRequestID() -> String { "req-" + context.world.newID() }
 }

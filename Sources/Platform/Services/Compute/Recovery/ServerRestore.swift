@@ -52,7 +52,8 @@ private struct ServerRestore {
 
         restoration.servers = Set(try merge.texts("SELECT id FROM server"))
         for row in try merge.rows.rows("SELECT project_id, flavor_id, interfaces FROM server WHERE \(Self.isLive)") {
-            restoration.needed.formUnion(try row.value("interfaces", as: [ServerInterface].self).compactMap(\.portID))
+            restoration.needed.formUnion(
+                try row.value("interfaces", as: [ServerInterface].self).compactMap(\.portID?.text))
             restoration.needed.formUnion(["project_id", "flavor_id"].compactMap(row.text))
         }
         try merge.define("needed", as: restoration.needed)
@@ -69,7 +70,7 @@ private struct ServerRestore {
     /// Neither going on nor undoing is safe for an operation that has come further than its rows say.
     private func endOperations() throws {
         let interrupted = try Server.all(where: "id IN stale AND last_job_id IS NOT NULL", in: merge.rows)
-        try list(interrupted.map(\.id), .interrupted, where: Self.isLive)
+        try list(interrupted.map(\.id.text), .interrupted, where: Self.isLive)
         for var server in interrupted {
             server.fail(with: Restoration.interruption, at: restoration.now)
             server.jobID = nil
@@ -80,11 +81,11 @@ private struct ServerRestore {
             try server.update(in: merge.rows)
             try merge.rows.run(
                 "UPDATE server_action SET finished_at = ?, problem = ? WHERE server_id = ? AND finished_at IS NULL",
-                [.integer(restoration.now), .text(Restoration.interruption), .text(server.id)])
+                [.integer(restoration.now), .text(Restoration.interruption), server.id.sql])
             try merge.rows.run(
                 "UPDATE server_migration SET status = 'error' WHERE server_id = ? "
                     + "AND status IN ('accepted', 'migrating', 'preparing', 'running', 'cancelling')",
-                [.text(server.id)])
+                [server.id.sql])
         }
     }
 }

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -12,80 +11,55 @@ struct RestorePointHandlers: Sendable {
         let path = "/os-server-\(kind)s"
         func writer(_ action: String) -> Rule { .writer("os-server-\(kind)s:\(action)") }
         let reader = Rule.reader("os-server-\(kind)s:show")
+        let envelope = kind.serverEnvelope
+        // Block storage's quotas apply.
+        let creates: RouteOption = [202, .errors(413)]
         let shared = [
-            Route("POST", "/servers/{id}/os-\(kind)s", writer("create"), create),
-            Route("GET", path, reader, list),
-            Route("GET", path + "/{point}", reader) { Reply(200, [kind.rawValue: try view(find($0))]) },
-            Route("DELETE", path + "/{point}", writer("delete"), delete),
-            Route("POST", path + "/{point}/servers", .writer("servers:create")) { call in
-                try ServerOrigin(find(call), context, call).createServer()
-            },
-            Route("POST", path + "/{point}/volumes", writer("restore"), createVolume),
+            Route(.post, "/servers/{id}/os-\(kind)s", writer("create"), [creates, .takes(envelope)], run: create),
+            Route(.get, path, reader, .returns(envelope.ofList), run: list),
+            Route(.get, "\(path)/{point}", reader, .returns(envelope), run: show),
+            Route(.delete, "\(path)/{point}", writer("delete"), 202, run: delete),
+            Route(.post, "\(path)/{point}/servers", .writer("servers:create"), creates, run: createServer),
+            Route(.post, "\(path)/{point}/volumes", writer("restore"), creates, run: createVolume),
         ]
         guard kind == .backup else { return shared }
         return shared + [
-            Route("POST", path + "/{point}/verify", writer("verify")) { call in
-                try volumes(call).perform(.verify, on: find(call).id)
-                return .accepted
-            },
-            Route("POST", path + "/import", .admin("os-server-backups:import")) { call in
-                Reply(200, ["import": try volumes(call).importBackups(call.body).stored])
-            },
+            Route(.post, "\(path)/{point}/verify", writer("verify"), 202, run: verify),
+            Route(.post, "\(path)/import", .admin("os-server-backups:import"), run: importBackups),
         ]
     }
 
     private func volumes(_ call: Call) throws -> VolumeClient { try context.volumes(as: call.user, call.id) }
 
     /// The one with this id, or the one in the path. Block storage hides those of other projects.
-    func find(_ call: Call, _ id: String? = nil) throws -> RestorePointView {
-        guard let point = try volumes(call).find(RestorePointView.self, id ?? call["point"]), point.kind == kind else {
-            throw Fault.notFound("Server \(kind)", id ?? call["point"])
+    func find(_ call: Call, _ named: RestorePointID? = nil) throws -> RestorePointView {
+        let id: RestorePointID = try named ?? call.pathID("point")
+        guard let point = try volumes(call).find(RestorePointView.self, id), point.kind == kind else {
+            throw Fault.notFound("Server \(kind)", id)
         }
         return point
     }
 
-    func view(_ point: RestorePointView) throws -> JSONValue {
-        let server = try ServerDescription(of: point)
-        let disks = try server.disks.filter { $0.role != .firmware }.map { disk -> JSONValue in
-            [
-                "device": disk.device.stored, "size": try point.size(of: disk.volumeID).stored,
-                "volume_id": disk.isLocal ? .null : disk.volumeID.stored,
-            ]
-        }
-        let names: JSONValue = [
-            "id": point.id.stored, "name": point.name.stored, "description": point.description.stored,
-            "project_id": point.projectID.stored, "server_id": point.serverID.stored,
-            "server_name": point.serverName.stored,
-        ]
-        let state: JSONValue = [
-            "status": point.status.stored, "fail_reason": point.failReason.stored,
-            "flavor_name": server.flavorName.stored,
-            "size": point.parts.map(\.size).reduce(0, +).stored, "disks": .array(disks),
-            "created_at": Timestamp.brief(point.createdAt),
-        ]
-        guard kind == .backup else { return names + state }
-        let backup: JSONValue = [
-            "target": point.target.stored, "progress": point.condition == .busy ? point.percent.stored : .null,
-            "verified_at": point.verifiedAt == nil ? .null : Timestamp.brief(point.verifiedAt),
-        ]
-        return names + state + backup
-    }
+    private func show(_ call: Call) throws -> ServerPointView { try ServerPointView(find(call)) }
 
-    private func list(_ call: Call) throws -> Reply {
-        let filters: Set = ["server_id", "server_name", "name", "status", "marker", "all_tenants"]
-        try call.allowQuery(filters.union(["limit"]))
-        var query = call.query.filter { filters.contains($0.name) }
+    private func list(_ call: Call, _ given: ServerPointQuery) throws -> Paged<ServerPointView> {
+        let limit = min(given.limit.flatMap { $0 == 0 ? nil : $0 } ?? .max, ServerLimits.maxItems)
+        var query = RestorePointQuery()
+        query.kind = [kind]
+        query.isTemporary = [false]
+        query.serverID = given.serverID
+        query.serverName = given.serverName
+        query.name = given.name
+        query.status = given.status
         // An administrator sees any server, and so its snapshots.
-        if call.query("server_id") != nil, call.query("all_tenants") == nil { query.append(("all_tenants", "true")) }
-        let limit = try call.limit
-        let points = try volumes(call).restorePoints(
-            query + [("kind", kind.rawValue), ("is_temporary", "false"), ("limit", "\(limit)")])
-        return call.list("\(kind)s", try points.map(view), next: points.count == limit ? points.last?.id : nil)
+        query.list.allTenants = given.allTenants ?? !given.serverID.isEmpty
+        query.list.page.marker = given.marker
+        query.list.page.limit = limit
+        let views = try volumes(call).restorePoints(query).map { try ServerPointView($0) }
+        return Paged(views, next: views.count == limit ? views.last?.id.text : nil, call)
     }
 
-    private func create(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let name, description, target: String? }
-        let request: Request = try call.request(kind.rawValue)
+    private func create(_ call: Call, _ request: CreateServerPointRequest) throws -> StartedServerPointView {
         guard request.target == nil || kind == .backup else { throw Fault.invalid("target", "Only a backup has one.") }
         let known = try context.server(call)
         func check(_ server: Server) throws {
@@ -97,8 +71,8 @@ struct RestorePointHandlers: Sendable {
             try server.requireSettled(as: known)
         }
         try check(known)
-        let id = context.world.newID()
-        let name = try Validation.name(request.name.nonEmpty ?? Self.name(kind.rawValue, at: context.world.now, id))
+        let id = RestorePointID(context.world.newID())
+        let name = request.name ?? Self.name(kind.rawValue, at: context.world.now, id)
         var new = known.restorePoint(kind, id: id, named: name, ports: try context.describePorts(of: known, call.id))
         new.description = request.description
         new.target = request.target.nonEmpty
@@ -107,38 +81,48 @@ struct RestorePointHandlers: Sendable {
             try check(server)
             return type.init(header: header, pointID: id)
         }
-        return Reply(202, [kind.rawValue: try view(points[0]), "request_id": call.id.stored])
+        return try StartedServerPointView(points[0], call)
     }
 
     /// Such as `snapshot-20300131T140500Z-3f2a`.
-    static func name(_ prefix: String, at time: Int64, _ id: String) -> String {
-        "\(prefix)-\(Moment.text(time / Timestamp.second).filter { !"-:".contains($0) })-\(id.prefix(4))"
+    static func name(_ prefix: String, at time: Int64, _ id: some RecordID) -> String {
+        "\(prefix)-\(Moment.text(time / Moment.second).filter { !"-:".contains($0) })-\(id.description.prefix(4))"
     }
 
-    private func delete(_ call: Call) throws -> Reply {
-        try call.allowQuery(["force"])
+    private func delete(_ call: Call, _ query: DeleteServerPointQuery) throws -> NoContent {
         let point = try find(call)
         guard try kind == .backup || context.read({ try Server.find(point.serverID, in: $0) })?.taskState != .rebuilding
         else {
             throw Fault.conflict("Instance \(point.serverID) is being rolled back or rebuilt.").with(ServerFault.busy)
         }
-        try volumes(call).delete(RestorePointView.self, point.id, isForced: call.flag("force") ?? false)
-        return .accepted
+        try volumes(call).delete(RestorePointView.self, point.id, isForced: query.force)
+        return .done
     }
 
-    private func createVolume(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let device: String
-            let name, volumeType: String?
-        }
-        let request: Request = try call.request("volume")
+    private func verify(_ call: Call) throws -> NoContent {
+        try volumes(call).perform(.verify, on: find(call).id)
+        return .done
+    }
+
+    private func importBackups(_ call: Call, _ request: BackupImportRequest) throws -> BackupImport {
+        try volumes(call).importBackups(request)
+    }
+
+    private func createServer(_ call: Call, _ body: Deferred<RestoreServerBody>) throws -> ServerCreation.Response {
+        let point = try find(call)
+        try point.requireReadable()
+        return try ServerOrigin(point, body.decode(), context, call).createServer()
+    }
+
+    private func createVolume(_ call: Call, _ request: RestoreDiskRequest) throws -> RestoredDiskView {
         let point = try find(call)
         let disk = try ServerDescription(of: point).disk(at: request.device)
         var volume = NewVolume(
-            id: context.world.newID(), name: request.name ?? point.name, size: try point.size(of: disk.volumeID),
+            id: VolumeID(context.world.newID()), name: request.name ?? point.name,
+            size: try point.size(of: disk.volumeID),
             volumeType: request.volumeType)
         volume.restorePoint = RestorePointDisk(pointID: point.id, volumeID: disk.volumeID)
-        return Reply(202, ["volume": ["id": try volumes(call).ensure(volume).id.stored]])
+        return try RestoredDiskView { $0.id = try volumes(call).ensure(volume).id }
     }
 }
 
@@ -162,12 +146,15 @@ extension Context {
     /// Deletes the restore points of requests and operations that have ended without cleaning up.
     func sweepRestorePoints() throws {
         let volumes = try volumes(as: .nova, "")
-        let all = (name: "all_tenants", value: "true")
-        let points =
-            try volumes.restorePoints([all, ("status", "creating")]).filter(\.isPending)
-            + volumes.restorePoints([all, ("is_temporary", "true")])
+        func all(_ select: (inout RestorePointQuery) -> Void) throws -> [RestorePointView] {
+            var query = RestorePointQuery(select)
+            query.list.allTenants = true
+            return try volumes.restorePoints(query)
+        }
+        let pending = try all { $0.status = [RestorePointStatus.creating.rawValue] }.filter(\.isPending)
+        let points = try pending + all { $0.isTemporary = [true] }
         // A younger one may belong to a request that has not started its operation yet.
-        for point in points where world.now - point.createdAt > 60 * Timestamp.second {
+        for point in points where world.now - point.createdAt > 60 * Moment.second {
             guard try read({ try Server.find(point.serverID, in: $0) })?.lastJobID == nil else { continue }
             try volumes.perform(.abandon, on: point.id)
         }

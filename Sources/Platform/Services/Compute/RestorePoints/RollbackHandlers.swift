@@ -1,40 +1,35 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
 
 /// Takes a server back to a snapshot, a backup or a moment in its rewind window.
 struct RollbackHandlers: Sendable {
-    private struct Request: Decodable {
-        let snapshotID, backupID, time: String?
-        /// Without them, all disks.
-        let devices: [String]?
-    }
-
     let context: Context
 
     var routes: [Route] {
         [
-            Route("POST", "/servers/{id}/os-rollback", .writer("os-rollback"), rollBack),
-            Route("GET", "/servers/{id}/os-rewind-window", .reader("os-rewind-window:show"), showWindow),
-            Route("PUT", "/servers/{id}/os-rewind-window", .writer("os-rewind-window:update")) { call in
-                let server = try context.server(call)
-                try server.requireUnlocked(call)
-                guard server.taskState != .deleting else { throw Fault.notFound("Instance", server.id) }
-                try context.volumes(as: .member(call.userID, of: server.projectID), call.id).setRewindWindow(
-                    of: server.id, call.body)
-                return try showWindow(call)
-            },
+            Route(.post, "/servers/{id}/os-rollback", .writer("os-rollback"), [202, .errors(413)], run: rollBack),
+            Route(.get, "/servers/{id}/os-rewind-window", .reader("os-rewind-window:show"), run: showWindow),
+            Route(
+                .put, "/servers/{id}/os-rewind-window", .writer("os-rewind-window:update"), .errors(413), run: setWindow
+            ),
         ]
     }
 
-    private func showWindow(_ call: Call) throws -> Reply {
-        let window = try context.volumes(as: .nova, call.id).rewindWindow(of: context.server(call).id)
-        return Reply(200, ["rewind_window": window.stored])
+    private func showWindow(_ call: Call) throws -> RewindWindow {
+        try context.volumes(as: .nova, call.id).rewindWindow(of: context.server(call).id)
     }
 
-    private func rollBack(_ call: Call) throws -> Reply {
-        let request: Request = try call.request("rollback")
+    private func setWindow(_ call: Call, _ request: Deferred<RewindWindowRequest>) throws -> RewindWindow {
+        let server = try context.server(call)
+        try server.requireUnlocked(call)
+        guard server.taskState != .deleting else { throw Fault.notFound("Instance", server.id) }
+        let volumes = try context.volumes(as: .member(call.userID, of: server.projectID), call.id)
+        try volumes.setRewindWindow(of: server.id, request.decode())
+        return try showWindow(call)
+    }
+
+    private func rollBack(_ call: Call, _ request: RollbackRequest) throws -> StartedServerPointView {
         let known = try context.server(call)
         func check(_ server: Server) throws {
             try server.require([.active, .stopped, .error], to: "roll back", call)
@@ -65,15 +60,14 @@ struct RollbackHandlers: Sendable {
                 staged: server.stage(try missing.compactMap { try source?.copy(of: $0) }, change),
                 image: hasRoot ? past.image : nil, imageID: past.imageID)
         }
-        let view = try RestorePointHandlers(context: context, kind: .snapshot).view(points[0])
-        return Reply(202, ["snapshot": view, "request_id": call.id.stored])
+        return try StartedServerPointView(points[0], call)
     }
 
     private static let noSource = Fault.invalid("rollback", "Give one of snapshot_id, backup_id and time.")
 
     /// `nil` for a time.
-    private func source(_ request: Request, of server: Server, _ call: Call) throws -> RestorePointView? {
-        guard [request.snapshotID, request.backupID, request.time].count(where: { $0 != nil }) == 1 else {
+    private func source(_ request: RollbackRequest, of server: Server, _ call: Call) throws -> RestorePointView? {
+        guard [request.snapshotID?.text, request.backupID?.text, request.time].count(where: { $0 != nil }) == 1 else {
             throw Self.noSource
         }
         guard let id = request.snapshotID ?? request.backupID else { return nil }
@@ -89,7 +83,6 @@ struct RollbackHandlers: Sendable {
     /// The firmware's state goes with the root disk, which may be sealed to its TPM.
     private static func disks(of past: ServerDescription, at devices: [String]?) throws -> [ServerDescription.Disk] {
         guard let devices else { return past.disks }
-        try Validation.number(devices.count, "number of devices", min: 1, max: DiskPlan.maxDisks)
         let named = try devices.map(past.disk)
         return past.disks.filter { disk in
             named.contains { $0.volumeID == disk.volumeID || $0.role == .root && disk.role == .firmware }
@@ -126,11 +119,11 @@ struct RollbackHandlers: Sendable {
         return (pairs, missing)
     }
 
-    private func temporarySnapshot(_ request: Request, of server: Server, _ pairs: [DiskPair]) throws
+    private func temporarySnapshot(_ request: RollbackRequest, of server: Server, _ pairs: [DiskPair]) throws
         -> NewRestorePoint?
     {
         guard request.snapshotID == nil else { return nil }
-        var point = server.restorePoint(.snapshot, id: context.world.newID(), named: "temporary")
+        var point = server.restorePoint(.snapshot, id: RestorePointID(context.world.newID()), named: "temporary")
         point.disks = pairs
         point.backupID = request.backupID
         point.time = try request.time.map(Moment.instant)
@@ -138,7 +131,7 @@ struct RollbackHandlers: Sendable {
     }
 
     private func presentSnapshot(of server: Server, goingTo goal: String?, _ call: Call) throws -> NewRestorePoint {
-        let id = context.world.newID()
+        let id = RestorePointID(context.world.newID())
         var point = server.restorePoint(
             .snapshot, id: id, named: RestorePointHandlers.name("before-rollback", at: context.world.now, id),
             ports: try context.describePorts(of: server, call.id))

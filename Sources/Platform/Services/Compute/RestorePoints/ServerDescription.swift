@@ -8,7 +8,8 @@ import ServiceAPI
 struct ServerDescription: StoredValue {
     /// How one of the disks is attached.
     struct Disk: StoredValue {
-        let volumeID, device: String
+        let volumeID: VolumeID
+        let device: String
         let role: ServerDisk.Role
         let isLocal, deletesWithServer: Bool
         let bus, tag: String?
@@ -17,9 +18,13 @@ struct ServerDescription: StoredValue {
 
     /// What protects one of the ports.
     struct Port: StoredValue {
-        struct Group: StoredValue, Hashable { let id, name: String }
+        struct Group: StoredValue, Hashable {
+            /// `nil` where an older description has only the name.
+            let id: SecurityGroupID?
+            let name: String
+        }
 
-        let networkID: String
+        let networkID: NetworkID
         let isSecured: Bool
         let groups: [Group]
     }
@@ -28,12 +33,14 @@ struct ServerDescription: StoredValue {
     /// See `Flavor.reducedSizes`.
     let reducedSizes: String?
     let vcpus, ram: Int
-    let imageID: String?
+    let imageID: ImageID?
     let image: BootImage
     let description, keyName, keyType, publicKey: String?
     let hasConfigDrive: Bool
     let metadata: [String: String]
-    let tags, networks, securityGroups: [String]
+    let tags: [String]
+    let networks: [NetworkID]
+    let securityGroups: [String]
     let disks: [Disk]
     /// In the order of `networks`. `nil` if 0.11 or earlier has made it, or the networking service was unavailable.
     let ports: [Port]?
@@ -79,7 +86,7 @@ struct ServerDescription: StoredValue {
 
 extension RestorePointView {
     /// In GiB.
-    func size(of volume: String) throws -> Int {
+    func size(of volume: VolumeID) throws -> Int {
         guard let part = parts.first(where: { $0.volumeID == volume }) else { throw Fault.notFound("Disk", volume) }
         return part.size
     }
@@ -118,7 +125,7 @@ extension ServerDisk {
     /// The source that `RestorePointView.copy` has given it.
     var restorePointSource: RestorePointDisk? {
         guard source == .restorePoint, let ids = sourceID?.split(separator: "/"), ids.count == 2 else { return nil }
-        return RestorePointDisk(pointID: String(ids[0]), volumeID: String(ids[1]))
+        return RestorePointDisk(pointID: RestorePointID(String(ids[0])), volumeID: VolumeID(String(ids[1])))
     }
 }
 
@@ -128,7 +135,7 @@ extension Server {
 
     /// The request for a restore point of all of them.
     func restorePoint(
-        _ kind: RestorePointKind, id point: String, named pointName: String,
+        _ kind: RestorePointKind, id point: RestorePointID, named pointName: String,
         ports: [ServerDescription.Port]? = nil
     ) -> NewRestorePoint {
         NewRestorePoint(

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -7,38 +6,48 @@ import ServiceAPI
 struct ServerOrigin {
     private let point: RestorePointView
     private let past: ServerDescription
+    private let body: RestoreServerBody
     private let context: Context
     private let call: Call
 
-    init(_ point: RestorePointView, _ context: Context, _ call: Call) throws {
-        try point.requireReadable()
+    init(_ point: RestorePointView, _ body: RestoreServerBody, _ context: Context, _ call: Call) throws {
         self.point = point
         past = try ServerDescription(of: point)
+        self.body = body
         self.context = context
         self.call = call
     }
 
     /// The request is that of `POST /servers` without disks. What it leaves out is as the old server had it.
-    func createServer() throws -> Reply {
-        var fields = try call.object("server")
-        for name in ["imageRef", "block_device_mapping", "block_device_mapping_v2", "min_count", "max_count"]
-        where fields.has(name) {
+    func createServer() throws -> ServerCreation.Response {
+        let given = body.server
+        let refused = [
+            ("imageRef", given.$imageRef.isGiven), ("block_device_mapping", given.$blockDeviceMapping.isGiven),
+            ("block_device_mapping_v2", given.$blockDeviceMappingV2.isGiven), ("min_count", given.$minCount.isGiven),
+            ("max_count", given.$maxCount.isGiven),
+        ]
+        for (name, isGiven) in refused where isGiven {
             throw Fault.invalid(name, "It cannot be given for a server from a \(point.kind).")
         }
-        func imply(_ name: String, _ value: @autoclosure () throws -> JSONValue?) rethrows {
-            if !fields.has(name), let value = try value() { fields = fields.with([JSONMember(name, value)]) }
+        // An imported backup can say anything, so its values have the request's limits too.
+        var full = body
+        if !given.$name.isGiven {
+            full.server.name = try FieldOption.printableName.check(point.serverName, named: "name")
         }
-        imply("name", point.serverName.stored)
-        imply("metadata", past.metadata.stored)
-        imply("config_drive", past.hasConfigDrive.stored)
-        try imply("flavorRef", flavor().id.stored)
-        try imply("networks", networks())
-        let completed = call.with(body: call.body.with([JSONMember("server", fields)]))
-        return try ServerCreation(context: context, call: completed, origin: self).run()
+        if !given.guest.$metadata.isGiven {
+            full.server.guest.metadata = try FieldOption.serverMetadata.check(past.metadata, named: "metadata")
+        }
+        if !given.$configDrive.isGiven { full.server.configDrive = past.hasConfigDrive }
+        if !given.$flavorRef.isGiven { full.server.flavorRef = try flavor().id.text }
+        if !given.$networks.isGiven {
+            full.server.networks = try FieldOption.maxCount(ServerLimits.maxInterfaces).check(
+                networks(), named: "networks")
+        }
+        return try ServerCreation(context: context, call: call, body: full.completed, origin: self).run()
     }
 
     func apply(to server: inout Server) throws {
-        let given = try call.object("server")
+        let given = body.server
         server.imageID = past.imageID
         server.image = try DiskPlan(context: context, call: call).bootImage(past.image.properties, server.flavor)
         server.image.use(diskBus: past.image.diskBus, cdromBus: past.image.cdromBus)
@@ -48,9 +57,9 @@ struct ServerOrigin {
         if !past.disks.contains(where: { $0.role == .firmware }) {
             server.disks += GuestProperties(image: server.image.properties, flavor: server.flavor).firmwareDisks
         }
-        if !given.has("tags") { server.tags = past.tags }
-        if !given.has("description") { server.description = past.description }
-        guard !given.has("key_name") else { return }
+        if !given.$tags.isGiven { server.tags = past.tags }
+        if !given.settings.$description.isGiven { server.description = past.description }
+        guard !given.$keyName.isGiven else { return }
         server.keyName = past.keyName
         server.keyType = past.keyType
         server.publicKey = past.publicKey
@@ -67,25 +76,27 @@ struct ServerOrigin {
             throw Fault.invalid("No flavor has \(past.vcpus) vCPUs and \(past.ram) MiB, as the server had. Name one.")
         }
         guard let sizes = past.reducedSizes else { return flavor }
-        return try context.read { (try? Flavor.findUsable("\(flavor.id):\(sizes)", for: call, in: $0)) ?? flavor }
+        return try context.read {
+            (try? Flavor.findUsable(FlavorID("\(flavor.id):\(sizes)"), for: call, in: $0)) ?? flavor
+        }
     }
 
-    private func networks() throws -> JSONValue? {
+    private func networks() throws -> Either<[CreateServerRequest.Network], CreateServerRequest.NetworkChoice>? {
         let client = context.networks(as: try call.user, call.id)
         guard
             try past.networks.isEmpty || past.networks.contains(where: { try client.find(NetworkView.self, $0) == nil })
         else {
-            return .array(past.networks.map { ["uuid": $0.stored] })
+            return .first(past.networks.map { CreateServerRequest.Network(uuid: $0) })
         }
-        guard call.minor >= 37 else { return .none }
-        return .string(past.networks.isEmpty ? "none" : "auto")
+        guard call.minor >= 37 else { return nil }
+        return .second(past.networks.isEmpty ? .unconnected : .auto)
     }
 
     /// Gives each new port the groups of the old port on its network, unless the request names groups.
     ///
     /// A port on another network gets those that all old ports had. A group that the project lacks is left out.
     func secure(_ server: inout Server) throws {
-        guard try !call.object("server").has("security_groups") else { return }
+        guard !body.server.$securityGroups.isGiven else { return }
         let ports = try pastPorts()
         let secured = ports.filter(\.isSecured)
         guard !ports.isEmpty else { return }
@@ -107,7 +118,7 @@ struct ServerOrigin {
     /// server has to tell.
     private func pastPorts() throws -> [ServerDescription.Port] {
         if let ports = past.ports { return ports }
-        let groups = past.securityGroups.map { ServerDescription.Port.Group(id: "", name: $0) }
+        let groups = past.securityGroups.map { ServerDescription.Port.Group(id: nil, name: $0) }
         guard past.networks.count > 1 || groups.isEmpty else {
             return past.networks.map { .init(networkID: $0, isSecured: true, groups: groups) }
         }
@@ -124,10 +135,13 @@ struct ServerOrigin {
     /// The same group, or else the project's only one of that name.
     private func counterpart(of group: ServerDescription.Port.Group) throws -> SecurityGroupView? {
         let (client, project) = (context.networks(as: try call.user, call.id), try call.projectID)
-        if !group.id.isEmpty, project == point.projectID, let same = try client.find(SecurityGroupView.self, group.id) {
+        if let id = group.id, project == point.projectID, let same = try client.find(SecurityGroupView.self, id) {
             return same
         }
-        let named = try client.list(SecurityGroupView.self, [("project_id", project), ("name", group.name)])
+        let named = try client.list(SecurityGroupView.self) {
+            $0.projectID = project
+            $0.name = group.name
+        }
         return named.count == 1 ? named[0] : nil
     }
 }

@@ -3,21 +3,10 @@ import PlatformKit
 
 /// What a schedule keeps of one server, volume or database: all that any of these counts asks for.
 struct RetentionRule: StoredValue {
-    private static let maxCount = 1000
-
     /// The newest ones.
     var last: Int?
     /// The newest of each of so many days, weeks and months. Periods without any do not count.
     var daily, weekly, monthly: Int?
-
-    func validate() throws {
-        let counts = try [last, daily, weekly, monthly].map {
-            try Validation.number($0 ?? 0, "keep", max: Self.maxCount)
-        }
-        guard counts.contains(where: { $0 > 0 }) else {
-            throw Fault.invalid("keep", "Give at least one of last, daily, weekly and monthly.")
-        }
-    }
 
     /// How many it keeps once every count is reached.
     func count(under timetable: Timetable, at now: Int64) -> Int {

@@ -1,17 +1,15 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
 
 /// Takes snapshots or backups of some of a project's resources. See Documentation/schedules.md.
 struct Schedule: Record {
-    enum Resource: String, StoredValue { case server, volume, database }
-
     static let table = "schedule"
 
-    let id, projectID, name: String
+    let id: ScheduleID
+    let projectID, name: String
     let kind: RestorePointKind
-    let resource: Resource
+    let resource: ScheduledResource
     /// Names or ids. They are looked up for each run.
     let names: [String]
     let tag: String?
@@ -23,12 +21,14 @@ struct Schedule: Record {
     let createdAt: Int64
 
     /// However many runs were missed, one is made up.
-    mutating func advance(past now: Int64) { nextAt = timetable.next(after: now / Timestamp.second) * Timestamp.second }
+    mutating func advance(past now: Int64) { nextAt = timetable.next(after: now / Moment.second) * Moment.second }
 
     /// Newest first.
-    func runs(_ status: ScheduleRun.Status, of subject: String? = nil, in rows: SQLConnection) throws -> [ScheduleRun] {
+    func runs(_ status: ScheduleRunView.Status, of subject: String? = nil, in rows: SQLConnection) throws
+        -> [ScheduleRun]
+    {
         var filter = Page.Filter()
-        filter.add("schedule_id = ? AND status = ?", [.text(id), .text(status.rawValue)])
+        filter.add("schedule_id = ? AND status = ?", [id.sql, .text(status.rawValue)])
         if let subject { filter.add("subject_id = ?", [.text(subject)]) }
         return try ScheduleRun.all(where: "\(filter.sql) ORDER BY created_at DESC", filter.values, in: rows)
     }
@@ -36,18 +36,13 @@ struct Schedule: Record {
 
 /// One run of a schedule on one subject. Only its own product, a snapshot or a backup, is ever deleted.
 struct ScheduleRun: Record {
-    enum Status: String, StoredValue {
-        case waiting, running, succeeded
-        /// It stays until the subject's next run has ended.
-        case failed
-        /// The row goes once its product has.
-        case expired
-    }
-
     static let table = "schedule_run"
 
-    let id, scheduleID, subjectID, subjectName: String
-    var status = Status.waiting
+    let id: ScheduleRunID
+    let scheduleID: ScheduleID
+    /// `ScheduleSubjects` knows the kinds of the subject's and the product's ids.
+    let subjectID, subjectName: String
+    var status = ScheduleRunView.Status.waiting
     var productID, problem: String?
     let createdAt: Int64
     /// When it was first tried.

@@ -10,7 +10,7 @@ struct ScheduleQuota {
     func require(_ schedule: Schedule, beside others: [Schedule]) throws {
         let isDatabase = schedule.resource == .database
         let rivals = others.filter { $0.kind == schedule.kind && ($0.resource == .database) == isDatabase }
-        var subjects: [Schedule.Resource: [ScheduleSubject]] = [:]
+        var subjects: [ScheduledResource: [ScheduleSubject]] = [:]
         var (count, gibibytes) = (0, 0)
         // Volumes count against the same quota as their snapshots.
         var volumes: Set<String> = []

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -26,7 +25,7 @@ struct ScheduleRunner {
         }
         var failure: Fault?
         // One schedule whose service is down does not hold up the others.
-        func work(on id: String, _ body: (ScheduleWork) throws -> Void) throws {
+        func work(on id: ScheduleID, _ body: (ScheduleWork) throws -> Void) throws {
             guard goesOn(), let schedule = try context.read({ try Schedule.find(id, in: $0) }) else { return }
             do { try body(ScheduleWork(schedule, context, lease)) } catch let fault as Fault {
                 failure = failure ?? fault
@@ -51,7 +50,7 @@ struct ScheduleRunner {
         try context.write { change in
             for schedule in stalled {
                 try change.rows.run(
-                    "UPDATE schedule SET next_at = ? WHERE id = ?", [.integer(now), .text(schedule.id)])
+                    "UPDATE schedule SET next_at = ? WHERE id = ?", [.integer(now), schedule.id.sql])
             }
             try change.rows.run("UPDATE schedule_run SET check_at = ? WHERE check_at > ?", [.integer(now), limit])
         }
@@ -66,8 +65,8 @@ private struct ScheduleWork {
     private let subjects: any ScheduleSubjects
 
     /// For how long a run waits for a subject that is busy, and after how long a failed deletion is retried.
-    static let timeout = 3600 * Timestamp.second
-    private static let pauses = Timestamp.second...(60 * Timestamp.second)
+    static let timeout = 3600 * Moment.second
+    private static let pauses = Moment.second...(60 * Moment.second)
 
     init(_ schedule: Schedule, _ context: Context, _ lease: Lease) throws {
         self.schedule = schedule
@@ -83,7 +82,7 @@ private struct ScheduleWork {
         try write { change in
             func newRun(_ id: String, _ name: String) -> ScheduleRun {
                 ScheduleRun(
-                    id: change.newID(), scheduleID: schedule.id, subjectID: id, subjectName: name,
+                    id: ScheduleRunID(change.newID()), scheduleID: schedule.id, subjectID: id, subjectName: name,
                     createdAt: context.world.latest, checkAt: schedule.nextAt)
             }
             let covered = Set(found.map(\.id))
@@ -103,7 +102,7 @@ private struct ScheduleWork {
         }
     }
 
-    func advance(_ id: String) throws {
+    func advance(_ id: ScheduleRunID) throws {
         guard let run = try context.read({ try ScheduleRun.find(id, in: $0) }) else { return }
         switch run.status {
         case .waiting: try begin(run)
@@ -126,7 +125,7 @@ private struct ScheduleWork {
             // Not before the target has taken a backup: the schedule would be stuck with one that cannot.
             if settled.target != schedule.target, let target = settled.target {
                 try write {
-                    try $0.rows.run("UPDATE schedule SET target = ? WHERE id = ?", [.text(target), .text(schedule.id)])
+                    try $0.rows.run("UPDATE schedule SET target = ? WHERE id = ?", [.text(target), schedule.id.sql])
                 }
             }
             run.status = .running
@@ -177,12 +176,10 @@ private struct ScheduleWork {
         run.problem = problem.map(HostDetail.removed)
         run.checkAt = change.now
         try run.update(in: change.rows)
-        let payload: JSONValue = [
-            "schedule_id": schedule.id.stored, "display_name": schedule.name.stored,
-            "tenant_id": schedule.projectID.stored,
-            "subject_id": run.subjectID.stored, "subject_name": run.subjectName.stored, "message": run.problem.stored,
-        ]
-        let event = Event("schedule.run.\(problem == nil ? "end" : "error")", payload, isError: problem != nil)
+        let payload = ScheduleRunEvent(
+            scheduleID: schedule.id, displayName: schedule.name, tenantID: schedule.projectID, subjectID: run.subjectID,
+            subjectName: run.subjectName, message: run.problem)
+        let event = Event("schedule.run.\(problem == nil ? "end" : "error")", payload.stored, isError: problem != nil)
         try Outbox.add(event, from: change.publisher, change.world, in: change.rows)
     }
 
@@ -197,9 +194,9 @@ private struct ScheduleWork {
             case .failed?: break
             }
         }
-        let kept = schedule.keep.kept(ofDays: whole.map { schedule.timetable.day(of: $0.createdAt / Timestamp.second) })
+        let kept = schedule.keep.kept(ofDays: whole.map { schedule.timetable.day(of: $0.createdAt / Moment.second) })
         try write { change in
-            try change.rows.run("UPDATE schedule_run SET check_at = NULL WHERE id = ?", [.text(run.id)])
+            try change.rows.run("UPDATE schedule_run SET check_at = NULL WHERE id = ?", [run.id.sql])
             try expire(gone + whole.indices.filter { !kept.contains($0) }.map { whole[$0] }, change)
         }
     }

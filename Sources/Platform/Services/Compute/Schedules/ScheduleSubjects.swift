@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -60,7 +59,7 @@ private struct ScheduledServers: ScheduleSubjects {
         return try context.read { try Server.all(where: condition, [.text(schedule.projectID)], in: $0) }
             .map { server in
                 ScheduleSubject(
-                    id: server.id, name: server.name, tags: server.tags,
+                    id: server.id.text, name: server.name, tags: server.tags,
                     size: server.protectedDisks.reduce(0) { $0 + $1.size })
             }
     }
@@ -68,28 +67,30 @@ private struct ScheduledServers: ScheduleSubjects {
     func limits() throws -> [String: Int] { try volumes.limits(of: schedule.projectID) }
 
     func begin(_ run: ScheduleRun) throws -> String {
-        struct Created: Decodable { let id: String }
+        let server = ServerID(run.subjectID)
         let name = run.productName(in: schedule)
-        let earlier = try volumes.restorePoints([("server_id", run.subjectID), ("name", name)])
-        if let point = earlier.first(where: { $0.status != .deleting }) { return point.id }
-        let kind = schedule.kind.rawValue
-        let fields: JSONValue = ["name": name.stored, "target": schedule.target.stored]
-        return try send("POST", ["servers", run.subjectID, "os-\(kind)s"], [kind: fields], run.requestID).read(
-            Created.self, kind
-        ).id
+        var query = RestorePointQuery()
+        query.serverID = [server]
+        query.name = [name]
+        if let point = try volumes.restorePoints(query).first(where: { $0.status != .deleting }) {
+            return point.id.text
+        }
+        var request = CreateServerPointRequest()
+        request.name = name
+        request.target = schedule.target
+        return try client(run.requestID).take(schedule.kind, of: server, request).id.text
     }
 
     func product(_ id: String) throws -> ScheduleProduct? {
-        try volumes.find(RestorePointView.self, id).map {
+        try volumes.find(RestorePointView.self, RestorePointID(id)).map {
             ScheduleProduct(condition: $0.condition, problem: $0.failReason)
         }
     }
 
-    func delete(_ id: String) throws { _ = try send("DELETE", ["os-server-\(schedule.kind)s", id], .null, "") }
+    func delete(_ id: String) throws { try client("").delete(schedule.kind, RestorePointID(id)) }
 
-    private func send(_ method: String, _ path: [String], _ body: JSONValue, _ request: String) throws -> Reply {
-        try context.service("compute").send(
-            method, ["v2.1"] + path, body: body, as: schedule.caller, requestID: request)
+    private func client(_ requestID: String) throws -> ComputeClient {
+        ComputeClient(try context.service("compute"), as: schedule.caller, requestID: requestID)
     }
 }
 
@@ -101,7 +102,8 @@ private struct ScheduledVolumes: ScheduleSubjects {
     func all() throws -> [ScheduleSubject] {
         try volumes.allVolumes().map { volume in
             ScheduleSubject(
-                id: volume.id, name: volume.name.nonEmpty ?? volume.id, tags: volume.metadata.map { "\($0)=\($1)" },
+                id: volume.id.text, name: volume.name.nonEmpty ?? volume.id.text,
+                tags: volume.metadata.map { "\($0)=\($1)" },
                 size: volume.size)
         }
     }
@@ -110,32 +112,39 @@ private struct ScheduledVolumes: ScheduleSubjects {
 
     func begin(_ run: ScheduleRun) throws -> String {
         // The id makes the name unique among the volumes of a run.
-        let name = run.productName(in: schedule) + run.id.suffix(8)
+        let name = run.productName(in: schedule) + run.id.text.suffix(8)
+        let snapshot = SnapshotID(run.id.text)
         let earlier =
             try schedule.kind == .snapshot
-            ? volumes.find(SnapshotView.self, run.id)?.id : volumes.list(BackupView.self, named: name).first?.id
+            ? volumes.find(SnapshotView.self, snapshot)?.id.text
+            : volumes.list(BackupView.self, named: name).first?.id.text
         if let earlier { return earlier }
-        let volume = try volumes.show(VolumeView.self, run.subjectID)
+        let volume = try volumes.show(VolumeView.self, VolumeID(run.subjectID))
         guard volume.condition == .failed || [.available, .inUse].contains(volume.status) else {
             throw Fault(503, "The volume is \(volume.status.rawValue).")
         }
         guard schedule.kind == .snapshot else {
-            return try volumes.backUp(volume: volume.id, named: name, to: schedule.target)
+            return try volumes.backUp(volume: volume.id, named: name, to: schedule.target).text
         }
-        return try volumes.ensure(NewSnapshot(id: run.id, volumeID: volume.id, name: name)).id
+        return try volumes.ensure(NewSnapshot(id: snapshot, volumeID: volume.id, name: name)).id.text
     }
 
     func product(_ id: String) throws -> ScheduleProduct? {
-        let found =
-            try schedule.kind == .snapshot
-            ? volumes.find(SnapshotView.self, id)?.condition : volumes.find(BackupView.self, id)?.condition
-        return try found.map {
-            ScheduleProduct(condition: $0, problem: $0 == .failed ? try volumes.problem(of: id) : nil)
-        }
+        try schedule.kind == .snapshot
+            ? product(of: volumes.find(SnapshotView.self, SnapshotID(id)))
+            : product(of: volumes.find(BackupView.self, BackupID(id)))
+    }
+
+    private func product(of view: (some VolumeData)?) throws -> ScheduleProduct? {
+        guard let view else { return nil }
+        let problem = try view.condition == .failed ? volumes.problem(of: view.id) : nil
+        return ScheduleProduct(condition: view.condition, problem: problem)
     }
 
     func delete(_ id: String) throws {
-        _ = try schedule.kind == .snapshot ? volumes.delete(SnapshotView.self, id) : volumes.delete(BackupView.self, id)
+        _ =
+            try schedule.kind == .snapshot
+            ? volumes.delete(SnapshotView.self, SnapshotID(id)) : volumes.delete(BackupView.self, BackupID(id))
     }
 }
 
@@ -143,19 +152,24 @@ private struct ScheduledDatabases: ScheduleSubjects {
     let schedule: Schedule
     let client: DatabaseClient
 
-    func all() throws -> [ScheduleSubject] { try client.instances().map { ScheduleSubject(id: $0.id, name: $0.name) } }
+    func all() throws -> [ScheduleSubject] {
+        try client.instances().map { ScheduleSubject(id: $0.id.text, name: $0.name) }
+    }
 
     func begin(_ run: ScheduleRun) throws -> String {
         let name = run.productName(in: schedule)
-        let earlier = try client.backups(of: run.subjectID).first { $0.name == name }
-        return try (earlier ?? client.backUp(run.subjectID, named: name, to: schedule.target)).id
+        let instance = DatabaseInstanceID(run.subjectID)
+        let earlier = try client.backups(of: instance).first { $0.name == name }
+        return try (earlier ?? client.backUp(instance, named: name, to: schedule.target)).id.text
     }
 
     func limits() throws -> [String: Int] { ["backups": try client.maxBackups()] }
 
     func product(_ id: String) throws -> ScheduleProduct? {
-        try client.find(backup: id).map { ScheduleProduct(condition: $0.condition, problem: $0.fault) }
+        try client.find(backup: DatabaseBackupID(id)).map {
+            ScheduleProduct(condition: $0.condition, problem: $0.fault)
+        }
     }
 
-    func delete(_ id: String) throws { try client.delete(backup: id) }
+    func delete(_ id: String) throws { try client.delete(backup: DatabaseBackupID(id)) }
 }

@@ -18,7 +18,7 @@ struct Timetable: StoredValue {
     init(times: [String], days: [String], zone: String) throws {
         self.zone = try Self.zone(named: zone)
         minutes = Set(try times.flatMap(Self.minutes)).sorted()
-        try Validation.number(minutes.count, "number of times", min: 1, max: Self.maxTimes)
+        try FieldOption.range(1...Self.maxTimes).check(minutes.count, named: "number of times")
         let chosen = try days.flatMap(Self.days)
         self.days = Day.allCases.filter { chosen.isEmpty || chosen.contains($0) }
     }

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import ServiceAPI
 
@@ -8,9 +7,9 @@ struct CDROMHandlers: Sendable {
 
     var routes: [Route] {
         [
-            Route("GET", "/servers/{id}/cdroms", .reader("os-volumes-attachments:index"), list),
-            Route("POST", "/servers/{id}/cdroms", .writer("os-volumes-attachments:create"), insert),
-            Route("DELETE", "/servers/{id}/cdroms/{cdrom}", .writer("os-volumes-attachments:delete"), eject),
+            Route(.get, "/servers/{id}/cdroms", .reader("os-volumes-attachments:index"), run: list),
+            Route(.post, "/servers/{id}/cdroms", .writer("os-volumes-attachments:create"), 202, run: insert),
+            Route(.delete, "/servers/{id}/cdroms/{cdrom}", .writer("os-volumes-attachments:delete"), 202, run: eject),
         ]
     }
 
@@ -18,33 +17,27 @@ struct CDROMHandlers: Sendable {
         Array(server.disks.filter { $0.role == .cdrom && $0.isInGuest })
     }
 
-    private func list(_ call: Call) throws -> Reply {
-        let views = cdroms(of: try context.server(call)).map { disk -> JSONValue in
-            [
-                "id": disk.volumeID.stored, "device": disk.device.stored,
-                "image_id": disk.source == .image ? disk.sourceID.stored : .null,
-                "volume_id": disk.isLocal ? .null : disk.volumeID.stored,
-                "status": disk.state == .detaching ? "ejecting" : "attached",
-            ]
+    private func list(_ call: Call) throws -> [ServerCDView] {
+        cdroms(of: try context.server(call)).map { disk in
+            var view = ServerCDView()
+            view.id = disk.volumeID
+            view.device = disk.device
+            view.imageID = disk.sourceImageID
+            view.volumeID = disk.isLocal ? nil : disk.volumeID
+            view.status = disk.state == .detaching ? .ejecting : .attached
+            return view
         }
-        return Reply(200, ["cdroms": .array(views)])
     }
 
-    private func insert(_ call: Call) throws -> Reply {
-        struct Request: Decodable {
-            let volumeID: String
-            let deleteOnTermination: Bool?
-        }
-        let request: Request = try call.request("cdrom")
-        _ = try DeviceHandlers(context: context).attach(
-            Validation.uuid(request.volumeID, "volume_id"), as: .cdrom,
-            deletesWithServer: request.deleteOnTermination ?? false, call)
-        return .accepted
+    private func insert(_ call: Call, _ request: InsertCDRequest) throws -> NoContent {
+        _ = try VolumeAttachments(context: context).attach(
+            request.volumeID, as: .cdrom, deletesWithServer: request.deleteOnTermination, call)
+        return .done
     }
 
-    private func eject(_ call: Call) throws -> Reply {
+    private func eject(_ call: Call) throws -> NoContent {
         try context.start(call) { server, header, _ in
-            guard let cdrom = cdroms(of: server).first(where: { $0.volumeID == call["cdrom"] }) else {
+            guard let cdrom = cdroms(of: server).first(where: { $0.volumeID == VolumeID(call["cdrom"]) }) else {
                 throw Fault.notFound("CD", call["cdrom"])
             }
             try server.require([.active, .stopped, .shelved], to: "eject", call)
@@ -53,7 +46,7 @@ struct CDROMHandlers: Sendable {
             server.disks.update(where: { $0.volumeID == cdrom.volumeID }) { $0.state = .detaching }
             return DetachVolume(header: header, replaced: [cdrom.volumeID])
         }
-        return .accepted
+        return .done
     }
 
     /// The next disk in the boot order becomes the root disk. The CD takes its place there, in case the operation fails.

@@ -1,6 +1,7 @@
 import Hypervisor
 import JSON
 import PlatformKit
+import ServiceAPI
 
 /// Lets a service send a request to the agent in a guest. See `Documentation/formats/database-agent.md`.
 struct ChannelHandlers: Sendable {
@@ -9,13 +10,12 @@ struct ChannelHandlers: Sendable {
     var routes: [Route] {
         var rule = Rule("os_compute_api:os-guest-channel") { _, _ in true }
         rule.accepts = { caller, call in call.isByService && caller.isService }
-        return [Route("POST", "/servers/{id}/guest-channel", rule, exchange)]
+        return [
+            Route(.post, "/servers/{id}/guest-channel", rule, [.returns("response"), .errors(501, 502)], run: exchange)
+        ]
     }
 
-    private func exchange(_ call: Call) throws -> Reply {
-        guard let request = call.body["request"], request.members != nil, let seconds = call.body["seconds"]?.integer,
-            (1...60).contains(seconds)
-        else { throw Fault.invalid("The body must have a request, and 1 to 60 seconds.") }
+    private func exchange(_ call: Call, _ request: GuestChannelRequest) throws -> JSONValue {
         let server = try context.server(call)
         guard server.image.properties["hw_guest_channel"] == "true" else {
             throw Fault(501, "The server's image does not have the property hw_guest_channel=true.")
@@ -24,8 +24,7 @@ struct ChannelHandlers: Sendable {
             throw Fault(503, "The server is on no host.")
         }
         do {
-            return Reply(
-                200, ["response": try context.configuration.channel(request, server.id, host.address, seconds)])
+            return try context.configuration.channel(request.request, server.id.text, host.address, request.seconds)
         } catch HypervisorError.invalid(let message) {
             throw Fault.invalid(message)
         } catch HypervisorError.failed(let message) {

@@ -7,11 +7,13 @@ import ServiceAPI
 /// Opens one console of one server for a while. Only the token's hash is stored.
 struct ConsoleToken: Record {
     static let table = "console_token"
-    static let lifetime = 600 * Timestamp.second
+    static let lifetime = 600 * Moment.second
     /// Of one server. A further token displaces the oldest.
     static let maxCount = 100
 
-    let id, serverID, kind: String
+    let id: String
+    let serverID: ServerID
+    let kind: String
     let expiresAt: Int64
 
     static func hash(_ token: String) -> String { hexDigest("SHA256", of: Array(token.utf8)) }
@@ -21,11 +23,11 @@ struct ConsoleToken: Record {
             let kind = ConsoleTarget.Kind(rawValue: found.kind), let server = try Server.find(found.serverID, in: rows),
             server.deletedAt == nil, let host = try Host.find(named: server.host, in: rows)
         else { return nil }
-        return ConsoleTarget(guest: server.id, kind: kind, address: host.address)
+        return ConsoleTarget(guest: server.id.text, kind: kind, address: host.address)
     }
 }
 
-/// Looking inside a guest: its console log, remote consoles and diagnostics.
+/// Looking inside a guest: its console log and remote consoles.
 struct ConsoleHandlers: Sendable {
     let context: Context
 
@@ -33,66 +35,49 @@ struct ConsoleHandlers: Sendable {
 
     var routes: [Route] {
         [
-            Route("POST", "/servers/{id}/remote-consoles", Self.rule, in: 6...latest) { call in
-                struct Request: Decodable { let `protocol`, type: String }
-                let request: Request = try call.request("remote_console")
-                let console = try open(request.protocol, type: request.type, call)
-                return Reply(200, ["remote_console": console + ["protocol": request.protocol.stored]])
-            },
-            Route("GET", "/os-console-auth-tokens/{token}", .admin("os-console-auth-tokens")) { call in
-                guard
-                    let target = try context.read({
-                        try ConsoleToken.target(of: call["token"], at: context.world.now, in: $0)
-                    })
-                else {
-                    throw Fault(404, "Token not found")
-                }
-                let port = target.address.split(separator: ":").last ?? ""
-                let view: JSONValue = [
-                    "instance_uuid": target.guest.stored,
-                    "host": String(target.address.dropLast(port.count + 1)).stored,
-                    "port": Int(port).stored, "internal_access_path": .null,
-                ]
-                return Reply(200, ["console": view])
-            },
-            Route("GET", "/servers/{id}/diagnostics", .admin("os-server-diagnostics"), diagnostics),
+            Route(.post, "/servers/{id}/remote-consoles", Self.rule, .since(6), run: create),
+            Route(.get, "/os-console-auth-tokens/{token}", .admin("os-console-auth-tokens"), run: showToken),
         ]
     }
 
-    var actions: [Action] {
-        let legacy = ["os-getVNCConsole": "vnc", "os-getSerialConsole": "serial", "os-getSPICEConsole": "spice"]
-        return [Action("os-getConsoleOutput", .writer("os-console-output"), output)]
-            + legacy.map { name, kind in
-                Action(name, Self.rule, in: 1...5) { call in
-                    Reply(200, ["console": try open(kind, type: call.body[name]?["type"]?.string ?? "", call)])
-                }
-            }
+    var actions: [RouteAction] {
+        [
+            RouteAction("os-getConsoleOutput", .writer("os-console-output"), .returns("output"), run: output),
+            legacy("os-getVNCConsole", "vnc"), legacy("os-getSerialConsole", "serial"),
+            legacy("os-getSPICEConsole", "spice"),
+        ]
     }
 
-    /// A server that has a guest.
-    private func launched(_ call: Call) throws -> Server {
-        let server = try context.server(call)
-        guard server.host != nil, server.launchedAt != nil else {
-            throw Fault.conflict("Instance \(server.id) is not ready")
+    private func legacy(_ name: String, _ kind: String) -> RouteAction {
+        RouteAction(name, Self.rule, [.until(5), .returns("console")]) { (call, request: LegacyConsoleRequest) in
+            try open(kind, type: request.type, call)
         }
-        return server
     }
 
-    private func output(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let length: Int? }
-        let lines = try Validation.number(
-            (call.request("os-getConsoleOutput") as Request).length ?? -1, "length", min: -1)
-        let server = try launched(call)
-        let log = try context.ask(server.host, AgentCommand(.consoleLog, server: server.id)).string ?? ""
+    private func create(_ call: Call, _ request: RemoteConsoleRequest) throws -> RemoteConsoleView {
+        try open(request.kind, type: request.type, call)
+    }
+
+    private func showToken(_ call: Call) throws -> ConsoleTokenView {
+        let target = try context.read { try ConsoleToken.target(of: call["token"], at: context.world.now, in: $0) }
+        guard let target else { throw Fault(404, "Token not found") }
+        let port = target.address.split(separator: ":").last ?? ""
+        let host = String(target.address.dropLast(port.count + 1))
+        return ConsoleTokenView(instanceUUID: ServerID(target.guest), host: host, port: Int(port))
+    }
+
+    private func output(_ call: Call, _ request: ConsoleOutputRequest) throws -> String {
+        let server = try context.launchedServer(call)
+        let log = try context.ask(server.host, AgentCommand(.consoleLog, server: server.id.text)).string ?? ""
         // Clients print this, so what could control their terminal is left out.
         let bytes = log.utf8.filter { $0 >= 0x20 && $0 != 0x7F || $0 == 9 || $0 == 10 }
         let all = bytes.split(separator: 10, omittingEmptySubsequences: false)
-        let chosen = all.suffix(lines < 0 ? all.count : lines).joined(separator: [10])
-        return Reply(200, ["output": String(decoding: Array(chosen), as: UTF8.self).stored])
+        let chosen = all.suffix(request.length < 0 ? all.count : request.length).joined(separator: [10])
+        return String(decoding: Array(chosen), as: UTF8.self)
     }
 
-    private func open(_ kind: String, type: String, _ call: Call) throws -> JSONValue {
-        let server = try launched(call)
+    private func open(_ kind: String, type: String, _ call: Call) throws -> RemoteConsoleView {
+        let server = try context.launchedServer(call)
         guard ["vnc": "novnc", "serial": "serial"][kind] == type else {
             throw Fault.invalid("Unavailable console type \(type.prefix(100)). There are novnc and serial.")
         }
@@ -102,7 +87,7 @@ struct ConsoleHandlers: Sendable {
         let token = UUIDText.make()
         try context.write(locking: [.server(server.id)]) { change in
             let condition = "server_id = ? ORDER BY expires_at DESC"
-            let older = try ConsoleToken.all(where: condition, [.text(server.id)], in: change.rows)
+            let older = try ConsoleToken.all(where: condition, [server.id.sql], in: change.rows)
             for token in older.dropFirst(ConsoleToken.maxCount - 1) { try token.delete(in: change.rows) }
             try ConsoleToken(
                 id: ConsoleToken.hash(token), serverID: server.id, kind: kind,
@@ -111,22 +96,38 @@ struct ConsoleHandlers: Sendable {
             .insert(in: change.rows)
         }
         let origin = kind == "serial" ? "ws\(call.origin.dropFirst("http".count))" : call.origin
-        return ["type": type.stored, "url": .string("\(origin)\(ConsoleTarget.path)?token=\(token)")]
+        var view = RemoteConsoleView()
+        view.kind = kind
+        view.type = type
+        view.url = "\(origin)\(ConsoleTarget.path)?token=\(token)"
+        return view
     }
+}
 
-    private func diagnostics(_ call: Call) throws -> Reply {
-        let server = try launched(call)
-        let counters = try context.ask(server.host, AgentCommand(.statistics, server: server.id))
-        guard call.minor >= 48 else {
-            let known = try ValueDecoder.decode(
-                GuestDiagnostics.self, from: counters, named: "diagnostics", source: .lenientRequest)
-            let time = known.cpuDetails.first?.time ?? 0
-            return Reply(200, ["cpu0_time": time.stored, "memory": .integer(known.memoryDetails.maximum << 10)])
+/// Asks for a console before 2.6.
+private struct LegacyConsoleRequest: Document {
+    static let unknownMembers: UnknownMembers? = .ignored
+
+    var type = ""
+}
+
+/// Where a token leads.
+private struct ConsoleTokenView: Document {
+    static let envelope: Envelope = "console"
+
+    var instanceUUID = ServerID.blank
+    var host = ""
+    var port: Int?
+    var internalAccessPath = Null()
+}
+
+extension Context {
+    /// The server in the path of a request, which must have a guest.
+    func launchedServer(_ call: Call) throws -> Server {
+        let server = try server(call)
+        guard server.host != nil, server.launchedAt != nil else {
+            throw Fault.conflict("Instance \(server.id) is not ready")
         }
-        let general: JSONValue = [
-            "state": .string(server.vmState == .paused ? "paused" : "running"), "driver": "libvirt",
-            "hypervisor_os": "linux", "config_drive": server.hasConfigDrive.stored,
-        ]
-        return Reply(200, general + counters)
+        return server
     }
 }

@@ -1,12 +1,10 @@
 import DiskImages
-import JSON
 import ServiceAPI
 import PlatformKit
 
 /// Turns an image, a flavor and block device mappings into a server's disks. Looks everything up as the caller.
 struct DiskPlan {
     static let rootDevice = "/dev/vda"
-    static let maxDisks = devices.count + 1
     /// In GiB: what a root disk can have where no flavor gives the size. More counts against the volume quota.
     static let unsizedDiskLimit = 20
     private static let cdromDevice = "/dev/sdz"
@@ -22,18 +20,14 @@ struct DiskPlan {
     static func freeDevice(among disks: some Sequence<ServerDisk>, isCD: Bool = false) throws -> String {
         let free = devices.filter { name in !disks.contains { $0.device == name } }
         guard let device = isCD ? free.last : free.first else {
-            throw Fault(403, "A server can have at most \(maxDisks) disks.")
+            throw Fault(403, "A server can have at most \(ServerLimits.maxDisks) disks.")
         }
         return device
     }
 
-    func plan(_ server: inout Server, image reference: String?, mappings: JSONValue?, legacy: JSONValue?) throws {
-        guard mappings ?? [] == [] || legacy ?? [] == [] else {
-            throw Fault.invalid("Using different block_device_mapping syntaxes is not allowed in the same request.")
-        }
-        let requested = try BlockDeviceMapping.list(mappings ?? [] == [] ? legacy : mappings, call)
+    func plan(_ server: inout Server, image reference: ImageID?, mappings requested: [BlockDeviceMapping]) throws {
         let local = requested.filter { $0.isLocalImage && $0.noDevice != true }
-        guard local.allSatisfy({ $0.bootIndex == 0 && $0.sourceID == reference }), local.count <= 1 else {
+        guard local.allSatisfy({ $0.bootIndex == 0 && $0.sourceID == reference?.text }), local.count <= 1 else {
             throw Fault.invalid("Mapping image to local is not supported.")
         }
         let image = try reference.map(find(image:))
@@ -82,21 +76,21 @@ struct DiskPlan {
     /// The further disks of an OVA that the root disk is made of. No flavor pays for them, so they are volumes of the
     /// project. An OVA does not say which disk boots, so UEFI tries them all; a BIOS tries the first.
     private func applianceDisks(beside root: ServerDisk?, named: ImageClient.Image?) throws -> [ServerDisk] {
-        guard let root, root.source == .image, let id = root.sourceID else { return [] }
+        guard let root, let id = root.sourceImageID else { return [] }
         let image = try named.flatMap { $0.id == id ? $0 : nil } ?? find(image: id)
         return image.ovaDisks.enumerated().dropFirst().map { index, disk in
             let isBlank = disk.file == nil
             return ServerDisk(
-                role: .data, source: isBlank ? .blank : .image, sourceID: isBlank ? nil : id,
+                role: .data, source: isBlank ? .blank : .image, sourceID: isBlank ? nil : id.text,
                 ovaDisk: isBlank ? nil : index + 1, size: disk.gibibytes, volumeType: root.volumeType, isLocal: false,
                 deletesWithServer: root.deletesWithServer, bootIndex: isBlank ? nil : index)
         }
     }
 
     /// An image that a server can boot from.
-    func find(image id: String) throws -> ImageClient.Image {
-        guard UUIDText.isOne(id), let image = try context.images(as: call.user, call.id).find(id) else {
-            throw Fault.invalid("Image \(id.prefix(100)) could not be found.")
+    func find(image id: ImageID) throws -> ImageClient.Image {
+        guard UUIDText.isOne(id.text), let image = try context.images(as: call.user, call.id).find(id) else {
+            throw Fault.invalid("Image \(id.text.prefix(100)) could not be found.")
         }
         guard image.status == .active else { throw Fault.invalid("Image \(id) is not active.") }
         if let problem = image.fields["os_glance_ova_problem"] { throw Fault.invalid(problem) }
@@ -117,9 +111,9 @@ struct DiskPlan {
         guard Int(fields["min_ram"] ?? "") ?? 0 <= flavor.ram else {
             throw Fault.invalid("Flavor's memory is too small for requested image.")
         }
-        let files = try ["kernel_id", "ramdisk_id"].map { key -> String? in
+        let files = try ["kernel_id", "ramdisk_id"].map { key -> ImageID? in
             guard let id = fields[key].nonEmpty, id != "nokernel" else { return nil }
-            let file = try find(image: id)
+            let file = try find(image: ImageID(id))
             try Self.requireData(in: file)
             return file.id
         }
@@ -143,7 +137,7 @@ struct DiskPlan {
     func bootDisks(_ image: ImageClient.Image, for server: Server) throws -> [ServerDisk] {
         if image.bootSnapshotID != nil { try Self.requireData(in: image) }
         let flavor = server.flavor
-        var root = ServerDisk(role: .root, source: .image, sourceID: image.id, size: Self.size(of: image))
+        var root = ServerDisk(role: .root, source: .image, sourceID: image.id.text, size: Self.size(of: image))
         guard flavor.disk == 0 || flavor.disk >= root.size else {
             throw Fault.invalid("Flavor's disk is too small for requested image.")
         }
@@ -164,10 +158,10 @@ struct DiskPlan {
     }
 
     /// A volume of the project that can be attached.
-    func find(volume id: String, for server: Server, missing status: UInt16) throws -> VolumeView {
+    func find(volume id: VolumeID, for server: Server, missing status: UInt16) throws -> VolumeView {
         guard let volume = try context.volumes(as: call.user, call.id).find(VolumeView.self, id),
             volume.projectID == server.projectID
-        else { throw Fault(status, "Volume \(id.prefix(100)) could not be found.") }
+        else { throw Fault(status, "Volume \(id.text.prefix(100)) could not be found.") }
         guard volume.status == .available else {
             throw Fault.invalid(
                 "Invalid volume: Volume \(id) status must be available, but is \(volume.status.rawValue).")
@@ -182,7 +176,7 @@ struct DiskPlan {
         let root = own.first(where: \.isRoot)
         var origin = image
         if let root {
-            let source = try root.source == .image ? root.sourceID.map(find(image:)) : nil
+            let source = try root.source == .image ? root.sourceID.map { try find(image: ImageID($0)) } : nil
             origin = source?.bootSnapshotID == nil ? nil : source
         }
         let devices = Set(requested.compactMap(\.device))
@@ -202,7 +196,7 @@ struct DiskPlan {
         guard mapping.isCDROM || mapping.deviceType ?? "disk" == "disk" else {
             throw invalid("The device_type must be disk or cdrom.")
         }
-        guard source != .blank || mapping.destinationType == .volume else {
+        guard source != .empty || mapping.destinationType == .volume else {
             return (try Self.scratchDisk(for: mapping, server.flavor), [:])
         }
         if let type = mapping.volumeType,
@@ -214,15 +208,15 @@ struct DiskPlan {
             role: mapping.isCDROM ? .cdrom : .data, source: .blank, volumeType: mapping.volumeType, isLocal: false,
             deletesWithServer: mapping.deleteOnTermination ?? false,
             bootIndex: mapping.bootIndex.flatMap { (1..<100).contains($0) ? $0 : nil },
-            tag: try Validation.tag(mapping.tag))
-        func sourceID() throws -> String {
+            tag: mapping.tag)
+        func sourceID<Kind>() throws -> ResourceID<Kind> {
             guard let id = mapping.sourceID else { throw invalid("It has no uuid.") }
-            return id
+            return ResourceID(id)
         }
         var fields: [String: String] = [:]
         switch source {
         case .volume:
-            let id = try sourceID()
+            let id: VolumeID = try sourceID()
             let volume = try find(volume: id, for: server, missing: 400)
             guard !mustBeBootable || volume.bootable else { throw invalid("\(id) is not bootable.") }
             (disk.source, disk.volumeID) = (.existing, id)
@@ -234,26 +228,27 @@ struct DiskPlan {
             if let snapshot = image.bootSnapshotID {
                 fields = try use(snapshot: snapshot, namedBy: image, for: &disk)
             } else {
-                (disk.source, disk.sourceID, disk.size) = (.image, image.id, Self.size(of: image))
+                (disk.source, disk.sourceID, disk.size) = (.image, image.id.text, Self.size(of: image))
                 fields = image.fields
             }
-        case .blank: break
+        case .empty: break
         }
         guard mapping.volumeSize != nil || disk.source == .snapshot else { throw invalid("It has no volume_size.") }
-        disk.size = try Validation.number(mapping.volumeSize ?? disk.size, "volume_size", min: max(1, disk.size))
+        let limits: FieldOption = [.atLeast(disk.size), .int32(min: 1)]
+        disk.size = try limits.check(mapping.volumeSize ?? disk.size, named: "volume_size")
         return (disk, fields)
     }
 
     /// Makes the disk a copy of a snapshot, and returns its image fields. Those of the image that names it prevail.
-    private func use(snapshot id: String, namedBy image: ImageClient.Image?, for disk: inout ServerDisk) throws
+    private func use(snapshot id: SnapshotID, namedBy image: ImageClient.Image?, for disk: inout ServerDisk) throws
         -> [String: String]
     {
         let volumes = try context.volumes(as: call.user, call.id)
         guard let snapshot = try volumes.find(SnapshotView.self, id), snapshot.status == .available else {
             let origin = image.map { ", which image \($0.id) needs" } ?? ""
-            throw BlockDeviceMapping.invalid("The project has no available snapshot \(id.prefix(100))\(origin).")
+            throw BlockDeviceMapping.invalid("The project has no available snapshot \(id.text.prefix(100))\(origin).")
         }
-        (disk.source, disk.sourceID, disk.size) = (.snapshot, snapshot.id, snapshot.size)
+        (disk.source, disk.sourceID, disk.size) = (.snapshot, snapshot.id.text, snapshot.size)
         let fields = try volumes.find(VolumeView.self, snapshot.volumeID)?.volumeImageMetadata ?? [:]
         return fields.merging(image?.fields ?? [:]) { $1 }
     }
@@ -269,9 +264,9 @@ struct DiskPlan {
                 "The guest_format must be one of: \(FileSystemImage.formats.joined(separator: ", ")).")
         }
         let size = mapping.volumeSize ?? (isSwap ? flavor.swap : flavor.ephemeral)
-        try Validation.number(size, "volume_size", min: 1, max: max(1, isSwap ? flavor.swap : Validation.maxInteger))
+        try FieldOption.range(1...max(1, isSwap ? flavor.swap : Int(Int32.max))).check(size, named: "volume_size")
         return ServerDisk(
             role: isSwap ? .swap : .ephemeral, source: .blank, size: isSwap ? (size + 1023) / 1024 : size,
-            format: format, tag: try Validation.tag(mapping.tag))
+            format: format, tag: mapping.tag)
     }
 }

@@ -169,7 +169,7 @@ struct GuestProperties {
     private func flag(_ text: String?) -> Bool? { text.flatMap(ValueDecoder.boolean) }
 
     private func count(_ text: String?) -> Int? {
-        guard let number = text.flatMap({ Int($0) }), (1...Validation.maxInteger).contains(number) else { return nil }
+        guard let number = text.flatMap({ Int($0) }), (1...Int(Int32.max)).contains(number) else { return nil }
         return number
     }
 }

@@ -1,3 +1,4 @@
+import Addressing
 import JSON
 import ServiceAPI
 import PlatformKit
@@ -15,8 +16,8 @@ struct NetworkCache {
     @discardableResult
     func tryRefresh(_ servers: [SQLRow]) -> Bool { (try? refresh(servers)) ?? false }
 
-    func refresh(id: String) throws {
-        try refresh(context.read { try $0.rows("SELECT \(Self.columns) FROM server WHERE id = ?", [.text(id)]) })
+    func refresh(id: ServerID) throws {
+        try refresh(context.read { try $0.rows("SELECT \(Self.columns) FROM server WHERE id = ?", [id.sql]) })
     }
 
     /// Returns whether a server has changed.
@@ -25,14 +26,17 @@ struct NetworkCache {
         let client = context.networks("")
         guard client.isAvailable else { return false }
         let portIDs = try servers.map { try $0.value("interfaces", as: [ServerInterface].self).compactMap(\.portID) }
-        func index<View: NetworkResource>(_ type: View.Type, _ ids: [String]) throws -> [String: View] {
-            Dictionary(try client.list(type, where: "id", in: ids).map { ($0.id, $0) }) { $1 }
+        func index<View: NetworkResource>(_ type: View.Type, _ ids: [ResourceID<View.IDKind>]) throws -> [ResourceID<
+            View.IDKind
+        >: View] {
+            Dictionary(try client.list(type, where: \.id, in: ids).map { ($0.id, $0) }) { $1 }
         }
         let ports = try index(PortView.self, portIDs.flatMap { $0 })
         let networks = try index(NetworkView.self, ports.values.map(\.networkID))
         let groups = try index(SecurityGroupView.self, ports.values.flatMap(\.securityGroups))
         let floating = Dictionary(
-            grouping: try client.list(FloatingIPView.self, where: "port_id", in: ports.keys), by: \.portID)
+            grouping: try client.list(FloatingIPView.self, where: \.portID, in: ports.values.map { $0.id }),
+            by: \.portID)
         var hasChanged = false
         for (row, ids) in zip(servers, portIDs) {
             // A server that is being built shows the groups that were requested.
@@ -47,13 +51,13 @@ struct NetworkCache {
                     || securityGroups.stored.text != row.text("security_groups")
             else { continue }
             hasChanged = true
-            let id: String = try row.value("id")
+            let id: ServerID = try row.value("id")
             try context.write(locking: [.server(id)]) { change in
                 guard var server = try Server.find(id, in: change.rows),
                     server.updatedAt == row.integer("updated_at")
                 else { return }
                 (server.addresses, server.securityGroups) = (addresses, securityGroups)
-                if dropsPorts { server.interfaces.removeAll { ports.index(forKey: $0.portID ?? "") == nil } }
+                if dropsPorts { server.interfaces.removeAll { $0.portID.flatMap(ports.index(forKey:)) == nil } }
                 try server.update(in: change.rows)
             }
         }
@@ -61,16 +65,18 @@ struct NetworkCache {
     }
 
     private static func addresses(
-        of ports: [PortView], networks: [String: NetworkView], floating: [String?: [FloatingIPView]]
+        of ports: [PortView], networks: [NetworkID: NetworkView], floating: [PortID?: [FloatingIPView]]
     ) -> AddressList {
         var list = AddressList()
         for port in ports {
-            let name = (networks[port.networkID]?.name).nonEmpty ?? port.networkID
+            let name = (networks[port.networkID]?.name).nonEmpty ?? port.networkID.text
             for address in port.observedAddress.map({ [$0] }) ?? port.addresses {
-                list.append(ServerAddress(address, kind: .fixed, macAddress: port.macAddress), on: name)
+                list.append(ServerAddress(address, kind: .fixed, macAddress: port.macAddress.description), on: name)
             }
             for other in floating[port.id] ?? [] {
-                list.append(ServerAddress(other.address, kind: .floating, macAddress: port.macAddress), on: name)
+                list.append(
+                    ServerAddress(other.address.description, kind: .floating, macAddress: port.macAddress.description),
+                    on: name)
             }
         }
         return list

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -7,7 +6,7 @@ import ServiceAPI
 struct PowerActions: Sendable {
     let context: Context
 
-    var all: [Action] {
+    var all: [RouteAction] {
         [
             plain("os-start", StartServer.self, from: [.stopped]),
             plain("os-stop", StopServer.self, from: [.active, .error]),
@@ -18,72 +17,75 @@ struct PowerActions: Sendable {
             plain("unrescue", UnrescueServer.self, from: [.rescued]),
             // Shelving offloads at once and deleting is final, so no server is ever in a state for these two.
             plain("shelveOffload", ShelveServer.self, from: []), plain("restore", StartServer.self, from: []),
-            Action("reboot", .writer("servers:reboot"), reboot),
-            Action("unshelve", .writer("os-shelve:unshelve"), unshelve),
-            Action("changePassword", .writer("os-admin-password"), changePassword),
-            Action("forceDelete", .writer("os-deferred-delete:force")) { call in
-                _ = try ServerHandlers(context: context).delete(call)
-                return .accepted
-            },
+            RouteAction("reboot", .writer("servers:reboot"), 202, run: reboot),
+            RouteAction("unshelve", .writer("os-shelve:unshelve"), [202, .until(76)], run: unshelveInSameZone),
+            RouteAction("unshelve", .writer("os-shelve:unshelve"), [202, .since(77)], run: unshelve),
+            RouteAction("changePassword", .writer("os-admin-password"), [202, .errors(501)], run: changePassword),
+            RouteAction(
+                "forceDelete", .writer("os-deferred-delete:force"), 202, run: ServerHandlers(context: context).delete),
         ]
     }
 
-    private func plain(_ name: String, _ operation: any PlainOperation.Type, from states: [Server.State]) -> Action {
-        Action(name, .writer("servers:\(name)")) { call in
+    private func plain(_ name: String, _ operation: any PlainOperation.Type, from states: [Server.State]) -> RouteAction
+    {
+        RouteAction(name, .writer("servers:\(name)"), 202) { (call: Call) -> NoContent in
             try context.start(call) { server, header, _ in
                 try server.require(states, to: name.replacing("os-", with: ""), call)
                 return operation.init(header: header)
             }
-            return .accepted
+            return .done
         }
     }
 
-    private func reboot(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let type: String }
-        let type = try (call.request("reboot") as Request).type.uppercased()
-        guard ["SOFT", "HARD"].contains(type) else { throw Fault.invalid("type", "It must be SOFT or HARD.") }
+    private func reboot(_ call: Call, _ request: RebootRequest) throws -> NoContent {
+        let isHard = request.type == .hard
         try context.start(call) { server, header, _ in
-            let states: [Server.State] = type == "HARD" ? [.active, .stopped, .paused, .suspended, .error] : [.active]
-            try server.require(states, to: "reboot", call, during: type == "HARD" ? [.rebooting] : [])
-            return type == "HARD" ? HardRebootServer(header: header) : RebootServer(header: header)
+            let states: [Server.State] = isHard ? [.active, .stopped, .paused, .suspended, .error] : [.active]
+            try server.require(states, to: "reboot", call, during: isHard ? [.rebooting] : [])
+            return isHard ? HardRebootServer(header: header) : RebootServer(header: header)
         }
-        return .accepted
+        return .done
     }
 
-    private func unshelve(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let availabilityZone, host: String? }
-        let request: Request? = call.minor >= 77 ? try call.request("unshelve", ["host": 91...latest]) : nil
-        guard request?.host == nil || call.isAdmin else {
+    private func unshelveInSameZone(_ call: Call) throws -> NoContent { try unshelve(call, UnshelveRequest()) }
+
+    private func unshelve(_ call: Call, _ request: UnshelveRequest) throws -> NoContent {
+        guard request.host == nil || call.isAdmin else {
             throw Fault.forbidden("os_compute_api:os-shelve:unshelve_to_host")
         }
-        // A zone that is `null` lets the server leave the one that it was pinned to.
-        let setsZone =
-            request?.availabilityZone != nil
-            || call.minor >= 91 && call.body["unshelve"]?.has("availability_zone") == true
         try context.start(call) { server, header, change in
             try server.require([.shelved], to: "unshelve", call)
             let zones = try Zones(in: change.rows)
-            try request?.availabilityZone.map(zones.require)
-            if setsZone { server.requestedZone = request?.availabilityZone }
-            let host = try Host.requested(request?.host, in: change.rows)?.name
+            try request.availabilityZone.map(zones.require)
+            request.$availabilityZone.apply(to: &server.requestedZone)
+            let host = try Host.requested(request.host, in: change.rows)?.name
             if let host, let zone = server.requestedZone, zones[host] != zone {
                 throw Fault.conflict("Host \(host) is not in the availability zone \(zone).")
             }
             return UnshelveServer(header: header, host: host)
         }
-        return .accepted
+        return .done
     }
 
     /// Done during the request, so that the password is stored nowhere.
-    private func changePassword(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let adminPass: String }
-        let password = try Validation.password((call.request("changePassword") as Request).adminPass)
+    private func changePassword(_ call: Call, _ request: ServerPasswordRequest) throws -> NoContent {
         let server = try context.server(call)
         try server.require([.active], to: "changePassword", call)
-        try context.ask(server.host, AgentCommand(.setPassword, server: server.id, argument: password))
+        try context.ask(server.host, AgentCommand(.setPassword, server: server.id.text, argument: request.adminPass))
         try context.write(locking: [.server(server.id)]) {
             try ServerAction.record("changePassword", of: server, call, $0)
         }
-        return .accepted
+        return .done
+    }
+}
+
+/// Where a shelved server is to boot.
+private struct UnshelveRequest: Document {
+    /// From 2.91 on, null lets the server leave the zone that it was pinned to.
+    @Field var availabilityZone: String?
+    @Field(.since(91)) var host: String?
+
+    mutating func validate(_ coding: Coding) {
+        if coding.minor < 91, availabilityZone == nil { self = UnshelveRequest() }
     }
 }

@@ -17,8 +17,8 @@ enum PropertyRules {
         case unsupported(advice: String = "")
     }
 
-    private static let count = Rule.number(1...Validation.maxInteger)
-    private static let amount = Rule.number(0...Validation.maxInteger)
+    private static let count = Rule.number(1...Int(Int32.max))
+    private static let amount = Rule.number(0...Int(Int32.max))
     private static let traitUse = Rule.oneOf(["required", "forbidden"])
     private static let secureBoot = Rule.oneOf(["disabled", "optional", "required"])
 

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -9,11 +8,9 @@ struct RootDiskHandlers: Sendable {
 
     let context: Context
 
-    var routes: [Route] { [Route("PUT", "/servers/{id}/os-root-disk", .writer("os-root-disk:update"), grow)] }
+    var routes: [Route] { [Route(.put, "/servers/{id}/os-root-disk", .writer("os-root-disk:update"), 202, run: grow)] }
 
-    private func grow(_ call: Call) throws -> Reply {
-        struct Request: Decodable { let size: Int }
-        let request: Request = try call.request("root_disk")
+    private func grow(_ call: Call, _ request: RootDiskRequest) throws -> StartedActionView {
         let known = try context.server(call)
         guard let root = known.rootDisk else { throw Fault.conflict("Instance \(known.id) has no root disk.") }
         let volumes = try context.volumes(as: .nova, call.id)
@@ -32,7 +29,7 @@ struct RootDiskHandlers: Sendable {
             server.jobID = header.id
             return GrowRootDisk(header: header, volumeID: root.volumeID, size: request.size)
         }
-        return Reply(202, ["request_id": call.id.stored])
+        return StartedActionView { $0.requestID = call.id }
     }
 }
 

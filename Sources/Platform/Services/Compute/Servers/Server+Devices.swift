@@ -1,9 +1,12 @@
-/// How operations change the record of a server's disks and ports. `ids` are those of volumes.
+import PlatformKit
+import ServiceAPI
+
+/// How operations change the record of a server's disks and ports.
 extension Server {
-    func disks(among ids: [String]) -> [ServerDisk] { disks.filter { ids.contains($0.volumeID) } }
+    func disks(among ids: [VolumeID]) -> [ServerDisk] { disks.filter { ids.contains($0.volumeID) } }
 
     /// Records disks that an operation is to create or attach, and returns the ids of their volumes.
-    mutating func stage(_ new: [ServerDisk], _ change: Change) -> [String] {
+    mutating func stage(_ new: [ServerDisk], _ change: Change) -> [VolumeID] {
         new.map { disk in
             var disk = disk
             if disk.source != .existing { disk.volumeID = change.newID() }
@@ -14,12 +17,12 @@ extension Server {
         }
     }
 
-    mutating func setDisks(_ ids: [String], to state: ServerDisk.State) {
+    mutating func setDisks(_ ids: [VolumeID], to state: ServerDisk.State) {
         disks.update(where: { ids.contains($0.volumeID) }) { $0.state = state }
     }
 
     /// Leaves to the sweeper the disks that a failed undo has left, or that no step has come to.
-    mutating func giveUp(staged ids: [String]) {
+    mutating func giveUp(staged ids: [VolumeID]) {
         disks.update(where: { $0.state == .staged && ids.contains($0.volumeID) }) { $0.discard() }
     }
 
@@ -30,7 +33,7 @@ extension Server {
         }
     }
 
-    mutating func markPlugged(_ port: String) {
+    mutating func markPlugged(_ port: PortID) {
         interfaces.update(where: { $0.portID == port }) { $0.isInGuest = true }
     }
 }

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -11,18 +10,18 @@ struct Server: Record {
 
     static let table = "server"
 
-    var id = ""
+    var id = ServerID.blank
     var number = 0
     let projectID, userID: String
     var name: String
     var hostname = ""
     var description: String?
     var flavor: Flavor
-    var flavorID: String
+    var flavorID: FlavorID
     /// What counts against the quota: the larger flavor during a resize, and nothing after a failed creation.
     var cores, ram: Int
     /// `nil` if the server boots from a volume.
-    var imageID: String?
+    var imageID: ImageID?
     var image = BootImage()
     var rescueImage: BootImage?
     var keyName, keyType, publicKey, userData: String?
@@ -36,22 +35,24 @@ struct Server: Record {
     var tags: [String] = []
     var accessV4 = ""
     var accessV6 = ""
-    var diskConfig = "MANUAL"
+    var diskConfig = ServerDiskConfig.manual
     var reservationID = ""
     var launchIndex = 0
-    var requestedZone, groupID: String?
-    var sameHost: [String] = []
-    var differentHost: [String] = []
+    var requestedZone: String?
+    var groupID: ServerGroupID?
+    var sameHost: [ServerID] = []
+    var differentHost: [ServerID] = []
     var disks: [ServerDisk] = []
     var interfaces: [ServerInterface] = []
     /// For the ports that are made with the server.
-    var securityGroupIDs: [String] = []
+    var securityGroupIDs: [SecurityGroupID] = []
     /// These two are copies of what the networking service says; see `NetworkCache`.
     var addresses = AddressList()
     var securityGroups: [GroupName] = []
     var host: String?
     /// During a migration, the destination until the server is switched over, and then the source.
-    var otherHost, migrationID: String?
+    var otherHost: String?
+    var migrationID: MigrationID?
     /// The host that it has left for that host's maintenance.
     var returnsTo: String?
     /// The row is from a backup, and no host has found its guest to match. Until then agents leave the guest alone.
@@ -91,7 +92,7 @@ struct Server: Record {
     /// The disk that the server boots from, apart from a CD or a rescue disk.
     var rootDisk: ServerDisk? { disks.first { $0.role == .root && $0.isInGuest } }
 
-    var portIDs: [String] { interfaces.compactMap(\.portID) }
+    var portIDs: [PortID] { interfaces.compactMap(\.portID) }
 
     /// Throws 409 unless the server is idle in one of the states, and the caller may change it.
     func require(_ states: [State], to action: String, _ call: Call, during tasks: [Task] = []) throws {
@@ -134,37 +135,29 @@ struct Server: Record {
         faultAt = time
     }
 
-    /// Throws if a server that is not deleted has the port or volume with this id.
-    static func requireUnused(_ id: String, column: String, in project: String, _ rows: SQLConnection) throws {
-        let condition = "project_id = ? AND deleted_at IS NULL AND \(column) LIKE ?"
-        guard try count(where: condition, [.text(project), .text("%_id\": \"\(id)\"%")], in: rows) > 0 else { return }
-        throw column == "disks"
-            ? Fault.invalid("Invalid volume: Volume \(id) is in use.") : .conflict("Port \(id) is still in use.")
+    /// Throws if one of the project's servers has the volume.
+    static func requireUnused(_ id: VolumeID, in project: String, _ rows: SQLConnection) throws {
+        guard try exists(with: ["volume_id": id.text], among: "disks", in: project, rows) else { return }
+        throw Fault.invalid("Invalid volume: Volume \(id) is in use.")
     }
 
-    var notification: JSONValue {
-        let identity: JSONValue = [
-            "instance_id": id.stored, "tenant_id": projectID.stored, "user_id": userID.stored,
-            "display_name": name.stored, "hostname": hostname.stored, "host": host.stored, "node": host.stored,
-            "state": vmState.stored, "state_description": (taskState?.rawValue ?? "").stored,
-            "metadata": metadata.stored, "image_ref_url": imageID.stored,
-            "message": fault.map(HostDetail.removed).stored,
-        ]
-        let usage: JSONValue = [
-            "instance_type": flavor.name.stored, "instance_flavor_id": flavorID.stored, "vcpus": flavor.vcpus.stored,
-            "memory_mb": flavor.ram.stored, "root_gb": flavor.disk.stored, "ephemeral_gb": flavor.ephemeral.stored,
-            "disk_gb": .integer(flavor.disk + flavor.ephemeral), "created_at": Timestamp.view(createdAt),
-            "launched_at": Timestamp.view(launchedAt), "deleted_at": Timestamp.view(deletedAt),
-        ]
-        let local = disks.filter { $0.isLocal && [.root, .ephemeral, .swap].contains($0.role) }
-        let size = local.filter { $0.state == .attached }.reduce(0) { $0 + $1.size }
-        return identity + usage + ["local_disk_gb": .integer(size)]
+    /// Throws if one of the project's servers has the port.
+    static func requireUnused(_ id: PortID, in project: String, _ rows: SQLConnection) throws {
+        guard try exists(with: ["port_id": id.text], among: "interfaces", in: project, rows) else { return }
+        throw Fault.conflict("Port \(id) is still in use.")
+    }
+
+    private static func exists(
+        with device: [String: String], among column: String, in project: String, _ rows: SQLConnection
+    ) throws -> Bool {
+        let condition = "project_id = ? AND deleted_at IS NULL AND json_contains(\(column), ?)"
+        return try count(where: condition, [.text(project), SQLValue(json: [device].stored)], in: rows) > 0
     }
 }
 
 /// What booting needs to know about an image, which may be deleted while the server lives.
 struct BootImage: StoredValue {
-    var kernelID, ramdiskID: String?
+    var kernelID, ramdiskID: ImageID?
     var properties: [String: String] = [:]
     /// The buses that the server's block device mappings have chosen. They prevail over those of any later image.
     var diskBus, cdromBus: String?
@@ -198,9 +191,10 @@ struct ServerDisk: StoredValue {
     }
 
     /// For a volume that does not exist yet, empty until the disk is staged.
-    var volumeID = ""
+    var volumeID = VolumeID.blank
     var role: Role
     var source: Source
+    /// Of the kind that `source` names.
     var sourceID: String?
     /// Which disk of an OVA image it is made of, from 1. `nil` for the first.
     var ovaDisk: Int?
@@ -221,11 +215,19 @@ struct ServerDisk: StoredValue {
     var state = State.staged
     /// Whether reverting the pending resize discards it.
     var isTentative = false
-    var attachmentID = ""
+    var attachmentID = AttachmentID.blank
     /// During a move: the attachment that is to be deleted.
-    var staleAttachmentID: String?
+    var staleAttachmentID: AttachmentID?
 
     var isInGuest: Bool { state == .attached || state == .detaching }
+    var sourceImageID: ImageID? { source == .image ? sourceID.map { ImageID($0) } : nil }
+
+    /// Makes the stale attachment the present one, and the reverse.
+    mutating func exchangeAttachments() {
+        guard let stale = staleAttachmentID else { return }
+        staleAttachmentID = attachmentID
+        attachmentID = stale
+    }
 
     /// Gives up a disk that the server never got, or no longer needs. A user's own volume is only detached.
     mutating func discard() {
@@ -237,13 +239,13 @@ struct ServerDisk: StoredValue {
 /// A port that a server has, or is about to get.
 struct ServerInterface: StoredValue {
     /// `nil` until the port has been created.
-    var portID: String?
-    var networkID: String
+    var portID: PortID?
+    var networkID: NetworkID
     var requestedAddress, tag: String?
     /// Whether the user has made the port, which then outlives the server.
     var isPreexisting = false
     /// For a restored port: exactly these groups. Otherwise it gets the server's.
-    var securityGroupIDs: [String]?
+    var securityGroupIDs: [SecurityGroupID]?
     /// False for a restored port whose original had none.
     var hasPortSecurity: Bool?
     var macAddress = ""

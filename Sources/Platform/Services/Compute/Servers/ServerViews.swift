@@ -1,46 +1,55 @@
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
 
-/// Servers as the client's microversion shows them. Works on rows, because decoding a `Server` takes several times
-/// as long as its whole view.
+/// Makes the views of servers. Works on rows, because decoding a `Server` takes several times as long as its whole view.
 final class ServerViews {
-    /// The response that a view is for. Before 2.75, those to changes have fewer members.
-    enum Purpose { case list, show, update, rebuild }
-
     /// The parts of `BootImage` and `ServerDisk` that are shown.
-    private struct BootFiles: Decodable {
-        let kernelID, ramdiskID: String?
+    private struct BootFiles: Document {
+        var kernelID, ramdiskID: ImageID?
     }
 
-    private struct Disk: Decodable {
-        let volumeID: String
-        let isLocal, deletesWithServer: Bool
+    private struct Disk: Document {
+        var volumeID = VolumeID.blank
+        var isLocal = true
+        var deletesWithServer = true
     }
+
+    private static let showsProgress: Set = ["ACTIVE", "BUILD", "REBUILD", "RESIZE", "VERIFY_RESIZE", "MIGRATING"]
 
     private let call: Call
-    private let minor: Int
     private let isAdmin: Bool
     private let zones: Zones
     private let now: Int64
     private let rows: SQLConnection
+    /// Copying it is cheaper than initializing another.
+    private let blank = ServerView()
     /// Many servers have the same of these.
-    private var flavors: [String: JSONValue] = [:]
-    private var hostIDs: [String: JSONValue] = [:]
-    private var hostStatuses: [String: JSONValue] = [:]
+    private var flavors: [String: (ServerView.Flavor, ServerView.FlavorLink)] = [:]
+    private var images: [String: ServerView.Image] = [:]
+    private var bootFiles: [String: BootFiles] = [:]
+    private var metadata: [String: [String: String]] = [:]
+    private var tags: [String: [String]] = [:]
+    private var groups: [String: [GroupName]] = [:]
+    private var hostIDs: [String: String] = [:]
+    private var hostStatuses: [String: String] = [:]
 
     init(_ call: Call, _ rows: SQLConnection, at now: Int64) throws {
+        self.call = call
+        self.rows = rows
         self.now = now
-        (self.call, self.rows, minor, isAdmin, zones) = (call, rows, call.minor, call.isAdmin, try Zones(in: rows))
+        isAdmin = call.isAdmin
+        zones = try Zones(in: rows)
     }
 
-    /// The response with one server.
-    static func reply(_ call: Call, for purpose: Purpose, in rows: SQLConnection, at now: Int64) throws -> JSONValue {
-        guard let row = try rows.row("SELECT * FROM server WHERE id = ?", [.text(call["id"])]) else {
-            throw Fault.notFound("Instance", call["id"])
+    /// The server in the path, which the caller must be known to have access to.
+    static func view(_ call: Call, in rows: SQLConnection, at now: Int64) throws -> ServerView {
+        guard let row = try rows.row("SELECT * FROM server WHERE id = ?", [call.serverID.sql]) else {
+            throw Fault.notFound("Instance", call.serverID)
         }
-        return try ServerViews(call, rows, at: now).detail(row, for: purpose)
+        var view = try ServerViews(call, rows, at: now).detail(row)
+        view.basics.serverGroups = row.text("group_id").map { [ServerGroupID($0)] } ?? []
+        return view
     }
 
     /// Tells a project which of its servers share a host, without naming it.
@@ -48,130 +57,130 @@ final class ServerViews {
         host.map { hexDigest("SHA224", of: Array((project + $0).utf8)) } ?? ""
     }
 
-    /// Addresses by network, without their types and MAC addresses.
-    static func brief(addresses: JSONValue) -> [JSONMember] {
-        (addresses.members ?? []).map { network in
-            let list = (network.value.array ?? []).map { address in
-                JSONValue.object((address.members ?? []).filter { !$0.name.hasPrefix("OS-EXT") })
+    static func summary(_ row: SQLRow, _ call: Call) throws -> ServerSummary {
+        var view = ServerSummary()
+        view.id = ServerID(try row.string("id"))
+        view.name = try row.string("name")
+        view.links = call.links("servers", view.id.text)
+        return view
+    }
+
+    /// As a list has it.
+    func detail(_ row: SQLRow) throws -> ServerView {
+        var view = blank
+        let host = row.text("host")
+        try fill(&view.basics, from: row, host: host)
+        try fill(&view.extensions, from: row, host: host)
+        if isAdmin { try fillForAdmin(&view.extensions, from: row, host: host) }
+        view.userData = row.text("user_data")
+        return view
+    }
+
+    private func fill(_ view: inout ServerView.Basics, from row: SQLRow, host: String?) throws {
+        let project = try row.string("project_id")
+        view.id = ServerID(try row.string("id"))
+        view.name = try row.string("name")
+        view.links = call.links("servers", view.id.text)
+        view.status = try row.string("status")
+        view.projectID = project
+        view.userID = try row.string("user_id")
+        view.metadata = try cached(&metadata, "metadata", of: row)
+        if let host { view.hostID = cached(&hostIDs, project + host) { Self.hostID(host, in: project) } }
+        if let id = row.text("image_id") { view.image = .first(cached(&images, id) { image(ImageID(id)) }) }
+        (view.flavor, view.flavorLink) = try cached(&flavors, row.string("flavor")) { flavor(try row.value("flavor")) }
+        view.created = row.moment("created_at") ?? .blank
+        view.updated = row.moment("updated_at") ?? .blank
+        if view.status != "BUILD" { view.addresses = try row.decode("addresses") }
+        view.accessV4 = try row.string("access_v4")
+        view.accessV6 = try row.string("access_v6")
+        view.diskConfig = try row.choice("disk_config")
+        if Self.showsProgress.contains(view.status) { view.progress = 0 }
+        if view.status == "ERROR" || view.status == "DELETED", let problem = row.text("fault") {
+            view.fault = ServerView.Failure {
+                $0.message = HostDetail.shown(problem, to: call)
+                $0.created = row.moment("fault_at") ?? .blank
             }
-            return JSONMember(network.name, .array(list))
         }
+        view.locked = row.text("locked_by") != nil
+        view.description = row.text("description")
+        view.tags = try cached(&tags, "tags", of: row)
+        view.lockedReason = row.text("locked_reason")
     }
 
-    func summary(_ row: SQLRow) -> JSONValue {
-        [
-            "id": row.text("id").stored, "name": row.text("name").stored,
-            "links": call.links("servers", row.text("id") ?? ""),
-        ]
+    private func fill(_ view: inout ServerView.Extensions, from row: SQLRow, host: String?) throws {
+        view.keyName = row.text("key_name")
+        view.configDrive = row.bool("has_config_drive") ? "True" : ""
+        view.pinnedAvailabilityZone = row.text("requested_zone")
+        view.zone = host.map { zones[$0] } ?? view.pinnedAvailabilityZone ?? ""
+        view.state = try row.choice("vm_state")
+        view.task = row.text("task_state").flatMap { ServerTask(rawValue: $0) }
+        view.power = ServerPower(rawValue: row.number("power_state")) ?? .unknown
+        view.launchedAt = row.moment("launched_at")
+        view.terminatedAt = row.moment("deleted_at")
+        let names = try cached(&groups, "security_groups", of: row)
+        view.securityGroups = names.isEmpty ? nil : names
+        view.volumes = try row.decode("disks", as: [Disk].self).filter { !$0.isLocal }.map { disk in
+            var volume = ServerView.Volume()
+            volume.id = disk.volumeID
+            volume.deleteOnTermination = disk.deletesWithServer
+            return volume
+        }
+        view.hostname = row.text("hostname")
     }
 
-    func detail(_ row: SQLRow, for purpose: Purpose) throws -> JSONValue {
-        var members = summary(row).members ?? []
-        members.reserveCapacity(48)
-        func add(_ name: String, since first: Int = 1, _ value: @autoclosure () throws -> JSONValue) rethrows {
-            if minor >= first { members.append(JSONMember(name, try value())) }
-        }
-        func copy(_ name: String, _ column: String, since first: Int = 1) {
-            add(name, since: first, row.text(column).stored)
-        }
-        let (status, host, project) = (row.text("status") ?? "", row.text("host"), row.text("project_id") ?? "")
-        add("status", status.stored)
-        add("tenant_id", project.stored)
-        copy("user_id", "user_id")
-        try add("metadata", row.json("metadata"))
-        add("hostId", cached(&hostIDs, project + (host ?? "")) { Self.hostID(host, in: project).stored })
-        add("image", row.text("image_id").map { reference("images", $0) } ?? .string(""))
-        try add("flavor", cached(&flavors, row.text("flavor") ?? "") { flavor(try row.value("flavor")) })
-        add("created", Timestamp.brief(row.integer("created_at")))
-        add("updated", Timestamp.brief(row.integer("updated_at")))
-        let isFull = purpose == .list || purpose == .show || minor >= 75
-        let addresses = status == "BUILD" ? JSONValue.object([]) : try row.json("addresses")
-        add("addresses", isFull ? addresses : .object(Self.brief(addresses: addresses)))
-        copy("accessIPv4", "access_v4")
-        copy("accessIPv6", "access_v6")
-        copy("OS-DCF:diskConfig", "disk_config")
-        if Self.showsProgress.contains(status) { add("progress", 0) }
-        if status == "ERROR" || status == "DELETED", let fault = row.text("fault") {
-            let message = HostDetail.shown(fault, to: call)
-            add("fault", ["code": 500, "message": message.stored, "created": Timestamp.brief(row.integer("fault_at"))])
-        }
-        add("locked", since: 9, .bool(row.text("locked_by") != nil))
-        copy("description", "description", since: 19)
-        try add("tags", since: 26, row.json("tags"))
-        add("trusted_image_certificates", since: 63, .null)
-        copy("locked_reason", "locked_reason", since: 73)
-        if purpose != .list { add("server_groups", since: 71, .array(row.text("group_id").map { [$0.stored] } ?? [])) }
-        if purpose == .rebuild { copy("user_data", "user_data", since: 57) }
-        guard isFull else {
-            if purpose == .rebuild { copy("key_name", "key_name", since: 54) }
-            return .object(members)
-        }
-        copy("key_name", "key_name")
-        add("config_drive", .string(row.bool("has_config_drive") ? "True" : ""))
-        add("OS-EXT-AZ:availability_zone", (host.map { zones[$0] } ?? row.text("requested_zone") ?? "").stored)
-        copy("OS-EXT-STS:vm_state", "vm_state")
-        copy("OS-EXT-STS:task_state", "task_state")
-        add("OS-EXT-STS:power_state", row.number("power_state").stored)
-        add("OS-SRV-USG:launched_at", Timestamp.view(row.integer("launched_at")))
-        add("OS-SRV-USG:terminated_at", Timestamp.view(row.integer("deleted_at")))
-        let groups = try row.json("security_groups")
-        if groups.array?.isEmpty == false { add("security_groups", groups) }
-        try add("os-extended-volumes:volumes_attached", volumes(row))
-        copy("pinned_availability_zone", "requested_zone", since: 96)
-        let prefix = "OS-EXT-SRV-ATTR:"
-        copy(prefix + "hostname", "hostname", since: isAdmin ? 3 : 90)
-        guard isAdmin else { return .object(members) }
-        let image: BootFiles = try row.value("image")
-        copy(prefix + "host", "host")
-        copy(prefix + "hypervisor_hostname", "host")
-        add(prefix + "instance_name", Server.instanceName(row.number("number")).stored)
-        copy(prefix + "reservation_id", "reservation_id", since: 3)
-        if purpose != .rebuild { copy(prefix + "user_data", "user_data", since: 3) }
-        add(prefix + "launch_index", since: 3, row.number("launch_index").stored)
-        add(prefix + "kernel_id", since: 3, (image.kernelID ?? "").stored)
-        add(prefix + "ramdisk_id", since: 3, (image.ramdiskID ?? "").stored)
-        add(prefix + "root_device_name", since: 3, DiskPlan.rootDevice.stored)
-        try add(
-            "host_status", since: 16,
-            cached(&hostStatuses, host ?? "") { [rows] in try Self.status(of: host, rows, at: now) })
-        return .object(members)
+    private func fillForAdmin(_ view: inout ServerView.Extensions, from row: SQLRow, host: String?) throws {
+        let files = try cached(&bootFiles, "image", of: row)
+        view.host = host
+        view.hypervisorHostname = host
+        view.instanceName = Server.instanceName(row.number("number"))
+        view.reservationID = row.text("reservation_id")
+        view.launchIndex = row.number("launch_index")
+        view.kernelID = files.kernelID ?? ImageID("")
+        view.ramdiskID = files.ramdiskID ?? ImageID("")
+        view.rootDeviceName = DiskPlan.rootDevice
+        view.hostStatus = try cached(&hostStatuses, host ?? "") { try status(of: host) }
     }
 
-    private static let showsProgress: Set = ["ACTIVE", "BUILD", "REBUILD", "RESIZE", "VERIFY_RESIZE", "MIGRATING"]
-
-    private func cached(_ cache: inout [String: JSONValue], _ key: String, _ make: () throws -> JSONValue) rethrows
-        -> JSONValue
+    private func cached<Value>(_ cache: inout [String: Value], _ key: String, _ make: () throws -> Value) rethrows
+        -> Value
     {
+        // Keys are ids and JSON text, which is stored in ASCII, so Unicode normalization cannot make two equal.
         if let known = cache[key] { return known }
         let value = try make()
-        cache.updateValue(value, forKey: key)
+        cache[key] = value
         return value
     }
 
-    private func reference(_ collection: String, _ id: String) -> JSONValue {
-        ["id": id.stored, "links": [call.bookmark(collection, RequestTarget.encoded(id))]]
+    private func cached<Value: FieldValue>(_ cache: inout [String: Value], _ column: String, of row: SQLRow) throws
+        -> Value
+    {
+        try cached(&cache, row.string(column)) { try row.decode(column) }
     }
 
-    private func flavor(_ flavor: Flavor) -> JSONValue {
-        guard minor >= 47 else { return reference("flavors", flavor.id) }
-        return [
-            "vcpus": flavor.vcpus.stored, "ram": flavor.ram.stored, "disk": flavor.disk.stored,
-            "ephemeral": flavor.ephemeral.stored, "swap": flavor.swap.stored, "original_name": flavor.name.stored,
-            "extra_specs": flavor.specs.stored,
-        ]
+    private func image(_ id: ImageID) -> ServerView.Image {
+        var view = ServerView.Image()
+        view.id = id
+        view.links = [call.bookmark("images", RequestTarget.encoded(id.text))]
+        return view
     }
 
-    private func volumes(_ row: SQLRow) throws -> JSONValue {
-        let views = try row.value("disks", as: [Disk].self).filter { !$0.isLocal }.map { disk in
-            let view: JSONValue = ["id": disk.volumeID.stored, "delete_on_termination": disk.deletesWithServer.stored]
-            return call.versioned(view, ["delete_on_termination": 3...latest])
-        }
-        return .array(views)
+    private func flavor(_ flavor: Flavor) -> (ServerView.Flavor, ServerView.FlavorLink) {
+        var view = ServerView.Flavor()
+        view.vcpus = flavor.vcpus
+        view.ram = flavor.ram
+        view.disk = flavor.disk
+        view.ephemeral = flavor.ephemeral
+        view.swap = flavor.swap
+        view.originalName = flavor.name
+        view.extraSpecs = flavor.specs
+        var link = ServerView.FlavorLink()
+        link.id = flavor.id
+        link.links = [call.bookmark("flavors", RequestTarget.encoded(flavor.id.text))]
+        return (view, link)
     }
 
-    private static func status(of name: String?, _ rows: SQLConnection, at now: Int64) throws -> JSONValue {
+    private func status(of name: String?) throws -> String {
         guard let host = try Host.find(named: name, in: rows) else { return "" }
-        return .string(
-            host.isForcedDown ? "DOWN" : host.isDisabled ? "MAINTENANCE" : host.isUp(at: now) ? "UP" : "UNKNOWN")
+        return host.isForcedDown ? "DOWN" : host.isDisabled ? "MAINTENANCE" : host.isUp(at: now) ? "UP" : "UNKNOWN"
     }
 }

@@ -1,5 +1,5 @@
-import JSON
 import PlatformKit
+import ServiceAPI
 
 /// A volume backup of a snapshot of an instance's data volume. It depends on no instance and no other backup.
 struct Backup: Owned {
@@ -11,40 +11,55 @@ struct Backup: Owned {
     static let table = "backup"
     static let kind = "Backup"
 
-    let id, projectID, userID, name: String
+    let id: DatabaseBackupID
+    let projectID, userID, name: String
     let description: String?
-    let instanceID, versionID: String
+    let instanceID: DatabaseInstanceID
+    let versionID: DatastoreVersionID
     /// An earlier backup, if this one is incremental.
-    var parentID: String?
+    var parentID: DatabaseBackupID?
     /// In GiB. A restore needs a volume of at least this size.
     var volumeSize: Int
     var usedBytes = 0
     var status = Status.new
-    var volumeBackupID, fault: String?
+    var volumeBackupID: BackupID?
+    var fault: String?
     let createdAt: Int
     var updatedAt: Int
     /// That of the instance at the time. `nil` if it was deleted before backups recorded this.
-    var access: Instance.Access?
+    var access: DatabaseAccess?
 
-    /// The payload of its events.
-    func notification(state: String) -> JSONValue {
-        [
-            "id": id.stored, "backup_id": id.stored, "instance_id": instanceID.stored, "tenant_id": projectID.stored,
-            "user_id": userID.stored, "display_name": name.stored, "size": volumeSize.stored, "state": state.stored,
-        ]
+    func notification(state: String) -> BackupEvent {
+        BackupEvent(
+            id: id, backupID: id, instanceID: instanceID, tenantID: projectID, userID: userID, displayName: name,
+            size: volumeSize, state: state)
     }
 
-    func view(of version: DatastoreVersion) -> JSONValue {
-        var view: JSONValue = [
-            "id": id.stored, "name": name.stored, "description": description.stored, "project_id": projectID.stored,
-            "instance_id": instanceID.stored, "parent_id": parentID.stored, "datastore": version.reference,
-        ]
-        view += ["status": status.rawValue.uppercased().stored, "storage_driver": "cinder"]
-        view += ["size": JSONValue(gibibytesIn: usedBytes), "volume_size": volumeSize.stored]
-        view += [
-            "locationRef": volumeBackupID.stored, "created": Time.view(createdAt), "updated": Time.view(updatedAt),
-        ]
-        if let fault { view += ["fault": fault.stored] }
+    func view(of version: DatastoreVersion) -> DatabaseBackupView {
+        var view = DatabaseBackupView()
+        view.id = id
+        view.name = name
+        view.description = description
+        view.projectID = projectID
+        view.instanceID = instanceID
+        view.parentID = parentID
+        view.datastore = version.reference
+        view.status = status.rawValue.uppercased()
+        view.size = Double(gibibytesIn: usedBytes)
+        view.volumeSize = volumeSize
+        view.locationRef = volumeBackupID
+        view.created = Moment(milliseconds: createdAt)
+        view.updated = Moment(milliseconds: updatedAt)
+        view.fault = fault
         return view
     }
+}
+
+/// The payload of `trove.backup.*`.
+struct BackupEvent: Document {
+    var id, backupID: DatabaseBackupID?
+    var instanceID: DatabaseInstanceID?
+    var tenantID, userID, displayName: String?
+    var size: Int?
+    var state: String?
 }

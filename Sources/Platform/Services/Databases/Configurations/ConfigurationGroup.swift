@@ -1,22 +1,25 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Settings of an engine that several instances can share.
 struct ConfigurationGroup: Owned {
     static let table = "configuration_group"
     static let kind = "Configuration group"
 
-    let id, projectID: String
+    let id: DatabaseConfigurationID
+    let projectID: String
     var name: String
     var description: String?
-    let versionID: String
-    var settings: JSONValue
+    let versionID: DatastoreVersionID
+    var settings: EngineSettings
     let createdAt: Int
     var updatedAt: Int
 
     /// Returns the id if an instance can use that group.
-    static func usable(_ id: String, by instance: Instance, _ rows: SQLConnection) throws -> String {
+    static func usable(_ id: DatabaseConfigurationID, by instance: Instance, _ rows: SQLConnection) throws
+        -> DatabaseConfigurationID
+    {
         guard let group = try find(id, in: rows), group.projectID == instance.projectID else {
             throw Fault.notFound(kind, id)
         }
@@ -27,24 +30,35 @@ struct ConfigurationGroup: Owned {
     }
 
     func instances(in rows: SQLConnection) throws -> [Instance] {
-        try Instance.all(where: "project_id = ? AND configuration_id = ?", [.text(projectID), .text(id)], in: rows)
+        try Instance.all(where: "project_id = ? AND configuration_id = ?", [.text(projectID), id.sql], in: rows)
     }
 
-    func view(in rows: SQLConnection) throws -> JSONValue {
+    func view(in rows: SQLConnection) throws -> ConfigurationView {
         let version = try DatastoreVersion.require(versionID, in: rows)
         let count = try Instance.count(
-            where: "project_id = ? AND configuration_id = ?", [.text(projectID), .text(id)], in: rows)
-        var view: JSONValue = [
-            "id": id.stored, "name": name.stored, "description": description.stored, "values": settings,
-            "created": Time.view(createdAt), "updated": Time.view(updatedAt),
-            "instance_count": count.stored,
-        ]
-        view += [
-            "datastore_name": version.datastoreName.stored, "datastore_version_id": version.id.stored,
-            "datastore_version_name": version.name.stored, "datastore_version_number": version.number.stored,
-        ]
-        return view
+            where: "project_id = ? AND configuration_id = ?", [.text(projectID), id.sql], in: rows)
+        return ConfigurationView(
+            id: id, name: name, description: description, values: settings, created: Moment(milliseconds: createdAt),
+            updated: Moment(milliseconds: updatedAt), instanceCount: count, datastoreName: version.datastoreName,
+            datastoreVersionID: version.id, datastoreVersionName: version.name, datastoreVersionNumber: version.number)
     }
+}
+
+/// A configuration group.
+struct ConfigurationView: Document {
+    static let envelope: Envelope = "configuration"
+
+    var id = DatabaseConfigurationID.blank
+    var name = ""
+    var description: String?
+    var values = EngineSettings()
+    var created = Moment.blank
+    var updated = Moment.blank
+    var instanceCount = 0
+    var datastoreName = ""
+    var datastoreVersionID = DatastoreVersionID.blank
+    var datastoreVersionName = ""
+    var datastoreVersionNumber = ""
 }
 
 extension Fence {
@@ -53,7 +67,7 @@ extension Fence {
     /// Returns the engine's refusal, which the instance shows until its settings change. After any other failure the
     /// monitor tries again.
     @discardableResult
-    func applySettings(to id: String, _ requestID: String) throws -> String? {
+    func applySettings(to id: DatabaseInstanceID, _ requestID: String) throws -> String? {
         try exclusively("settings \(id)") { fence -> String? in
             let (instance, settings) = try context.read { rows in
                 let instance = try Instance.require(id, in: rows)
@@ -61,18 +75,26 @@ extension Fence {
             }
             guard instance.appliedSettings != settings.text else { return instance.settingsRefusal }
             if instance.appliedSettings != nil {
-                try fence.update(id) { ($0.appliedSettings, $0.settingsRefusal) = (nil, nil) }
+                try fence.update(id) {
+                    $0.appliedSettings = nil
+                    $0.settingsRefusal = nil
+                }
             }
             do {
-                let result = try Guest(instance, context, requestID).send("configure", ["settings": settings])
+                let guest = try Guest(instance, context, requestID)
+                let result = try guest.send(Agent.configure, Agent.Settings(settings: settings))
                 try fence.update(id) {
-                    ($0.appliedSettings, $0.health.needsRestart) = (settings.text, result["restart_required"] == true)
+                    $0.appliedSettings = settings.text
+                    $0.health.needsRestart = result.restartRequired.value == true
                 }
                 return nil
             } catch {
                 guard let fault = error as? Fault, fault.status == 400 else { throw error }
                 let refusal = "Instance \(id) has refused the settings and keeps its earlier ones: \(fault.message)"
-                try fence.update(id) { ($0.appliedSettings, $0.settingsRefusal) = (settings.text, refusal) }
+                try fence.update(id) {
+                    $0.appliedSettings = settings.text
+                    $0.settingsRefusal = refusal
+                }
                 return refusal
             }
         }

@@ -1,79 +1,108 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
+/// A new configuration group.
+struct CreateConfigurationRequest: Document {
+    static let envelope: Envelope = "configuration"
+
+    @Field(.troveName) var name: String
+    @Field(.troveDescription) var description: String?
+    /// An object, which the engine's parameters give a meaning.
+    @Field var values: JSONValue
+    var datastore: DatastoreChoice?
+}
+
+/// New values for a configuration group, whose datastore cannot change.
+struct UpdateConfigurationRequest: Document {
+    static let envelope: Envelope = "configuration"
+
+    @Field(.troveName) var name: String?
+    @Field(.troveDescription) var description: String?
+    @Field var values: JSONValue
+    @Field(.only(.null, "It cannot change.")) var datastore: Null
+}
+
+/// An instance that uses a configuration group.
+struct ConfiguredInstanceView: Document {
+    static let envelope: Envelope = "instance"
+
+    var id = DatabaseInstanceID.blank
+    var name = ""
+}
+
+/// Manages configuration groups, and gives their settings to instances.
 struct ConfigurationHandlers: Sendable {
-    private struct Fields: Decodable {
-        let name, description: String?
-        let values: JSONValue
-        let datastore: DatastoreVersion.Choice?
-    }
-
     let context: Context
 
     var routes: [Route] {
-        let (path, read, edit) = ("/configurations/{id}", Rule.reader("configuration:show"), "configuration:update")
-        return [
-            Route("GET", "/configurations", read) { call in
-                try context.read { rows in
-                    try call.page("configurations", where: Page.Filter("project_id", is: call.projectID), in: rows) {
-                        try ($0 as ConfigurationGroup).view(in: rows)
-                    }
-                }
+        [
+            Route(.get, "/configurations", .reader("configuration:show"), run: list),
+            Route(.post, "/configurations", .member("configuration:create"), run: create),
+            Route(.get, "/configurations/{id}", .reader("configuration:show"), run: show),
+            Route(.get, "/configurations/{id}/instances", .reader("configuration:show"), run: listInstances),
+            Route(.put, "/configurations/{id}", .member("configuration:update"), 202) {
+                try update($0, $1, merges: false)
             },
-            Route("POST", "/configurations", .member("configuration:create"), create),
-            Route("GET", path, read) { call in
-                try context.read { Reply(200, ["configuration": try group(call, $0).view(in: $0)]) }
+            Route(.patch, "/configurations/{id}", .member("configuration:update"), 200) {
+                try update($0, $1, merges: true)
             },
-            Route("GET", path + "/instances", read) { call in
-                try context.read { rows in
-                    let group = try group(call, rows)
-                    var filter = Page.Filter("project_id", is: group.projectID)
-                    filter.add("configuration_id = ?", [.text(group.id)])
-                    return try call.page("instances", where: filter, in: rows) { (instance: Instance) in
-                        ["id": instance.id.stored, "name": instance.name.stored]
-                    }
-                }
-            },
-            Route("PUT", path, .member(edit)) { try update($0, merges: false) },
-            Route("PATCH", path, .member(edit)) { try update($0, merges: true) },
-            Route("DELETE", path, .member("configuration:delete"), delete),
+            Route(.delete, "/configurations/{id}", .member("configuration:delete"), 202, run: delete),
         ]
+    }
+
+    private func list(_ call: Call, _ query: ListQuery) throws -> PageView<ConfigurationView> {
+        let filter = Page.Filter("project_id", is: call.projectID)
+        return try context.read { rows in
+            try call.page(query, where: filter, in: rows) { (group: ConfigurationGroup) in try group.view(in: rows) }
+        }
+    }
+
+    private func show(_ call: Call) throws -> ConfigurationView {
+        try context.read { try group(call, $0).view(in: $0) }
+    }
+
+    private func listInstances(_ call: Call, _ query: ListQuery) throws -> PageView<ConfiguredInstanceView> {
+        try context.read { rows in
+            let group = try group(call, rows)
+            var filter = Page.Filter("project_id", is: group.projectID)
+            filter.add("configuration_id = ?", [group.id.sql])
+            return try call.page(query, where: filter, in: rows) { (instance: Instance) in
+                ConfiguredInstanceView(id: instance.id, name: instance.name)
+            }
+        }
     }
 
     private func group(_ call: Call, _ rows: SQLConnection) throws -> ConfigurationGroup {
         try call.find(ConfigurationGroup.self, in: rows)
     }
 
-    private func create(_ call: Call) throws -> Reply {
-        let fields: Fields = try call.decode("configuration")
-        return try context.write(in: call.scope) { rows in
-            let version = try DatastoreVersion.chosen(fields.datastore, in: rows)
+    private func create(_ call: Call, _ request: CreateConfigurationRequest) throws -> ConfigurationView {
+        try context.write(in: call.scope) { rows in
+            let version = try DatastoreVersion.chosen(request.datastore, in: rows)
             let count = try ConfigurationGroup.count(where: "project_id = ?", [.text(call.projectID)], in: rows)
-            guard count < Limits.configurationGroups else {
-                throw Fault(413, "A project has at most \(Limits.configurationGroups) configuration groups.")
+            guard count < DatabaseLimits.configurationGroups else {
+                throw Fault(413, "A project has at most \(DatabaseLimits.configurationGroups) configuration groups.")
             }
             let group = ConfigurationGroup(
-                id: context.world.newID(), projectID: call.projectID, name: try Validation.name(fields.name ?? ""),
-                description: try Validation.description(fields.description), versionID: version.id,
-                settings: try version.engine.settings(fields.values), createdAt: context.now, updatedAt: context.now)
+                id: DatabaseConfigurationID(context.world.newID()), projectID: call.projectID, name: request.name,
+                description: request.description, versionID: version.id,
+                settings: try version.engine.settings(request.values), createdAt: context.now, updatedAt: context.now)
             try group.insert(in: rows)
-            return Reply(200, ["configuration": try group.view(in: rows)])
+            return try group.view(in: rows)
         }
     }
 
-    private func update(_ call: Call, merges: Bool) throws -> Reply {
-        let fields: Fields = try call.decode("configuration")
-        guard fields.datastore == nil else { throw Fault.invalid("datastore", "It cannot change.") }
+    private func update(_ call: Call, _ request: UpdateConfigurationRequest, merges: Bool) throws -> NoContent {
         let instances = try context.write(in: call.scope) { rows in
             var group = try group(call, rows)
             let engine = try DatastoreVersion.require(group.versionID, in: rows).engine
-            let given = try engine.settings(fields.values)
-            group.settings = merges ? try engine.settings(group.settings.with(given.members ?? [])) : given
-            group.name = try Validation.name(fields.name ?? group.name)
-            (group.description, group.updatedAt) = (
-                try Validation.description(fields.description ?? group.description), context.now
-            )
+            let given = try engine.settings(request.values)
+            group.settings = merges ? try engine.settings(group.settings.merging(given).stored) : given
+            group.name = request.name ?? group.name
+            group.description = request.description ?? group.description
+            group.updatedAt = context.now
             try group.update(in: rows)
             return try group.instances(in: rows)
         }
@@ -84,10 +113,10 @@ struct ConfigurationHandlers: Sendable {
             refusal = apply(to: instance.id, call) ?? refusal
         }
         if let refusal { throw Fault.invalid("The group has been saved. \(refusal)") }
-        return Reply(merges ? 200 : 202)
+        return .done
     }
 
-    private func delete(_ call: Call) throws -> Reply {
+    private func delete(_ call: Call) throws -> NoContent {
         try context.write(in: call.scope) { rows in
             let group = try group(call, rows)
             guard try group.instances(in: rows).isEmpty else {
@@ -95,31 +124,33 @@ struct ConfigurationHandlers: Sendable {
             }
             try group.delete(in: rows)
         }
-        return .accepted
+        return .done
     }
 
-    /// Attaches a group to the instance in the path, or detaches its group if `id` is empty.
-    func attach(_ id: String, _ call: Call) throws {
+    /// Attaches a group to the instance in the path, or detaches its group if `id` is `nil`.
+    func attach(_ id: DatabaseConfigurationID?, _ call: Call) throws {
         try context.write(in: call.scope) { rows in
             var instance = try call.find(Instance.self, in: rows)
             guard instance.isServing else { throw instance.notReady }
-            guard id.isEmpty || instance.configurationID ?? id == id else {
+            guard id == nil || instance.configurationID ?? id == id else {
                 throw Fault.invalid("Instance \(instance.id) already has a configuration group. Detach it first.")
             }
-            instance.configurationID = id.isEmpty ? nil : try ConfigurationGroup.usable(id, by: instance, rows)
+            instance.configurationID = try id.map { try ConfigurationGroup.usable($0, by: instance, rows) }
             try instance.save(at: context.now, in: rows)
         }
-        guard let refusal = apply(to: call["id"], call), !id.isEmpty else { return }
-        try Fence(context).update(call["id"]) {
+        guard let refusal = apply(to: try call.pathID(), call), let id else { return }
+        try Fence(context).update(call.pathID()) {
             if $0.configurationID == id {
-                ($0.configurationID, $0.appliedSettings, $0.settingsRefusal) = (nil, nil, nil)
+                $0.configurationID = nil
+                $0.appliedSettings = nil
+                $0.settingsRefusal = nil
             }
         }
         throw Fault.invalid(refusal)
     }
 
     /// Returns the engine's refusal. A guest that does not respond is left to the monitor.
-    private func apply(to instance: String, _ call: Call) -> String? {
+    private func apply(to instance: DatabaseInstanceID, _ call: Call) -> String? {
         try? context.waitingForGuest(call) { try Fence(context).applySettings(to: instance, call.id) }
     }
 }

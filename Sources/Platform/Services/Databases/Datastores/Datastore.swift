@@ -1,46 +1,43 @@
-import JSON
-import ServiceAPI
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// A family of versions of one engine.
 struct Datastore: Record {
     static let table = "datastore"
 
-    let id, name: String
-    var defaultVersionID: String?
+    let id: DatastoreID
+    let name: String
+    var defaultVersionID: DatastoreVersionID?
 
     /// By id or by name.
     static func named(_ name: String, in rows: SQLConnection) throws -> Datastore? {
-        try find(name, in: rows) ?? all(where: "name = ?", [.text(name)], in: rows).first
+        try find(DatastoreID(name), in: rows) ?? all(where: "name = ?", [.text(name)], in: rows).first
     }
 
     func versions(in rows: SQLConnection) throws -> [DatastoreVersion] {
-        try DatastoreVersion.all(where: "datastore_id = ? ORDER BY name, number", [.text(id)], in: rows)
+        try DatastoreVersion.all(where: "datastore_id = ? ORDER BY name, number", [id.sql], in: rows)
     }
 }
 
 /// An image that instances can be made of.
 struct DatastoreVersion: Record {
-    /// How requests choose one.
-    struct Choice: Decodable {
-        var type, version, versionNumber: String?
-    }
-
     static let table = "datastore_version"
 
-    let id, datastoreID, datastoreName: String
+    let id: DatastoreVersionID
+    let datastoreID: DatastoreID
+    let datastoreName: String
     var name: String
     let number: String
     var manager: String
-    var imageID: String?
+    var imageID: ImageID?
     /// Without an `imageID`, the newest image with all of these is used.
-    var imageTags: JSONValue
+    var imageTags: [String]
     var isActive: Bool
     var engine: Engine
 
     /// The active version that a request names. What it leaves out must be the default, or the only one there is.
-    static func chosen(_ choice: Choice?, in rows: SQLConnection) throws -> DatastoreVersion {
+    static func chosen(_ choice: DatastoreChoice?, in rows: SQLConnection) throws -> DatastoreVersion {
         let stores =
             try choice?.type.map { try Datastore.named($0, in: rows).map { [$0] } ?? [] } ?? Datastore.all(in: rows)
         guard let store = stores.first, stores.count == 1 else {
@@ -49,7 +46,7 @@ struct DatastoreVersion: Record {
         }
         var found = try store.versions(in: rows).filter { choice?.versionNumber ?? $0.number == $0.number }
         if let name = choice?.version {
-            found = found.filter { [$0.id, $0.name].contains(name) }
+            found = found.filter { [$0.id.text, $0.name].contains(name) }
         } else {
             found = found.first { $0.id == store.defaultVersionID }.map { [$0] } ?? found.filter(\.isActive)
         }
@@ -60,38 +57,19 @@ struct DatastoreVersion: Record {
     }
 
     /// `cloud` must be able to see private images.
-    static func image(_ id: String?, tags: JSONValue, _ cloud: Cloud) throws -> ImageClient.Image {
+    static func image(_ id: ImageID?, tags: [String], _ cloud: Cloud) throws -> ImageClient.Image {
         let found: ImageClient.Image?
         if let id {
-            found = UUIDText.isOne(id) ? try cloud.images.find(id) : nil
+            found = UUIDText.isOne(id.text) ? try cloud.images.find(id) : nil
         } else {
-            guard !tags.strings.isEmpty else { throw Fault.invalid("Either image or image_tags is required.") }
+            guard !tags.isEmpty else { throw Fault.invalid("Either image or image_tags is required.") }
             // Anyone can tag their own images, but only administrators can make one public.
-            let filters = tags.strings.map { (name: "tag", value: $0) }
+            let filters = tags.map { (name: "tag", value: $0) }
             found = try cloud.images.list(filters + [("status", "active"), ("visibility", "public")]).first
         }
         guard let found, found.status == .active else {
             throw Fault.invalid(id == nil ? "No public image has the tags." : "The image is missing or not active.")
         }
         return found
-    }
-
-    /// How other resources name it.
-    var reference: JSONValue {
-        [
-            "type": datastoreName.stored, "version": name.stored, "version_number": number.stored,
-            "version_id": id.stored, "capabilities": engine.stored["capabilities"].stored,
-        ]
-    }
-
-    func view(_ call: Call) -> JSONValue {
-        var view: JSONValue = [
-            "id": id.stored, "name": name.stored, "version": number.stored, "datastore": datastoreID.stored,
-            "links": call.links("datastores/versions", id), "capabilities": engine.stored["capabilities"] ?? [],
-        ]
-        if call.isAdmin {
-            view += ["active": isActive.stored, "packages": "", "image": imageID.stored, "image_tags": imageTags]
-        }
-        return view
     }
 }

@@ -1,28 +1,55 @@
 import JSON
 import PlatformKit
+import ServiceAPI
+
+/// Values by parameter, each of the type that the engine's image declares.
+typealias EngineSettings = OrderedMap<JSONValue>
+
+extension EngineSettings {
+    /// What an instance records of the settings that its guest has.
+    var text: String { stored.text }
+
+    func merging(_ changes: EngineSettings) -> EngineSettings {
+        changes.entries.reduce(into: self) { $0[$1.name] = $1.value }
+    }
+}
+
+/// A setting that configuration groups may have, as users see it.
+struct ParameterView: Document {
+    static let envelope = Envelope(nil, list: "configuration-parameters")
+
+    var name = ""
+    var type = Engine.Parameter.Kind.string
+    var restartRequired = false
+    var datastoreVersionID = DatastoreVersionID.blank
+    @Field(.omitsNil) var min: JSONValue?
+    @Field(.omitsNil) var max: JSONValue?
+    @Field(.omitsNil) var choices: [String]?
+    @Field(.omitsNil) var unit: SettingUnit?
+}
 
 extension Engine {
     /// A setting that configuration groups may have.
-    struct Parameter: Decodable, Sendable {
-        enum Kind: String, Decodable { case integer, float, boolean, string }
+    struct Parameter: Document {
+        enum Kind: String, FieldChoice { case integer, float, boolean, string }
 
-        let name: String
-        let type: Kind
-        let min, max: JSONValue?
+        @Field var name: String
+        @Field var type: Kind
+        var min, max: JSONValue?
         /// Numbers that are allowed outside the range, such as 0 for no limit.
-        let also: JSONValue?
-        let unit: SettingUnit?
+        var also = Reported<[Double]>()
+        var unit: SettingUnit?
         /// Whether `1k` is 1,000 bytes and only `1kb` is 1,024.
-        let decimalSuffixes: Bool?
-        let choices: [String]?
+        var decimalSuffixes: Bool?
+        var choices: [String]?
         /// Other names of choices.
-        let aliases: JSONValue?
-        let restartRequired: Bool
+        var aliases = Reported<[String: String]>()
+        @Field var restartRequired: Bool
     }
 
     /// Reads settings as engines' manuals spell them, and returns them as the agent takes them, sorted by name.
     /// Throws 422 unless each member is a parameter with an allowed value.
-    func settings(_ values: JSONValue) throws -> JSONValue {
+    func settings(_ values: JSONValue) throws -> EngineSettings {
         guard let members = values.members else { throw Fault.invalid("values", "It must be an object.") }
         func key(_ name: String) -> [UInt8] {
             name.lowercased().utf8.map { $0 == UInt8(ascii: "-") ? UInt8(ascii: "_") : $0 }
@@ -36,7 +63,7 @@ extension Engine {
             }
             settings.updateValue(try parameter.read(member.value), forKey: parameter.name)
         }
-        return .object(settings.sorted { $0.key < $1.key }.map { JSONMember($0, $1) })
+        return EngineSettings(settings.sorted { $0.key < $1.key }.map { ($0, $1) })
     }
 }
 
@@ -45,7 +72,7 @@ extension Engine.Parameter {
 
     fileprivate func read(_ value: JSONValue) throws -> JSONValue {
         let text = value.string ?? value.text
-        guard text.utf8.count <= Self.maxBytes, Validation.isPlain(text) else {
+        guard text.utf8.count <= Self.maxBytes, DatabaseLimits.isPlain(text) else {
             throw refusal("has more than \(Self.maxBytes) bytes or a control character")
         }
         switch type {
@@ -55,7 +82,7 @@ extension Engine.Parameter {
         case .string:
             guard value.string != nil else { throw refusal("is not of type string") }
             guard let choices else { return value }
-            let word = aliases?[Self.word(text)]?.string ?? Self.word(text)
+            let word = aliases.value?[Self.word(text)] ?? Self.word(text)
             guard let choice = choices.first(where: { $0 == text }) ?? choices.first(where: { $0.lowercased() == word })
             else { throw refusal("is not one of \(choices.joined(separator: ", "))") }
             return .string(choice)
@@ -80,7 +107,7 @@ extension Engine.Parameter {
         guard let number = value.double, number.isFinite, type == .float || value.integer != nil else {
             throw refusal("is not of type \(type.rawValue)")
         }
-        if also?.array?.contains(where: { $0.double == number }) != true {
+        if also.value?.contains(number) != true {
             if let min, number < min.double ?? number { throw refusal("is less than the minimum allowed: \(min.text)") }
             if let max, number > max.double ?? number {
                 throw refusal("is greater than the maximum allowed: \(max.text)")
@@ -102,18 +129,19 @@ extension Engine.Parameter {
         return Fault(422, "The value for the configuration parameter \(name) \(problem).\(hint ?? "")")
     }
 
-    func view(of version: DatastoreVersion) -> JSONValue {
-        let view: JSONValue = [
-            "name": name.stored, "type": type.rawValue.stored, "restart_required": restartRequired.stored,
-            "datastore_version_id": version.id.stored, "min": min.stored, "max": max.stored,
-            "choices": choices.map { JSONValue(strings: $0) } ?? .null, "unit": JSONValue(unit?.rawValue),
-        ]
-        return view.withoutNulls
+    func view(of version: DatastoreVersion) -> ParameterView {
+        var view = ParameterView(
+            name: name, type: type, restartRequired: restartRequired, datastoreVersionID: version.id)
+        view.min = min
+        view.max = max
+        view.choices = choices
+        view.unit = unit
+        return view
     }
 }
 
 /// What the number of a setting counts.
-enum SettingUnit: String, Decodable, Sendable {
+enum SettingUnit: String, FieldChoice {
     case bytes = "B"
     case kibibytes = "kB"
     case pages = "8kB"

@@ -1,6 +1,6 @@
 import JSON
-import ServiceAPI
 import PlatformKit
+import ServiceAPI
 
 /// What an image declares about its engine; see Documentation/formats/database-agent.md.
 struct Engine: StoredValue {
@@ -9,18 +9,32 @@ struct Engine: StoredValue {
         case userHosts = "user_hosts"
     }
 
-    struct NameRules: Decodable, Sendable {
-        let maxBytes: Int
-        let reserved, reservedPrefixes: [String]?
-        let forbidden: String?
+    /// What the names of databases or users may be.
+    struct NameRules: Document {
+        @Field var maxBytes: Int
+        var reserved, reservedPrefixes: [String]?
+        var forbidden: String?
     }
 
-    private struct Declaration: Decodable, Sendable {
-        let `protocol`, port, minRAM: Int
-        let name, version: String
-        let capabilities: [String]
-        let rootUser: String?
-        let databaseNames, userNames: NameRules?
+    /// A log of the guest, of type `SYS` or `USER`.
+    struct Log: Document {
+        var name = ""
+        var type: String?
+    }
+
+    /// The value of the image's property.
+    private struct Declaration: Document {
+        @Field("protocol") var protocolVersion: Int
+        @Field var port: Int
+        @Field var minRAM: Int
+        @Field var name: String
+        @Field var version: String
+        @Field var capabilities: [String]
+        var rootUser: String?
+        var databaseNames, userNames: NameRules?
+        var logs = Reported<[Log]>()
+        /// Decoded only where they are needed, because there are many.
+        var parameters = JSONValue.null
     }
 
     private static let property = "ringfort_datastore"
@@ -33,8 +47,12 @@ struct Engine: StoredValue {
 
     private init(_ json: JSONValue) throws {
         stored = json
-        declaration = try ValueDecoder.decode(
-            Declaration.self, from: json, named: Self.property, source: .lenientRequest)
+        declaration = try Self.decode(json)
+    }
+
+    private static func decode<Part: Document>(_ json: JSONValue) throws -> Part {
+        let coding = Coding(.stored, dialect: .trove)
+        return try coding.reportingFaults { try InvalidField.within(property) { try Part(json: json, coding) } }
     }
 
     /// Reads the declaration of an image, and checks all of it.
@@ -43,11 +61,13 @@ struct Engine: StoredValue {
             throw Fault.invalid("Image \(image.id) is not a database image: it has no valid \(Self.property) property.")
         }
         try self.init(json)
-        guard declaration.protocol == 1 else {
+        guard declaration.protocolVersion == 1 else {
             throw Fault.invalid(
-                "Image \(image.id) speaks version \(declaration.protocol) of the agent protocol, not 1.")
+                "Image \(image.id) speaks version \(declaration.protocolVersion) of the agent protocol, not 1.")
         }
-        _ = try (Validation.number(port, "port", in: 1...65535), parameters, Validation.name(version, "version"))
+        try FieldOption.range(1...65535).check(port, named: "port", in: .trove)
+        try FieldOption.troveName.check(version, named: "version", in: .trove)
+        _ = try parameters
     }
 
     var name: String { declaration.name }
@@ -56,16 +76,9 @@ struct Engine: StoredValue {
     /// In MiB.
     var minRAM: Int { declaration.minRAM }
     var rootUser: String { declaration.rootUser ?? "root" }
-    /// Each has a `name` and a `type`.
-    var logs: [JSONValue] { stored.items("logs") }
-
-    var parameters: [Parameter] {
-        get throws {
-            try stored.items("parameters").map {
-                try ValueDecoder.decode(Parameter.self, from: $0, named: "parameters", source: .lenientRequest)
-            }
-        }
-    }
+    var capabilities: [String] { declaration.capabilities }
+    var logs: [Log] { declaration.logs.value ?? [] }
+    var parameters: [Parameter] { get throws { try (declaration.parameters.array ?? []).map(Self.decode) } }
 
     func has(_ capability: Capability) -> Bool { declaration.capabilities.contains(capability.rawValue) }
 
@@ -76,12 +89,14 @@ struct Engine: StoredValue {
         }
     }
 
-    func databaseName(_ name: String) throws -> JSONValue { try check(name, declaration.databaseNames, "database") }
-    func userName(_ name: String) throws -> JSONValue { try check(name, declaration.userNames, "user") }
+    func databaseName(_ name: String) throws -> String { try check(name, declaration.databaseNames, "database") }
+    func userName(_ name: String) throws -> String { try check(name, declaration.userNames, "user") }
 
-    private func check(_ name: String, _ rules: NameRules?, _ kind: String) throws -> JSONValue {
-        let (maxBytes, forbidden, lowercased) = (rules?.maxBytes ?? 255, rules?.forbidden ?? "", name.lowercased())
-        guard !name.isEmpty, name.utf8.count <= maxBytes, Validation.isPlain(name),
+    private func check(_ name: String, _ rules: NameRules?, _ kind: String) throws -> String {
+        let maxBytes = rules?.maxBytes ?? 255
+        let forbidden = rules?.forbidden ?? ""
+        let lowercased = name.lowercased()
+        guard !name.isEmpty, name.utf8.count <= maxBytes, DatabaseLimits.isPlain(name),
             !name.unicodeScalars.contains(where: { forbidden.unicodeScalars.contains($0) })
         else {
             let others = forbidden.isEmpty ? "" : " and none of these: \(forbidden)"
@@ -90,6 +105,6 @@ struct Engine: StoredValue {
         guard !(rules?.reserved ?? []).contains(where: { $0.lowercased() == lowercased }),
             !(rules?.reservedPrefixes ?? []).contains(where: { lowercased.utf8.starts(with: $0.lowercased().utf8) })
         else { throw Fault.invalid("The \(kind) name '\(name)' is reserved.") }
-        return .string(name)
+        return name
     }
 }

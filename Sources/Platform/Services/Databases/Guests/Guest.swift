@@ -1,23 +1,9 @@
-import JSON
-import ServiceAPI
 import PlatformKit
+import ServiceAPI
 import Synchronization
 
 /// The agent of an instance. All that it says is untrusted. Calls block.
 struct Guest {
-    struct Status {
-        enum State: String { case waiting, busy, running, stopped, failed }
-
-        let state: State
-        let problem: String
-        let isReplica, isConnected, isFull, needsRestart, isRootEnabled: Bool
-        let usedBytes: Int?
-        /// In the engine's log of changes. Only agents understand it.
-        let position: JSONValue
-    }
-
-    static let malformed = Fault(502, "The guest has sent a malformed response.")
-
     private let agent: GuestAgentClient
 
     init(_ instance: Instance, _ context: Context, _ requestID: String) throws {
@@ -27,34 +13,19 @@ struct Guest {
     }
 
     @discardableResult
-    func send(_ method: String, _ arguments: JSONValue = [:], seconds: Int = 60) throws -> JSONValue {
-        try agent.send(method, arguments, seconds: seconds)
+    func send<Arguments, Result>(_ method: GuestMethod<Arguments, Result>, _ arguments: Arguments) throws -> Result {
+        try agent.send(method.name, arguments, seconds: method.seconds)
     }
 
-    func status(seconds: Int = 20) throws -> Status {
-        let result = try send("status", seconds: seconds)
-        guard let state = Status.State(rawValue: result.field("state")) else { throw Self.malformed }
-        let (volume, replication) = (result["volume"].stored, result["replication"].stored)
-        let scalars = result.field("message").unicodeScalars.prefix(500).map { $0.value < 32 ? " " : String($0) }
-        return Status(
-            state: state, problem: "The database is not running: \(scalars.joined())",
-            isReplica: result.field("role") == "replica", isConnected: replication["connected"]?.bool == true,
-            isFull: volume["full"]?.bool == true, needsRestart: result["restart_required"]?.bool == true,
-            isRootEnabled: result["root_enabled"]?.bool == true,
-            usedBytes: volume["used_bytes"]?.integer.map { min(max(0, $0), Limits.volumeSize << 30) },
-            position: try Self.token(replication["position"].stored))
+    func send(_ command: Agent.Command) throws { try send(command, EmptyDocument()) }
+
+    func status(seconds: Int = Agent.status.seconds) throws -> Agent.Status {
+        try agent.send(Agent.status.name, EmptyDocument(), seconds: seconds)
     }
 
-    /// A value that is only handed back to a guest.
-    static func token(_ value: JSONValue) throws -> JSONValue {
-        guard value == .null || value.integer != nil || value.string != nil else { throw malformed }
-        _ = try name(.string(value.string ?? ""))
-        return value
-    }
-
-    static func name(_ value: JSONValue?) throws -> String {
-        guard let text = value?.string, text.utf8.count <= 1024, !text.utf8.contains(0) else { throw malformed }
-        return text
+    /// Bounds the names and tokens that a guest sends.
+    static func requireShort(_ texts: [String]) throws {
+        guard texts.allSatisfy({ $0.utf8.count <= 1024 }) else { throw GuestAgentClient.malformed }
     }
 }
 
@@ -67,7 +38,7 @@ extension Context {
             counts[project, default: 0] += 1
             return (counts[project, default: 0], counts.values.reduce(0, +))
         }
-        guard own <= Limits.guestRequests, all <= Limits.allGuestRequests else {
+        guard own <= DatabaseLimits.guestRequests, all <= DatabaseLimits.allGuestRequests else {
             throw Fault(429, "Too many requests are waiting for instances. Try again later.")
         }
         return try body()
@@ -82,29 +53,55 @@ struct GuestCall {
     let guest: Guest
 
     var engine: Engine { version.engine }
+}
 
-    /// A route for an operation that needs a capability. `operation` is Trove's name for it.
-    static func route(
-        _ context: Context, _ method: String, _ path: String, _ operation: String, needs capability: Engine.Capability?,
-        _ handler: @escaping @Sendable (GuestCall) throws -> Reply
+/// Handlers whose routes are below an instance and served by its guest.
+protocol GuestHandlers: Sendable {
+    var context: Context { get }
+}
+
+extension GuestHandlers {
+    /// `operation` is Trove's name for it.
+    func route<View: RouteOutput>(
+        _ method: Route.Method, _ path: String, _ operation: String, needs capability: Engine.Capability?,
+        _ options: RouteOption = [], run handler: @escaping @Sendable (GuestCall) throws -> View
     ) -> Route {
-        let action = "instance:\(operation)"
-        return Route(method, "/instances/{id}" + path, method == "GET" ? .reader(action) : .member(action)) { call in
-            let (instance, version) = try context.read { rows in
-                let instance = try call.find(Instance.self, in: rows)
-                return (instance, try instance.version(in: rows))
+        Route(method, "/instances/{id}\(path)", rule(method, operation), options) { (call: Call) in
+            try serve(call, operation, capability, handler)
+        }
+    }
+
+    /// The input is decoded once the instance is known to be able to serve it.
+    func route<Input: RouteInput, View: RouteOutput>(
+        _ method: Route.Method, _ path: String, _ operation: String, needs capability: Engine.Capability?,
+        _ options: RouteOption = [], run handler: @escaping @Sendable (GuestCall, Input) throws -> View
+    ) -> Route {
+        Route(method, "/instances/{id}\(path)", rule(method, operation), options) { (call, input: Deferred<Input>) in
+            try serve(call, operation, capability) { try handler($0, input.decode()) }
+        }
+    }
+
+    private func rule(_ method: Route.Method, _ operation: String) -> Rule {
+        method == .get ? .reader("instance:\(operation)") : .member("instance:\(operation)")
+    }
+
+    private func serve<View>(
+        _ call: Call, _ operation: String, _ capability: Engine.Capability?, _ handler: (GuestCall) throws -> View
+    ) throws -> View {
+        let (instance, version) = try context.read { rows in
+            let instance = try call.find(Instance.self, in: rows)
+            return (instance, try instance.version(in: rows))
+        }
+        if let capability { try version.engine.require(capability, for: operation) }
+        guard instance.isServing else { throw instance.notReady }
+        let guest = try Guest(instance, context, call.id)
+        do {
+            return try context.waitingForGuest(call) {
+                try handler(GuestCall(call: call, instance: instance, version: version, guest: guest))
             }
-            if let capability { try version.engine.require(capability, for: operation) }
-            guard instance.isServing else { throw instance.notReady }
-            let guest = try Guest(instance, context, call.id)
-            do {
-                return try context.waitingForGuest(call) {
-                    try handler(GuestCall(call: call, instance: instance, version: version, guest: guest))
-                }
-            } catch let fault as Fault {
-                // Trove reports a name that is taken as a bad request.
-                throw fault.status == 409 ? Fault.invalid(fault.message) : fault
-            }
+        } catch let fault as Fault {
+            // Trove reports a name that is taken as a bad request.
+            throw fault.status == 409 ? Fault.invalid(fault.message) : fault
         }
     }
 }

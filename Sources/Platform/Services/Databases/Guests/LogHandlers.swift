@@ -1,116 +1,146 @@
 import JSON
 import PlatformKit
+import ServiceAPI
+
+/// What to do with a log.
+struct LogRequest: Document {
+    @Field var name: String
+    @Field(.ignoresNull) var enable = false
+    @Field(.ignoresNull) var disable = false
+    @Field(.ignoresNull) var publish = false
+    @Field(.ignoresNull) var discard = false
+}
+
+/// A log, with the numbers of its published and pending bytes.
+struct LogView: Document {
+    static let envelope: Envelope = "log"
+
+    var name = ""
+    var type: String?
+    var status = ""
+    var published = 0
+    var pending = 0
+    var container = ""
+    var prefix = ""
+    var metafile = Null()
+}
+
+/// How far a log has been published.
+struct LogProgress: Document {
+    @Field(.omitsUnset) var cursor = GuestToken()
+    @Field(.omitsUnset) var bytes = 0
+}
 
 /// The logs of a guest. Publishing copies new lines to a container of the caller, with the caller's token.
-struct LogHandlers: Sendable {
+struct LogHandlers: GuestHandlers {
     let context: Context
 
     var routes: [Route] {
         [
-            GuestCall.route(context, "GET", "/log", "guest_log_list", needs: nil) { request in
-                let logs = request.engine.logs.map { GuestLog(context: context, request: request, declared: $0) }
-                return request.call.list("logs", try logs.map { try $0.view() })
-            },
-            GuestCall.route(context, "POST", "/log", "guest_log_action", needs: nil, act),
+            route(.get, "/log", "guest_log_list", needs: nil, run: list),
+            route(.post, "/log", "guest_log_action", needs: nil, run: act),
         ]
     }
 
-    private func act(_ request: GuestCall) throws -> Reply {
-        struct Fields: Decodable {
-            let name: String
-            let enable, disable, publish, discard: Bool?
+    private func list(_ target: GuestCall) throws -> [LogView] {
+        try target.engine.logs.map { try GuestLog(context: context, request: target, declared: $0).view() }
+    }
+
+    private func act(_ target: GuestCall, _ request: LogRequest) throws -> LogView {
+        guard let declared = target.engine.logs.first(where: { $0.name == request.name }) else {
+            throw Fault.notFound("Log", request.name)
         }
-        let fields: Fields = try Validation.decode(request.call.body, "log")
-        guard let declared = request.engine.logs.first(where: { $0.field("name") == fields.name }) else {
-            throw Fault.notFound("Log", fields.name)
-        }
-        let (enables, disables) = (fields.enable == true, fields.disable == true)
-        guard !enables || !disables else { throw Fault.invalid("A log cannot be both enabled and disabled.") }
-        let isSystem = declared.field("type") == "SYS"
-        guard !isSystem || !enables && !disables else { throw Fault.invalid("A SYS log is always enabled.") }
+        if request.enable, request.disable { throw Fault.invalid("A log cannot be both enabled and disabled.") }
+        let switches = request.enable || request.disable
+        let isSystem = declared.type == "SYS"
+        guard !isSystem || !switches else { throw Fault.invalid("A SYS log is always enabled.") }
         // As in Trove, publishing a log also enables it.
-        if enables || disables || fields.publish == true && !isSystem {
-            try request.guest.send("set_log", ["name": fields.name.stored, "enabled": .bool(!disables)])
+        if switches || request.publish && !isSystem {
+            try target.guest.send(Agent.setLog, Agent.LogSwitch(name: request.name, enabled: !request.disable))
         }
-        let log = GuestLog(context: context, request: request, declared: declared)
-        try Fence(context).exclusively("logs \(request.instance.id)") { fence in
-            if fields.discard == true { try log.discard(fence) }
-            if fields.publish == true { try log.publish(fence) }
+        let log = GuestLog(context: context, request: target, declared: declared)
+        try Fence(context).exclusively("logs \(target.instance.id)") { fence in
+            if request.discard { try log.discard(fence) }
+            if request.publish { try log.publish(fence) }
         }
-        return Reply(200, ["log": try log.view()])
+        return try log.view()
     }
 }
 
+/// One log of one guest, and its copy in the object store.
 private struct GuestLog {
+    /// An entry of a container's listing.
+    private struct ListedObject: Document {
+        @Field var name: String
+    }
+
     private static let container = "database_logs"
     private static let maxMilliseconds = 20_000
 
     let context: Context
     let request: GuestCall
-    let declared: JSONValue
+    let declared: Engine.Log
 
-    private var name: String { declared.field("name") }
+    private var name: String { declared.name }
     private var prefix: String { "\(request.instance.id)/\(request.version.datastoreName)-\(name)/" }
     /// An administrator publishes to another account than the owner.
     private var key: String { "\(request.call.projectID)/\(name)" }
 
-    /// The guest's `cursor`, and the number of `bytes` that have been published.
-    private func progress() throws -> JSONValue {
-        try context.read { try Instance.require(request.instance.id, in: $0).publishedLogs[key] ?? [:] }
+    private func progress() throws -> LogProgress {
+        try context.instance(request.instance.id).publishedLogs[key] ?? LogProgress()
     }
 
-    private func read(after cursor: JSONValue, limit: Int) throws -> JSONValue {
-        let arguments: JSONValue = ["name": name.stored, "cursor": cursor, "limit": limit.stored]
-        return try request.guest.send("read_log", arguments.withoutNulls, seconds: 20)
+    private func read(after cursor: GuestToken, limit: Int) throws -> Agent.LogText {
+        try request.guest.send(Agent.readLog, Agent.LogRange(name: name, cursor: cursor, limit: limit))
     }
 
-    func view() throws -> JSONValue {
+    func view() throws -> LogView {
         let progress = try progress()
-        let result = try read(after: progress["cursor"].stored, limit: 0)
-        let (published, pending) = (progress["bytes"]?.integer ?? 0, max(0, result["pending"]?.integer ?? 0))
+        let result = try read(after: progress.cursor, limit: 0)
+        let published = progress.bytes
+        let pending = max(0, result.pending.value ?? 0)
         var status = published == 0 ? "Ready" : pending > 0 ? "Partial" : "Published"
-        if result["enabled"]?.bool != true { status = "Disabled" }
-        return [
-            "name": name.stored, "type": declared["type"].stored, "status": status.stored,
-            "published": published.stored, "pending": pending.stored, "container": Self.container.stored,
-            "prefix": prefix.stored, "metafile": .null,
-        ]
+        if result.enabled.value != true { status = "Disabled" }
+        return LogView(
+            name: name, type: declared.type, status: status, published: published, pending: pending,
+            container: Self.container, prefix: prefix)
     }
 
     func publish(_ fence: Fence) throws {
-        let (progress, deadline) = (try progress(), fence.context.monotonic + Self.maxMilliseconds)
-        var (cursor, bytes) = (progress["cursor"].stored, [UInt8]())
-        while bytes.count < Limits.publishedLogBytes, fence.context.monotonic < deadline {
-            let result = try read(after: cursor, limit: 32768)
-            bytes += result.field("text").utf8
-            cursor = try Guest.token(result["cursor"].stored)
-            if result.field("text").isEmpty || result["pending"]?.integer ?? 0 <= 0 { break }
+        var progress = try progress()
+        let deadline = fence.context.monotonic + Self.maxMilliseconds
+        var bytes: [UInt8] = []
+        while bytes.count < DatabaseLimits.publishedLogBytes, fence.context.monotonic < deadline {
+            let result = try read(after: progress.cursor, limit: 32768)
+            progress.cursor = result.cursor
+            guard let text = result.text.value, !text.isEmpty else { break }
+            bytes += text.utf8
+            if result.pending.value ?? 0 <= 0 { break }
         }
         guard !bytes.isEmpty else { return }
         // Named by its offset, so that a repeated request replaces what an interrupted one has stored.
-        let offset = progress["bytes"]?.integer ?? 0
-        let object = prefix + "log-" + String("000000000000000\(offset)".suffix(15))
+        let object = prefix + "log-" + String("000000000000000\(progress.bytes)".suffix(15))
         let lines = bytes.count { $0 == UInt8(ascii: "\n") } + (bytes.last == UInt8(ascii: "\n") ? 0 : 1)
         try store("PUT", "", body: [])
         try store(
             "PUT", "/" + RequestTarget.encoded(object),
             ["Content-Type": "text/plain; charset=utf-8", "X-Object-Meta-Lines": "\(lines)"], body: bytes)
-        let next: JSONValue = ["cursor": cursor, "bytes": .integer(offset + bytes.count)]
-        try fence.update(request.instance.id) { $0.publishedLogs += [key: next] }
+        progress.bytes += bytes.count
+        try fence.update(request.instance.id) { $0.publishedLogs[key] = progress }
     }
 
     func discard(_ fence: Fence) throws {
         let deadline = fence.context.monotonic + Self.maxMilliseconds
         while true {
             let listing = try store("GET", "?format=json&limit=100&prefix=\(RequestTarget.encoded(prefix))")
-            let objects = (try? JSONValue(parsing: listing))?.array ?? []
+            let objects = (try? [ListedObject](responseBody: JSONValue(parsing: listing))) ?? []
             if objects.isEmpty { break }
             guard fence.context.monotonic < deadline else {
                 throw Fault(503, "Not all of the log is discarded yet. Try again.")
             }
-            for object in objects { try store("DELETE", "/" + RequestTarget.encoded(object.field("name"))) }
+            for object in objects { try store("DELETE", "/" + RequestTarget.encoded(object.name)) }
         }
-        try fence.update(request.instance.id) { $0.publishedLogs += [key: [:]] }
+        try fence.update(request.instance.id) { $0.publishedLogs[key] = LogProgress() }
     }
 
     @discardableResult

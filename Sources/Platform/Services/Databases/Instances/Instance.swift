@@ -1,6 +1,7 @@
-import JSON
+import Addressing
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// A database server: a guest and its data volume in the owner's hidden project, and a port on the owner's network.
 struct Instance: Owned {
@@ -11,40 +12,36 @@ struct Instance: Owned {
     }
 
     struct NIC: StoredValue {
-        let networkID: String
-        var subnetID, ipAddress: String?
-    }
-
-    struct Access: StoredValue {
-        var isPublic = false
-        /// An empty list admits everyone who can reach the port.
-        var allowedCIDRs: JSONValue = []
-
-        /// Admits no client.
-        static let closed = Access(allowedCIDRs: ["127.0.0.1/32"])
+        let networkID: NetworkID
+        var subnetID: SubnetID?
+        var ipAddress: String?
     }
 
     static let table = "instance"
     static let kind = "Instance"
 
-    var id: String
+    var id: DatabaseInstanceID
     let projectID, userID: String
-    var name, versionID, imageID: String
+    var name: String
+    var versionID: DatastoreVersionID
+    var imageID: ImageID
     var flavor: Flavor
     /// Of the data volume, in GiB.
     var size: Int
     let volumeType: String?
     let nic: NIC
-    var access: Access
-    var zone, locality: String?
+    var access: DatabaseAccess
+    var zone: String?
+    var locality: DatabaseLocality?
     /// The name of the server group that an instance with a locality shares with its replicas.
     var serverGroup: String?
-    var replicaOf, configurationID: String?
+    var replicaOf: DatabaseInstanceID?
+    var configurationID: DatabaseConfigurationID?
     /// The backup that is being restored.
-    var backupID: String?
-    var volumeID: String
-    var serverID: String?
-    var addresses: JSONValue = []
+    var backupID: DatabaseBackupID?
+    var volumeID: VolumeID
+    var serverID: ServerID?
+    var addresses: [String] = []
     var publicAddress: String?
     /// What a resize in progress counts against the quota.
     var reservedRAM = 0
@@ -61,7 +58,7 @@ struct Instance: Owned {
     var settingsRefusal: String?
     var health = Health()
     /// How far each log has been published.
-    var publishedLogs: JSONValue = [:]
+    var publishedLogs = OrderedMap<LogProgress>()
     /// Why the last job has failed.
     var fault: String?
     var faultAt = 0
@@ -84,7 +81,7 @@ struct Instance: Owned {
     var operatingStatus: String { isServing ? health.state.statuses.operating : status }
 
     /// Where replicas connect to.
-    var address: String { addresses.strings.first { !$0.contains(":") } ?? addresses.strings.first ?? "" }
+    var address: String { addresses.first { !$0.contains(":") } ?? addresses.first ?? "" }
 
     var notReady: Fault { Fault(422, "Instance \(id) is not ready, status: \(status == "ACTIVE" ? "BUSY" : status).") }
 
@@ -97,7 +94,8 @@ struct Instance: Owned {
 
     /// Hands the instance to an operation, and saves it.
     mutating func begin(_ operation: OperationHeader, as task: Task, at now: Int, in rows: SQLConnection) throws {
-        (jobID, self.task) = (operation.id, task)
+        jobID = operation.id
+        self.task = task
         if task != .delete { fault = nil }
         try save(at: now, in: rows)
     }
@@ -107,36 +105,43 @@ struct Instance: Owned {
         try update(in: rows)
     }
 
-    mutating func note(fault message: String, at now: Int) { (fault, faultAt) = (message, now) }
+    mutating func note(fault message: String, at now: Int) {
+        fault = message
+        faultAt = now
+    }
 
     func version(in rows: SQLConnection) throws -> DatastoreVersion { try .require(versionID, in: rows) }
 
     func replicas(in rows: SQLConnection) throws -> [Instance] {
-        try Self.all(where: "replica_of = ? ORDER BY created_at, id", [.text(id)], in: rows)
+        try Self.all(where: "replica_of = ? ORDER BY created_at, id", [id.sql], in: rows)
     }
 
     /// The primary and all of its replicas, whichever of them this is.
     func replicaSet(in rows: SQLConnection) throws -> [Instance] {
-        let primary = SQLValue.text(replicaOf ?? id)
+        let primary = (replicaOf ?? id).sql
         return try Self.all(where: "id = ? OR replica_of = ? ORDER BY created_at, id", [primary, primary], in: rows)
     }
 
     /// The settings that the guest should have.
-    func settings(in rows: SQLConnection) throws -> JSONValue {
-        try ConfigurationGroup.find(configurationID ?? "", in: rows)?.settings ?? [:]
+    func settings(in rows: SQLConnection) throws -> EngineSettings {
+        try configurationID.flatMap { try ConfigurationGroup.find($0, in: rows) }?.settings ?? EngineSettings()
     }
+}
 
-    /// The payload of its events.
-    func notification(state: String = "active", in rows: SQLConnection) throws -> JSONValue {
-        var payload: JSONValue = [
-            "id": id.stored, "instance_id": id.stored, "tenant_id": projectID.stored, "user_id": userID.stored,
-            "display_name": name.stored, "state": state.stored, "created_at": Time.view(createdAt),
-        ]
-        payload += [
-            "instance_type": flavor.name.stored, "instance_type_id": flavor.id.stored, "volume_size": size.stored,
-            "instance_size": flavor.ram.stored, "datastore": try version(in: rows).datastoreName.stored,
-        ]
-        return payload
+extension DatabaseAccess {
+    /// Admits no client.
+    static let closed = DatabaseAccess { $0.allowedCIDRs = ["127.0.0.1/32"] }
+
+    /// Takes over what a request names, with its ranges in their canonical form.
+    mutating func apply(_ request: DatabaseAccess) throws {
+        merge(request)
+        let ranges = try allowedCIDRs.map { text in
+            guard let range = IPPrefix(text) ?? IPAddress(text).map({ IPPrefix($0, length: $0.bitCount) }) else {
+                throw Fault.invalid("allowed_cidrs", "\"\(text.prefix(100))\" is not an address range.")
+            }
+            return range
+        }
+        allowedCIDRs = Set(ranges).sorted().map(\.description)
     }
 }
 

@@ -1,40 +1,39 @@
-import JSON
-import ServiceAPI
 import PlatformKit
 import SQL
+import ServiceAPI
+
+/// The action that gives an instance a new server.
+struct RebuildRequest: Document {
+    @Field var imageID: ImageID
+}
 
 /// The operations on an instance that start a job.
 struct InstanceActions: Sendable {
-    private typealias Action = @Sendable (Call) throws -> Void
-
     let context: Context
 
     var routes: [Route] {
-        let ofUsers: [String: Action] = [
-            "restart": { try start(.reboot, $0) { _, header, _ in RestartEngine(header: header) } }, "resize": resize,
-            "reset_status": resetStatus,
-            "promote_to_replica_source": promote, "eject_replica_source": eject,
+        let ofUsers = [
+            action("restart") { try start(.reboot, $0) { _, header, _ in RestartEngine(header: header) } },
+            RouteAction("resize", nil, 202, run: resize), action("reset_status", resetStatus),
+            action("promote_to_replica_source", promote), action("eject_replica_source", eject),
         ]
-        let ofAdministrators: [String: Action] = [
-            "stop": { try start(.reboot, $0) { _, header, _ in StopEngine(header: header) } },
-            "reboot": { try start(.reboot, $0) { _, header, _ in RebootInstance(header: header) } },
-            "rebuild": rebuild, "reset-task-status": resetStatus,
+        let ofAdministrators = [
+            action("stop") { try start(.reboot, $0) { _, header, _ in StopEngine(header: header) } },
+            action("reboot") { try start(.reboot, $0) { _, header, _ in RebootInstance(header: header) } },
+            RouteAction("rebuild", nil, 202, run: rebuild), action("reset-task-status", resetStatus),
         ]
         return [
-            Route("POST", "/instances/{id}/action", .member("instance:action")) { try dispatch(ofUsers, $0) }
-                .offering(ofUsers.keys.map { RouteAction($0) }),
-            Route("POST", "/mgmt/instances/{id}/action", .admin("instance:manage")) {
-                try dispatch(ofAdministrators, $0)
-            }.offering(ofAdministrators.keys.map { RouteAction($0) }),
+            Route("/instances/{id}/action", .member("instance:action"), actions: ofUsers),
+            Route("/mgmt/instances/{id}/action", .admin("instance:manage"), actions: ofAdministrators),
         ]
     }
 
-    private func dispatch(_ actions: [String: Action], _ call: Call) throws -> Reply {
-        guard let members = call.body.members, members.count == 1, let action = actions[members[0].name] else {
-            throw Fault.invalid("The body must name one of: \(actions.keys.sorted().joined(separator: ", ")).")
+    /// One without arguments.
+    private func action(_ name: String, _ run: @escaping @Sendable (Call) throws -> Void) -> RouteAction {
+        RouteAction(name, nil, 202) { (call, _: Ignored) in
+            try run(call)
+            return NoContent.done
         }
-        try action(call)
-        return .accepted
     }
 
     private func start(
@@ -65,19 +64,15 @@ struct InstanceActions: Sendable {
 
     // MARK: Sizes and images
 
-    private func resize(_ call: Call) throws {
-        struct Volume: Decodable { let size: Int }
-        struct Request: Decodable {
-            let flavorRef: JSONValue?
-            let volume: Volume?
-        }
-        let request: Request = try call.decode("resize")
-        guard call.body["resize"]?.withoutNulls.members?.count == 1 else {
-            throw Fault.invalid("resize", "It must have either flavorRef or volume.")
-        }
-        if let size = request.volume?.size { return try resizeVolume(to: size, call) }
+    private func resize(_ call: Call, _ request: ResizeDatabaseInstanceRequest) throws -> NoContent {
+        if let volume = request.volume { try resizeVolume(to: volume.size, call) }
+        if let reference = request.flavorRef { try resizeFlavor(to: reference, call) }
+        return .done
+    }
+
+    private func resizeFlavor(to reference: String, _ call: Call) throws {
         let engine = try context.read { try call.find(Instance.self, in: $0).version(in: $0).engine }
-        let flavor = try Flavor(request.flavorRef.stored, for: engine, context.cloud(call))
+        let flavor = try Flavor(reference, for: engine, context.cloud(call))
         try start(.resize, call) { instance, header, rows in
             guard flavor.id != instance.flavor.id else { throw Fault.invalid("The instance already has this flavor.") }
             guard flavor.ephemeral >= instance.flavor.ephemeral else {
@@ -91,7 +86,6 @@ struct InstanceActions: Sendable {
 
     /// Replicas must hold what their primary holds, so they grow with it.
     private func resizeVolume(to size: Int, _ call: Call) throws {
-        _ = try Validation.number(size, "volume size", in: 1...Limits.volumeSize)
         try context.start(in: call.scope) { rows in
             let subject = try call.find(Instance.self, in: rows)
             guard size > subject.size else {
@@ -110,16 +104,17 @@ struct InstanceActions: Sendable {
         }
     }
 
-    private func rebuild(_ call: Call) throws {
-        struct Request: Decodable { let imageID: String }
-        let request: Request = try call.decode("rebuild")
+    private func rebuild(_ call: Call, _ request: RebuildRequest) throws -> NoContent {
         try replaceImage(DatastoreVersion.image(request.imageID, tags: [], context.cloud(call)), version: nil, call)
+        return .done
     }
 
     /// Moves an instance to the present image of a version that reads the same data.
     func upgrade(_ instance: Instance, to name: String, _ call: Call) throws {
         let version = try context.read { rows in
-            let choice = DatastoreVersion.Choice(type: try instance.version(in: rows).datastoreID, version: name)
+            var choice = DatastoreChoice()
+            choice.type = try instance.version(in: rows).datastoreID.text
+            choice.version = name
             return try DatastoreVersion.chosen(choice, in: rows)
         }
         let cloud = context.cloud(for: instance.projectID, call.id)
@@ -131,7 +126,7 @@ struct InstanceActions: Sendable {
         let engine = try Engine(of: image)
         try start(.upgrade, call) { instance, header, rows in
             try engine.requireData(of: instance.version(in: rows).engine)
-            _ = try engine.settings(instance.settings(in: rows))
+            _ = try engine.settings(instance.settings(in: rows).stored)
             return RebuildInstance(header: header, imageID: image.id, versionID: version?.id)
         }
     }
@@ -182,7 +177,7 @@ struct InstanceActions: Sendable {
             for var member in try subject.replicaSet(in: rows) {
                 try member.requireIdle()
                 // Should the primary come back, no client may commit to it unnoticed.
-                if member.id == subject.id { member.access.allowedCIDRs = Instance.Access.closed.allowedCIDRs }
+                if member.id == subject.id { member.access.allowedCIDRs = DatabaseAccess.closed.allowedCIDRs }
                 try member.begin(header, as: .eject, at: context.now, in: rows)
             }
             return [EjectPrimary(header: header, previousAccess: subject.access)]

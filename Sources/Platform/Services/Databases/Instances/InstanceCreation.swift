@@ -2,48 +2,19 @@ import Addressing
 import Cryptography
 import Encoding
 import JSON
-import ServiceAPI
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// `POST /instances`. Jobs act as an administrator, so all that the request names is first looked up as the caller.
 struct InstanceCreation {
-    private struct Request: Decodable {
-        struct Volume: Decodable {
-            let size: Int
-            let type: String?
-        }
-        struct RestorePoint: Decodable { let backupRef: String }
-        enum Locality: String, Decodable {
-            case affinity
-            case antiAffinity = "anti-affinity"
-        }
+    let context: Context
+    let call: Call
+    let cloud: Cloud
+    let request: CreateDatabaseInstanceRequest
 
-        let name: String
-        let flavorRef, nics, databases, users: JSONValue?
-        let volume: Volume?
-        let datastore: DatastoreVersion.Choice?
-        let restorePoint: RestorePoint?
-        let access: AccessRequest?
-        let locality: Locality?
-        let configuration, availabilityZone, replicaOf: String?
-        let replicaCount: Int?
-    }
-
-    private let context: Context
-    private let call: Call
-    private let cloud: Cloud
-    private let request: Request
-
-    init(_ context: Context, _ call: Call) throws {
-        (self.context, self.call, cloud, request) = (
-            context, call, try context.cloud(call), try call.decode("instance")
-        )
-    }
-
-    func run() throws -> Reply {
-        let count = try Validation.number(request.replicaCount ?? 1, "replica_count", in: 1...Limits.replicas)
-        guard count == 1 || request.replicaOf != nil else { throw Fault.invalid("replica_count needs replica_of.") }
+    func run() throws -> DatabaseInstanceView {
+        let count = request.replicaCount
         let (primary, backup, version) = try context.read { rows in
             let (primary, backup) = try sources(in: rows)
             return (primary, backup, try self.version(inheriting: primary?.versionID ?? backup?.versionID, rows))
@@ -53,15 +24,16 @@ struct InstanceCreation {
         guard count == 1 || template.nic.ipAddress == nil else {
             throw Fault.invalid("Several replicas cannot share an address.")
         }
-        var view = JSONValue.null
+        var view = DatabaseInstanceView()
         try context.start(in: call.scope) { rows in
             let template = try admit(template, count: count, rows)
             return try (1...count).map { number -> any InstanceOperation in
                 var instance = template
-                (instance.id, instance.volumeID) = (context.world.newID(), context.world.newID())
+                instance.id = DatabaseInstanceID(context.world.newID())
+                instance.volumeID = VolumeID(context.world.newID())
                 if count > 1 { instance.name = "\(String(template.name.unicodeScalars.prefix(250)))-\(number)" }
                 let header = OperationHeader(for: instance, call.id, context.world)
-                let sealed = try context.box.seal(contents.encoded, context: Array(header.id.utf8))
+                let sealed = try context.box.seal(contents.requestBody().encoded, context: Array(header.id.utf8))
                 try instance.insert(in: rows)
                 try instance.begin(header, as: .build, at: context.now, in: rows)
                 if number == 1 { view = try instance.view(of: version, call, rows) }
@@ -69,12 +41,12 @@ struct InstanceCreation {
                     header: header, sealedContents: String(decoding: ByteText.base64(sealed), as: UTF8.self))
             }
         }
-        return Reply(200, ["instance": view])
+        return view
     }
 
     private func sources(in rows: SQLConnection) throws -> (Instance?, Backup?) {
         let primary = try request.replicaOf.map { try call.find(Instance.self, $0, in: rows) }
-        let reference = request.restorePoint.map { String($0.backupRef.split(separator: "/").last ?? "") }
+        let reference = request.restorePoint.map { DatabaseBackupID(idOrURL: $0.backupRef) }
         let backup = try reference.map { try call.find(Backup.self, $0, in: rows) }
         if let primary {
             try primary.version(in: rows).engine.require(.replication, for: "create_replica")
@@ -92,32 +64,33 @@ struct InstanceCreation {
         return (primary, backup)
     }
 
-    private func version(inheriting id: String?, _ rows: SQLConnection) throws -> DatastoreVersion {
+    private func version(inheriting id: DatastoreVersionID?, _ rows: SQLConnection) throws -> DatastoreVersion {
         guard let id else { return try .chosen(request.datastore, in: rows) }
         let source = try DatastoreVersion.require(id, in: rows)
-        var choice = request.datastore ?? DatastoreVersion.Choice()
+        var choice = request.datastore ?? DatastoreChoice()
         guard try choice.type.map({ try Datastore.named($0, in: rows)?.id == source.datastoreID }) ?? true else {
             throw Fault.invalid("The source of the data belongs to the datastore '\(source.datastoreName)'.")
         }
         guard choice.version != nil || choice.versionNumber != nil else { return source }
-        choice.type = source.datastoreID
+        choice.type = source.datastoreID.text
         let version = try DatastoreVersion.chosen(choice, in: rows)
         try version.engine.requireData(of: source.engine)
         return version
     }
 
     /// The first databases and users.
-    private func contents(for engine: Engine) throws -> JSONValue {
-        let (databases, users) = (try engine.databases(request.databases), try engine.users(request.users))
+    private func contents(for engine: Engine) throws -> CreateInstance.Contents {
+        let databases = try engine.databases(request.databases)
+        let users = try engine.users(request.users)
         guard request.replicaOf == nil || databases.isEmpty && users.isEmpty else {
             throw Fault.invalid("Cannot create a replica with users or databases.")
         }
-        let granted = users.flatMap { $0.items("databases") }.map { $0.field("name") }
-        let names = databases.map { $0.field("name") }
+        let granted = users.flatMap(\.databases).map(\.name)
+        let names = databases.map(\.name)
         if request.restorePoint == nil, let missing = granted.first(where: { !names.contains($0) }) {
             throw Fault.invalid("The database '\(missing)' of a user is not in the list of databases to create.")
         }
-        return ["databases": .array(databases), "users": .array(users)]
+        return CreateInstance.Contents(databases: databases, users: users)
     }
 
     private func plan(_ version: DatastoreVersion, primary: Instance?, backup: Backup?) throws -> Instance {
@@ -140,33 +113,31 @@ struct InstanceCreation {
         try Engine(of: image).requireData(of: version.engine)
         // A restore has the data and the passwords of its source, so it admits nobody whom that did not.
         let source = primary?.access ?? backup.map { $0.access ?? .closed }
+        try FieldOption.range((inherited ?? 1)...DatabaseLimits.volumeSize).check(
+            size, named: "volume size", in: .trove)
         var instance = Instance(
-            id: context.world.newID(), projectID: call.projectID, userID: call.userID,
-            name: try Validation.name(request.name),
-            versionID: version.id, imageID: image.id, flavor: flavor,
-            size: try Validation.number(size, "volume size", in: (inherited ?? 1)...Limits.volumeSize),
+            id: DatabaseInstanceID(context.world.newID()), projectID: call.projectID, userID: call.userID,
+            name: request.name, versionID: version.id, imageID: image.id, flavor: flavor, size: size,
             volumeType: request.volume?.type ?? primary?.volumeType, nic: try nic(beside: primary),
-            access: Instance.Access(allowedCIDRs: source?.allowedCIDRs ?? []), volumeID: context.world.newID(),
-            createdAt: context.now)
-        instance.access = try request.access?.applied(to: instance.access) ?? instance.access
+            access: DatabaseAccess { $0.allowedCIDRs = source?.allowedCIDRs ?? [] },
+            volumeID: VolumeID(context.world.newID()), createdAt: context.now)
+        if let access = request.access { try instance.access.apply(access) }
         if instance.access.isPublic { _ = try own.externalNetwork(behind: instance.nic.networkID) }
-        (instance.zone, instance.replicaOf, instance.backupID) = (request.availabilityZone, primary?.id, backup?.id)
-        instance.locality = primary?.locality ?? request.locality?.rawValue
+        instance.zone = request.availabilityZone
+        instance.replicaOf = primary?.id
+        instance.backupID = backup?.id
+        instance.locality = primary?.locality ?? request.locality
         instance.serverGroup = primary?.serverGroup ?? request.locality.map { _ in context.world.newID() }
         return instance
     }
 
     private func nic(beside primary: Instance?) throws -> Instance.NIC {
-        struct Fields: Decodable { let networkID, subnetID, ipAddress: String? }
-        let (networks, nics) = (try cloud.networks, try Validation.list(request.nics, "nics"))
-        guard nics.count <= 1 else { throw Fault.invalid("nics", "An instance has one network.") }
-        let olderNames = ["net-id": "network_id", "v4-fixed-ip": "ip_address"]
-        let members = nics.first?.members?.map { JSONMember(olderNames[$0.name] ?? $0.name, $0.value) }
-        let fields: Fields = try Validation.decode(members.map { JSONValue.object($0) } ?? nics.first ?? [:], "nics")
+        let networks = try cloud.networks
+        let fields = request.nics.first ?? CreateDatabaseInstanceRequest.NIC()
         let subnet = try fields.subnetID.flatMap { try networks.find(SubnetView.self, $0) }
         let id = try fields.networkID ?? subnet?.networkID ?? primary?.nic.networkID ?? onlyNetwork()
         guard let network = try networks.find(NetworkView.self, id) else {
-            throw Fault.invalid("Network \(id.prefix(100)) cannot be found.")
+            throw Fault.invalid("Network \(id.text.prefix(100)) cannot be found.")
         }
         guard fields.subnetID == nil || subnet?.networkID == network.id else {
             throw Fault.invalid("The subnet cannot be found on network \(id).")
@@ -175,8 +146,8 @@ struct InstanceCreation {
         guard isOwner || network.shared && fields.ipAddress == nil else {
             throw Fault(403, "Another project's network must be shared, and only its owner chooses addresses.")
         }
-        let subnets = try networks.list(SubnetView.self, [("network_id", id)])
-        let ranges = subnets.filter { fields.subnetID ?? $0.id == $0.id }.compactMap { IPPrefix($0.cidr) }
+        let subnets = try networks.list(SubnetView.self) { $0.networkID = id }
+        let ranges = subnets.filter { fields.subnetID ?? $0.id == $0.id }.map(\.cidr)
         guard !ranges.isEmpty else { throw Fault.invalid("Network \(id) has no subnet.") }
         if let text = fields.ipAddress, !ranges.contains(where: { IPAddress(text).map($0.contains) ?? false }) {
             throw Fault.invalid("\(text.prefix(100)) is not an address of the network.")
@@ -184,10 +155,12 @@ struct InstanceCreation {
         return Instance.NIC(networkID: network.id, subnetID: fields.subnetID, ipAddress: fields.ipAddress)
     }
 
-    private func onlyNetwork() throws -> String {
-        let own = try cloud.networks.list(
-            NetworkView.self, [("project_id", call.projectID), ("router:external", "false")])
-        let usable = own.isEmpty ? try cloud.networks.list(NetworkView.self, [("shared", "true")]) : own
+    private func onlyNetwork() throws -> NetworkID {
+        let own = try cloud.networks.list(NetworkView.self) {
+            $0.projectID = call.projectID
+            $0.isExternal = false
+        }
+        let usable = own.isEmpty ? try cloud.networks.list(NetworkView.self) { $0.shared = true } : own
         guard usable.count == 1 else {
             throw Fault.invalid("Name a network in nics: the project has \(usable.isEmpty ? "none" : "several").")
         }
@@ -199,8 +172,8 @@ struct InstanceCreation {
         var instance = planned
         let primary = try sources(in: rows).0
         if let primary {
-            guard try primary.replicas(in: rows).count + count <= Limits.replicas else {
-                throw Fault.invalid("An instance has at most \(Limits.replicas) replicas.")
+            guard try primary.replicas(in: rows).count + count <= DatabaseLimits.replicas else {
+                throw Fault.invalid("An instance has at most \(DatabaseLimits.replicas) replicas.")
             }
             guard instance.size >= primary.size else { throw primary.notReady }
         }
@@ -209,7 +182,9 @@ struct InstanceCreation {
             ?? primary?.configurationID
         let failed = try Instance.count(
             where: "project_id = ? AND launched_at IS NULL AND task IS NULL", [.text(call.projectID)], in: rows)
-        guard failed < Limits.failedInstances else { throw Fault(413, "Delete the project's failed instances first.") }
+        guard failed < DatabaseLimits.failedInstances else {
+            throw Fault(413, "Delete the project's failed instances first.")
+        }
         let amounts = ["instances": count, "volumes": count * instance.size, "ram": count * instance.flavor.ram]
         try Usage.require(amounts, in: call.projectID, rows)
         return instance

@@ -1,7 +1,7 @@
-import JSON
 import Logging
 import PlatformKit
 import SQL
+import ServiceAPI
 import Synchronization
 
 /// Asks guests how they are, and gives them the settings and roles that they have missed. Any node may do so.
@@ -19,7 +19,7 @@ struct Monitor: Sendable {
                 WHERE probed_at < ? AND launched_at IS NOT NULL AND (task IS NULL OR task = 'backup') ORDER BY id
                 """, [.integer(Int64(context.now - Self.interval))])
         }
-        for row in due { submit(row.text("id") ?? "", of: row.text("project_id") ?? "") }
+        for row in due { try submit(row.value("id"), of: row.value("project_id")) }
     }
 
     /// Has an instance probed soon, because a client is looking at it.
@@ -28,7 +28,7 @@ struct Monitor: Sendable {
         submit(instance.id, of: instance.projectID)
     }
 
-    private func submit(_ id: String, of project: String) {
+    private func submit(_ id: DatabaseInstanceID, of project: String) {
         guard context.probing.withLock({ $0.insert(id).inserted }) else { return }
         context.configuration.probes(project) { _ in
             defer { context.probing.withLock { _ = $0.remove(id) } }
@@ -38,7 +38,7 @@ struct Monitor: Sendable {
         }
     }
 
-    private func probe(_ id: String) throws {
+    private func probe(_ id: DatabaseInstanceID) throws {
         guard let known = try context.read({ try Instance.find(id, in: $0) }), known.isServing else { return }
         let requestID = "req-\(context.world.newID())"
         let status = try? Guest(known, context, requestID).status()
@@ -65,26 +65,37 @@ struct Monitor: Sendable {
 }
 
 extension Health {
-    init(_ status: Guest.Status, at now: Int) {
+    init(_ status: Agent.Status, at now: Int) {
         switch status.state {
         case .running: state = .healthy
         case .waiting, .busy: state = .starting
-        case .stopped: (state, message) = (.down, "The database has been stopped.")
-        case .failed: (state, message) = (.down, status.problem)
+        case .stopped:
+            state = .down
+            message = "The database has been stopped."
+        case .failed:
+            state = .down
+            message = status.problem
         }
-        if status.isFull { (state, message) = (.full, "The data volume is full. Resize it.") }
-        (usedBytes, needsRestart, isConnected) = (status.usedBytes, status.needsRestart, status.isConnected)
+        if status.isFull {
+            state = .full
+            message = "The data volume is full. Resize it."
+        }
+        usedBytes = status.usedBytes
+        needsRestart = status.needsRestart
+        isConnected = status.isConnected
         reportedAt = now
     }
 
     /// A busy guest can miss one probe, so it takes two to end a healthy state.
-    fileprivate mutating func observe(_ status: Guest.Status?, at now: Int) {
+    fileprivate mutating func observe(_ status: Agent.Status?, at now: Int) {
         if state == .healthy, !isSuspect, status.map({ $0.state == .failed && !$0.isFull }) ?? true {
             isSuspect = true
         } else if let status {
             self = Health(status, at: now)
         } else {
-            (state, message, isConnected) = (.unreachable, "The guest does not respond.", false)
+            state = .unreachable
+            message = "The guest does not respond."
+            isConnected = false
         }
     }
 }

@@ -1,11 +1,12 @@
 import PlatformKit
+import ServiceAPI
 
 /// Applies an instance's allowed ranges and its public address.
 struct ChangeAccess: InstanceOperation {
     static let kind = "changeAccess"
 
     let header: OperationHeader
-    let previousAccess: Instance.Access
+    let previousAccess: DatabaseAccess
 
     var steps: [InstanceStep] {
         [

@@ -7,7 +7,7 @@ struct CreateBackup: BackupOperation {
     static let kind = "backup"
 
     let header: OperationHeader
-    let backupID: String
+    let backupID: DatabaseBackupID
     /// `nil` for the default backup target.
     var target: String?
 
@@ -33,15 +33,19 @@ struct CreateBackup: BackupOperation {
         if try copies(work).isEmpty { try startCopy(work) }
         let copy = try work.cloud.requireAvailable(copies(work).first)
         try work.fence.write {
-            try changeBackup(at: work.context.now, in: $0) { ($0.volumeBackupID, $0.volumeSize) = (copy.id, copy.size) }
+            try changeBackup(at: work.context.now, in: $0) {
+                $0.volumeBackupID = copy.id
+                $0.volumeSize = copy.size
+            }
         }
     }
 
     private func startCopy(_ work: InstanceWork) throws {
-        let (volumes, volume) = (try work.cloud.volumes, try work.instance().volumeID)
+        let volumes = try work.cloud.volumes
+        let volume = try work.instance().volumeID
         func start(isIncremental: Bool) throws {
             try volumes.backUp(
-                snapshot: header.snapshotID, of: volume, named: backupID, to: target, isIncremental: isIncremental)
+                snapshot: header.snapshotID, of: volume, named: backupID.text, to: target, isIncremental: isIncremental)
         }
         if try work.context.read({ try Backup.require(backupID, in: $0).parentID != nil }) {
             // The earlier backups may have been deleted, or be in another backup target.

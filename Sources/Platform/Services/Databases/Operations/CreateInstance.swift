@@ -3,9 +3,16 @@ import Encoding
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Builds an instance: its port, volume and server, and then its first databases and users.
 struct CreateInstance: InstanceOperation {
+    /// The first databases and users.
+    struct Contents: Document {
+        var databases: [NewDatabase] = []
+        var users: [NewDatabaseUser] = []
+    }
+
     static let kind = "create"
 
     let header: OperationHeader
@@ -29,7 +36,10 @@ struct CreateInstance: InstanceOperation {
             .finish { work, rows in
                 guard try !header.members(in: rows).isEmpty else { return }
                 let now = work.context.now
-                try work.change(event: "create", in: rows) { ($0.launchedAt, $0.probedAt) = (now, now) }
+                try work.change(event: "create", in: rows) {
+                    $0.launchedAt = now
+                    $0.probedAt = now
+                }
             },
         ]
     }
@@ -47,30 +57,29 @@ struct CreateInstance: InstanceOperation {
     private func prepare(_ work: InstanceWork) throws {
         try work.awaitEngine(work.instance(), needsPrimary: true) { instance in
             let settings = try work.context.read { try instance.settings(in: $0) }
-            let source = instance.replicaOf != nil ? "replica" : instance.backupID != nil ? "backup" : "empty"
-            var arguments: JSONValue = [
-                "volume_id": instance.volumeID.stored, "source": source.stored, "settings": settings,
-            ]
-            if let primary = instance.replicaOf { arguments += ["primary": try work.instance(primary).address.stored] }
+            var arguments = Agent.Preparation(volumeID: instance.volumeID, settings: settings)
+            arguments.source = instance.replicaOf != nil ? .replica : instance.backupID != nil ? .backup : .empty
+            arguments.primary = try instance.replicaOf.map { try work.instance($0).address }
             try work.fence.update(instance.id) { $0.appliedSettings = settings.text }
-            try work.guest(instance).send("prepare", arguments)
+            try work.guest(instance).send(Agent.prepare, arguments)
         }
     }
 
     /// What exists is from an interrupted attempt or from the backup. A user gets the requested password either way.
     private func populate(_ work: InstanceWork) throws {
         let sealed = ByteText.bytes(base64: Array(sealedContents.utf8)) ?? []
-        let contents = try JSONValue(parsing: work.context.box.open(sealed, context: Array(header.id.utf8)))
+        let json = try JSONValue(parsing: work.context.box.open(sealed, context: Array(header.id.utf8)))
+        let contents = try Contents(json: json, Coding(.stored))
         let guest = try work.guest(work.instance())
-        for database in contents.items("databases") {
-            try ignoring(409) { try guest.send("create_databases", ["databases": [database]]) }
+        for database in contents.databases {
+            try ignoring(409) { try guest.send(Agent.createDatabases, DatabasesRequest { $0.databases = [database] }) }
         }
-        for user in contents.items("users") {
-            if case .some = try ignoring(409, body: { try guest.send("create_users", ["users": [user]]) }) { continue }
-            let members = user.members ?? []
-            try guest.send("update_user", .object(members.filter { $0.name != "databases" }))
-            if !user.items("databases").isEmpty {
-                try guest.send("grant", .object(members.filter { $0.name != "password" }))
+        for user in contents.users {
+            let request = UsersRequest { $0.users = [user] }
+            guard try ignoring(409, body: { try guest.send(Agent.createUsers, request) }) == nil else { continue }
+            try guest.send(Agent.updateUser, Agent.User(name: user.name, host: user.host, password: user.password))
+            if !user.databases.isEmpty {
+                try guest.send(Agent.grant, Agent.User(name: user.name, host: user.host, databases: user.databases))
             }
         }
     }

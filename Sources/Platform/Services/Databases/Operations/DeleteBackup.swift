@@ -1,12 +1,13 @@
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Deletes a backup. Those that were made since it stay whole.
 struct DeleteBackup: BackupOperation {
     static let kind = "deleteBackup"
 
     let header: OperationHeader
-    let backupID: String
+    let backupID: DatabaseBackupID
 
     var steps: [InstanceStep] {
         [
@@ -16,7 +17,7 @@ struct DeleteBackup: BackupOperation {
                 try backup.delete(in: rows)
                 try rows.run(
                     "UPDATE backup SET parent_id = NULL WHERE project_id = ? AND parent_id = ?",
-                    [.text(backup.projectID), .text(backup.id)])
+                    [.text(backup.projectID), backup.id.sql])
                 try work.context.notify("backup.delete", backup.notification(state: "deleted"), in: rows)
             },
         ]

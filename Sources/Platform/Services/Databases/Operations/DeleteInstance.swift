@@ -28,7 +28,7 @@ struct DeleteInstance: InstanceOperation {
         let backups = try context.read {
             try Backup.count(
                 where: "project_id = ? AND instance_id = ? AND status IN ('new', 'saving')",
-                [.text(header.projectID), .text(header.instanceID)], in: $0)
+                [.text(header.projectID), header.instanceID.sql], in: $0)
         }
         guard backups == 0 else { throw Wait(for: "a backup") }
     }

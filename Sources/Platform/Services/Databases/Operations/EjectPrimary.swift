@@ -1,12 +1,12 @@
-import JSON
 import PlatformKit
+import ServiceAPI
 
 /// Cuts off a primary that has failed, and makes the most advanced replica the primary.
 struct EjectPrimary: InstanceOperation {
     static let kind = "eject"
 
     let header: OperationHeader
-    let previousAccess: Instance.Access
+    let previousAccess: DatabaseAccess
 
     /// For how long a replica that does not respond is waited for.
     private static let silence = Duration.seconds(60)
@@ -26,7 +26,7 @@ struct EjectPrimary: InstanceOperation {
 
     /// Of the replicas that answer, one that has all the changes that any other has.
     private func mostAdvanced(of replicas: [Instance], _ work: InstanceWork) throws -> Instance {
-        var running: [(replica: Instance, position: JSONValue)] = []
+        var running: [(replica: Instance, position: Agent.Position)] = []
         for replica in replicas {
             guard let status = try? work.guest(replica).status(), status.state == .running else { continue }
             running.append((replica, status.position))

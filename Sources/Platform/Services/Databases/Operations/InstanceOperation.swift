@@ -44,9 +44,9 @@ extension InstanceOperation {
         let cloud = context.cloud(for: header.projectID, header.requestID)
         return switch signal.kind {
         case .operation: try context.read { try !Operations.isRunning(signal.id, in: $0) }
-        case .server: try cloud.compute.find(server: signal.id)?.isBusy != true
+        case .server: try cloud.compute.find(server: ServerID(signal.id))?.isBusy != true
         case .volume: try !cloud.isBusy(signal.id)
-        case .guest: try isCancelled(in: context) || !cloud.isGuestBusy(context.instance(signal.id))
+        case .guest: try isCancelled(in: context) || !cloud.isGuestBusy(context.instance(DatabaseInstanceID(signal.id)))
         case .port, .command, .lease, .node: true
         }
     }
@@ -83,16 +83,17 @@ enum InstanceOperations {
 /// What every operation of the service has.
 struct OperationHeader: StoredValue {
     let id: String
-    let instanceID, projectID, requestID: String
+    let instanceID: DatabaseInstanceID
+    let projectID, requestID: String
     /// The snapshot that a backup or a replica is made from.
-    let snapshotID: String
+    let snapshotID: SnapshotID
 
-    init(instance: String, project: String, _ requestID: String, _ world: World) {
+    init(instance: DatabaseInstanceID, project: String, _ requestID: String, _ world: World) {
         id = world.newID()
         instanceID = instance
         projectID = project
         self.requestID = requestID
-        snapshotID = world.newID()
+        snapshotID = SnapshotID(world.newID())
     }
 
     init(for instance: Instance, _ requestID: String, _ world: World) {
@@ -100,11 +101,11 @@ struct OperationHeader: StoredValue {
     }
 
     /// Whose turn it takes. A project has two queues, and so half of the threads at most.
-    var queue: String { "\(projectID) \((instanceID.utf8.first ?? 0) % 2)" }
+    var queue: String { "\(projectID) \((instanceID.text.utf8.first ?? 0) % 2)" }
 
     /// All instances that the operation holds.
     func members(in rows: SQLConnection) throws -> [Instance] {
-        try Instance.all(where: "job_id = ? ORDER BY created_at, id", [.text(id)], in: rows)
+        try Instance.all(where: "job_id = ? ORDER BY created_at, id", [id.sql], in: rows)
     }
 
     /// Lets go of them.
@@ -112,15 +113,22 @@ struct OperationHeader: StoredValue {
         for var member in try members(in: rows) {
             // It has been restored from that backup, or never will be.
             if member.task == .build { member.backupID = nil }
-            (member.task, member.jobID, member.reservedRAM, member.reservedSize) = (nil, nil, 0, 0)
+            member.task = nil
+            member.jobID = nil
+            member.reservedRAM = 0
+            member.reservedSize = 0
             if let problem {
                 member.note(fault: problem, at: now)
             } else if member.needsRole {
                 member.note(fault: "The database has not taken its new role yet.", at: now)
             }
             if member.hasFailed {
-                (member.replicaOf, member.configurationID, member.serverGroup) = (nil, nil, nil)
-                (member.serverID, member.addresses, member.publicAddress) = (nil, [], nil)
+                member.replicaOf = nil
+                member.configurationID = nil
+                member.serverGroup = nil
+                member.serverID = nil
+                member.addresses = []
+                member.publicAddress = nil
             }
             try member.save(at: now, in: rows)
         }

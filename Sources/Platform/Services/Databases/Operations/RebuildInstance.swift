@@ -1,13 +1,14 @@
 import PlatformKit
+import ServiceAPI
 
 /// Moves an instance to another image. All state is on the data volume, so that only needs a new server.
 struct RebuildInstance: InstanceOperation {
     static let kind = "rebuild"
 
     let header: OperationHeader
-    let imageID: String
+    let imageID: ImageID
     /// For an upgrade.
-    let versionID: String?
+    let versionID: DatastoreVersionID?
 
     var steps: [InstanceStep] {
         let replace = InstanceStep(

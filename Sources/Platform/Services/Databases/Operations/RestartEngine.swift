@@ -24,6 +24,6 @@ struct RestartEngine: InstanceOperation {
         guard let status = try ignoring(409, 502, 503, body: { try work.guest(instance).status(seconds: 60) }) else {
             return try work.resources().reboot()
         }
-        if status.state != .stopped, status.state != .waiting { try work.guest(instance).send("restart") }
+        if status.state != .stopped, status.state != .waiting { try work.guest(instance).send(Agent.restart) }
     }
 }

@@ -1,5 +1,4 @@
 import HTTPClient
-import JSON
 import Logging
 import PlatformKit
 import SQL
@@ -9,15 +8,14 @@ import ServiceAPI
 struct Delivery: Record {
     static let table = "delivery"
 
-    let id, projectID, url: String
-    let body: JSONValue
+    let id: ResourceID<Delivery>
+    let projectID, url: String
+    let body: AlarmNotice
     var attempts, dueAt: Int
 }
 
 /// Checks and carries out the actions of alarms: log lines, webhooks and signals to stacks.
 struct Actions: Sendable {
-    private static let maxURLBytes = 2048
-
     let database: Database
     let configuration: MeteringConfiguration
     let logger: Logger
@@ -25,9 +23,6 @@ struct Actions: Sendable {
     /// Throws if an action is not supported. For a stack's `trust+` URL, returns the signed URL of the same resource,
     /// which is looked up with the caller's rights.
     func check(_ action: String, _ call: Call) throws -> String? {
-        guard action.utf8.count <= Self.maxURLBytes else {
-            throw Fault.input("an action has at most \(Self.maxURLBytes) bytes")
-        }
         if action.hasPrefix("log:") || action.hasPrefix("test:") || HTTPURL(action) != nil { return nil }
         guard action.hasPrefix("trust+"), let url = HTTPURL(String(action.dropFirst("trust+".count))),
             let path = stackPath(url), path.last == "signal", let stacks = configuration.service("orchestration"),
@@ -35,7 +30,7 @@ struct Actions: Sendable {
         else { throw Fault.input("an action is log://, an http or https URL, or trust+ before a stack's signal_url") }
         let resource = try stacks.send(
             "GET", Array(path.dropLast()), as: caller, requestID: call.id, isByService: false)
-        guard let signed = (try? resource.read(AlarmTarget.self, "resource"))?.attributes.alarmURL else {
+        guard let signed = (try? resource.view(StackResourceView.self))?.alarmURL else {
             throw Fault.input("the resource of a trust+ action has no alarm_url")
         }
         return signed
@@ -63,12 +58,12 @@ struct Actions: Sendable {
                 guard goesOn() else { return }
                 let status = send(delivery)
                 delivery.attempts += 1
-                delivery.dueAt = configuration.world.time + (Time.second << (2 * delivery.attempts - 1))
+                delivery.dueAt = configuration.world.time + (Int.second << (2 * delivery.attempts - 1))
                 let isRetried = (status >= 500 || status == 429) && delivery.attempts < Limits.deliveryAttempts
                 if status >= 300, !isRetried {
                     logger.warning(
                         "An alarm's action failed",
-                        metadata: ["alarm": "\(delivery.body.field("alarm_id").plainText)", "status": "\(status)"])
+                        metadata: ["alarm": "\(delivery.body.alarmID)", "status": "\(status)"])
                 }
                 try database.write(locking: []) { try isRetried ? delivery.update(in: $0) : delivery.delete(in: $0) }
             }
@@ -77,9 +72,12 @@ struct Actions: Sendable {
 
     /// Returns an HTTP status; 503 if there was no response.
     private func send(_ delivery: Delivery) -> Int {
-        let (body, requestID) = (delivery.body, "req-\(delivery.id)")
+        let body = delivery.body
+        let requestID = "req-\(delivery.id)"
         guard let url = HTTPURL(delivery.url) else {
-            logger.info("An alarm was triggered", metadata: ["alarm": "\(body.without(["reason_data"]).text)"])
+            var summary = body
+            summary.reasonData = nil
+            logger.info("An alarm was triggered", metadata: ["alarm": "\(summary.storedText)"])
             return 200
         }
         if let path = stackPath(url), path.count == 2, path[0] == "signals", let query = url.query,
@@ -88,7 +86,7 @@ struct Actions: Sendable {
             do {
                 let signature = String(query.dropFirst("signature=".count))
                 let reply = try stacks.send(
-                    "POST", path, query: [("signature", signature)], body: body,
+                    "POST", path, query: [("signature", signature)], body: body.stored,
                     as: .service("metering", in: delivery.projectID), requestID: requestID)
                 return Int(reply.status)
             } catch {
@@ -97,6 +95,6 @@ struct Actions: Sendable {
                 if status != 401 { return Int(status) }
             }
         }
-        return (try? configuration.post(url, body.encoded, requestID)) ?? 503
+        return (try? configuration.post(url, Array(body.storedText.utf8), requestID)) ?? 503
     }
 }

@@ -1,39 +1,53 @@
-import JSON
 import PlatformKit
 import SQL
 
+typealias AlarmID = ResourceID<Alarm>
+
 /// An alarm. `document` is what the API shows.
 struct Alarm: Record {
-    static let table = "alarm"
-    static let states = ["insufficient data", "ok", "alarm"]
-    static let actionFields = ["insufficient_data_actions", "ok_actions", "alarm_actions"]
+    enum Kind: String, FieldChoice {
+        case event
+        case byResource = "gnocchi_resources_threshold"
+        case byMetrics = "gnocchi_aggregation_by_metrics_threshold"
+        case bySearch = "gnocchi_aggregation_by_resources_threshold"
+    }
 
-    let id, projectID, type: String
+    enum State: String, FieldChoice {
+        case insufficientData = "insufficient data"
+        case ok, alarm
+    }
+
+    enum Severity: String, FieldChoice { case low, moderate, critical }
+
+    static let table = "alarm"
+    static let manualReason = "Manually set via API"
+
+    let id: AlarmID
+    let projectID: String
+    let type: Kind
     /// Whether an administrator has defined it for their own project, so that it reads all metrics.
     let seesAll: Bool
-    var document: JSONValue
+    var document: AlarmView
     /// The signed URL that each `trust+` action stands for.
     let signals: [String: String]
 
     static func listening(in project: String, _ rows: SQLConnection) throws -> [Alarm] {
         try all(where: "project_id = ? AND type = 'event'", [.text(project)], in: rows).filter {
-            try $0.definition.enabled
+            $0.document.settings.enabled
         }
     }
 
     /// Adds to the history. `author` is absent for what the service does itself.
-    func log(_ kind: String, _ detail: JSONValue, by author: Rights?, _ world: World, in rows: SQLConnection) throws {
-        let eventID = world.newID()
+    func log(_ kind: AlarmChangeView.Kind, _ detail: String, by author: Rights?, _ world: World, in rows: SQLConnection)
+        throws
+    {
         let now = world.time
-        let change: JSONValue = [
-            "event_id": .string(eventID), "alarm_id": .string(id), "type": .string(kind),
-            "detail": .string(detail.text),
-            "user_id": JSONValue(author?.user), "project_id": JSONValue(author?.project),
-            "on_behalf_of": .string(projectID), "timestamp": Time.view(now, zone: ""),
-            "severity": .string(try definition.severity),
-        ]
-        try AlarmChange(id: eventID, alarmID: id, projectID: projectID, createdAt: now, document: change).insert(
-            in: rows)
+        let change = AlarmChangeView(
+            eventID: AlarmChange.ID(world.newID()), alarmID: id, type: kind, detail: detail, userID: author?.user,
+            projectID: author?.project, onBehalfOf: projectID, timestamp: Moment(time: now),
+            severity: document.settings.severity)
+        try AlarmChange(id: change.eventID, alarmID: id, projectID: projectID, createdAt: now, document: change)
+            .insert(in: rows)
         try rows.run(
             """
             DELETE FROM alarm_change WHERE project_id = ?1 AND created_at < (
@@ -44,64 +58,54 @@ struct Alarm: Record {
 
     /// Sets the state. Its actions are queued in the same transaction, if it changes or the alarm repeats them.
     mutating func enter(
-        _ next: String, reason: String, data: JSONValue, by author: Rights? = nil, _ world: World,
+        _ next: State, reason: String, cause: AlarmNotice.Cause?, by author: Rights? = nil, _ world: World,
         in rows: SQLConnection
     ) throws {
-        let definition = try definition
-        let previous = definition.state
+        let previous = document.state
         if next != previous {
-            document = document.merging([
-                "state": .string(next), "state_reason": .string(reason),
-                "state_timestamp": Time.view(world.time, zone: ""),
-            ])
+            document.state = next
+            document.stateReason = reason
+            document.stateTimestamp = Moment(world.now)
             try update(in: rows)
-            try log(
-                "state transition", ["state": .string(next), "transition_reason": .string(reason)], by: author, world,
-                in: rows)
+            let transition = AlarmChangeView.Transition(state: next, transitionReason: reason)
+            try log(.stateTransition, transition.storedText, by: author, world, in: rows)
         }
         // As in Aodh, setting a state by hand runs no actions.
-        guard author == nil, next != previous || definition.repeatActions else { return }
-        let body: JSONValue = [
-            "alarm_id": .string(id), "alarm_name": .string(definition.name), "severity": .string(definition.severity),
-            "previous": .string(previous), "current": .string(next), "reason": .string(reason), "reason_data": data,
-        ]
+        guard author == nil, next != previous || document.settings.repeatActions else { return }
+        var body = AlarmNotice(
+            alarmID: id, alarmName: document.settings.name, severity: document.settings.severity, previous: previous,
+            current: next, reason: reason)
+        body.reasonData = cause
         let waiting = try Delivery.count(where: "project_id = ?", [.text(projectID)], in: rows)
-        for action in definition.actions(on: next).prefix(max(0, Limits.deliveriesPerProject - waiting)) {
-            let url = signals[action] ?? action
-            try Delivery(id: world.newID(), projectID: projectID, url: url, body: body, attempts: 0, dueAt: world.time)
-                .insert(in: rows)
+        for action in document.actions.urls(on: next).prefix(max(0, Limits.deliveriesPerProject - waiting)) {
+            try Delivery(
+                id: ResourceID(world.newID()), projectID: projectID, url: signals[action] ?? action, body: body,
+                attempts: 0, dueAt: world.time
+            ).insert(in: rows)
         }
     }
 
     /// Fires an event alarm if the event matches its rule.
     mutating func hear(_ event: Notification, _ world: World, in rows: SQLConnection) throws {
-        let rule = try eventRule
-        guard try Wildcard(rule.eventType).matches(event.type, Budget()) else { return }
-        let traits = event.traits
-        let now = world.time
-        let isMatch = rule.query.allSatisfy { term in
-            let trait = String(term.field.dropFirst("traits.".count))
-            let actual = term.field == "event_type" ? .string(event.type) : traits.field(trait)
-            guard let left = AlarmRequest.convert(actual, to: term.type, now: now),
-                let right = AlarmRequest.convert(.string(term.value), to: term.type, now: now)
-            else { return false }
-            return Comparison.named(term.op)?.holds(left, right) ?? false
-        }
-        guard isMatch else { return }
-        let summary: JSONValue = [
-            "message_id": .string(event.id), "event_type": .string(event.type),
-            "generated": Time.view(event.time, zone: ""), "resource_id": JSONValue(event.resourceID),
-        ]
-        try enter(
-            "alarm", reason: "Event <id=\(event.id),event_type=\(event.type)> matches the rule.",
-            data: ["type": "event", "event": summary], world, in: rows)
+        guard try document.rules.event?.matches(event, now: world.time) == true else { return }
+        var cause = AlarmNotice.EventCause()
+        cause.event = AlarmNotice.EventSummary(
+            messageID: event.id, eventType: event.type, generated: Moment(time: event.time),
+            resourceID: event.resourceID)
+        let reason = "Event <id=\(event.id),event_type=\(event.type)> matches the rule."
+        try enter(.alarm, reason: reason, cause: .first(cause), world, in: rows)
     }
 }
 
+/// An entry of an alarm's history.
 struct AlarmChange: Record {
+    typealias ID = ResourceID<AlarmChange>
+
     static let table = "alarm_change"
 
-    let id, alarmID, projectID: String
+    let id: ID
+    let alarmID: AlarmID
+    let projectID: String
     let createdAt: Int
-    let document: JSONValue
+    let document: AlarmChangeView
 }

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 
@@ -19,80 +18,66 @@ struct Evaluator: Sendable {
         var failure: (any Error)?
         for owner in owners where goesOn() {
             let alarms = try database.read {
-                try Alarm.all(where: "project_id = ? AND type != 'event' ORDER BY id", [owner["project_id"]], in: $0)
+                try $0.rows(
+                    "SELECT * FROM alarm WHERE project_id = ? AND type != 'event' ORDER BY id", [owner["project_id"]])
             }
             let budget = Budget(requests: Limits.alarmRequestsPerProject)
-            for alarm in alarms where goesOn() {
-                do { try evaluate(alarm, lease, Budget(within: budget)) } catch { failure = error }
+            // Each is decoded by itself, so that an unreadable one does not stop the others.
+            for row in alarms where goesOn() {
+                do { try evaluate(Alarm(row), lease, Budget(within: budget)) } catch { failure = error }
             }
         }
         if let failure { throw failure }
     }
 
     private func evaluate(_ alarm: Alarm, _ lease: Lease, _ budget: Budget) throws {
-        let definition = try alarm.definition
-        guard definition.enabled else { return }
-        let rule = try alarm.thresholdRule
-        let periods = rule.evaluationPeriods
-        let rights = Rights(user: definition.userID, project: alarm.projectID, readsAll: alarm.seesAll)
-        var (values, problem) = ([Double](), "")
+        let view = alarm.document
+        guard view.settings.enabled, let rule = view.rules.threshold else { return }
+        let threshold = rule.threshold
+        let periods = threshold.evaluationPeriods
+        let rights = Rights(user: view.userID, project: alarm.projectID, readsAll: alarm.seesAll)
+        var values = [Double]()
+        var problem = ""
         do { values = try recent(rule, rights, budget) } catch let fault as Fault {
             guard fault.status < 500 else { throw fault }
             problem = " (\(fault.message))"
         }
-        var state = "insufficient data"
-        var reason = "\(periods - values.count) datapoints are unknown\(problem)"
-        var (disposition, count) = ("unknown", periods - values.count)
+        var state = Alarm.State.insufficientData
+        var cause = AlarmNotice.ThresholdCause(count: periods - values.count, mostRecent: values.last)
+        var reason = "\(cause.count) datapoints are unknown\(problem)"
         if values.count == periods, let last = values.last {
-            let comparison = Comparison.named(rule.comparisonOperator) ?? .eq
-            let isOutside = comparison.compare(last, rule.threshold)
-            count = values.filter { comparison.compare($0, rule.threshold) == isOutside }.count
+            let isOutside = threshold.comparisonOperator.compare(last, threshold.value)
+            cause.count = values.count { threshold.comparisonOperator.compare($0, threshold.value) == isOutside }
+            cause.disposition = isOutside ? .outside : .inside
             // While the periods disagree, a known state stays and an unknown one follows the newest period.
-            state = count < periods && definition.state != state ? definition.state : isOutside ? "alarm" : "ok"
-            disposition = isOutside ? "outside" : "inside"
-            let verb = state == definition.state ? "Remaining as" : "Transition to"
-            reason = "\(verb) \(state) due to \(count) samples \(disposition) threshold, most recent: \(last)"
+            state = cause.count < periods && view.state != state ? view.state : isOutside ? .alarm : .ok
+            let verb = state == view.state ? "Remaining as" : "Transition to"
+            let samples = "\(cause.count) samples \(cause.disposition.rawValue) threshold"
+            reason = "\(verb) \(state.rawValue) due to \(samples), most recent: \(last)"
         }
-        guard state != definition.state || definition.repeatActions else { return }
-        let data: JSONValue = [
-            "type": "threshold", "disposition": .string(disposition), "count": .integer(count),
-            "most_recent": .number(values.last ?? .nan),
-        ]
+        guard state != view.state || view.settings.repeatActions else { return }
         try archive.database.write(locking: [Lock.project(alarm.projectID)]) { rows in
             try lease.check(in: rows)
-            guard var current = try Alarm.find(alarm.id, in: rows), current.document == alarm.document else { return }
-            try current.enter(state, reason: reason, data: data, archive.world, in: rows)
+            guard var current = try Alarm.find(alarm.id, in: rows), current.document.stored == view.stored else {
+                return
+            }
+            try current.enter(state, reason: reason, cause: .second(cause), archive.world, in: rows)
         }
     }
 
     /// The newest values, looking back one period more than needed because measures arrive late.
-    private func recent(_ rule: ThresholdRule, _ rights: Rights, _ budget: Budget) throws -> [Double] {
-        let method = rule.aggregationMethod
+    private func recent(_ rule: any ThresholdRule, _ rights: Rights, _ budget: Budget) throws -> [Double] {
+        let threshold = rule.threshold
+        let method = threshold.aggregationMethod
         let now = archive.world.time
-        let references = (rule.metrics ?? [rule.metric].compactMap { $0 }).map {
-            Expression.Reference(name: $0, method: method)
-        }
-        let sources = try archive.database.read { rows in
-            guard let type = rule.resourceType else {
-                return try AggregateQuery.sources(references, rights, budget, in: rows)
-            }
-            var resources: [Resource] = []
-            if let id = rule.resourceID {
-                resources = [try Resource.require(id, rights, type: type, in: rows)]
-            } else if let query = rule.query {
-                let search = try ResourceSearch(
-                    JSONValue(embedded: query), type: ResourceType.require(type, in: rows), rights, now: now)
-                resources = try search.all(budget, in: rows)
-            }
-            return try AggregateQuery.sources(references, of: resources, budget, in: rows)
-        }
+        let sources = try archive.database.read { try rule.sources(rights, budget, now: now, in: $0) }
         // Series of rates are combined by the plain method: the mean of the rates, not the rate of their mean.
-        let across = try Aggregation(rule.resourceID != nil ? "mean" : method.replacing("rate:", with: ""))
+        let across = try Aggregation(rule is ResourceRule ? "mean" : method.replacing("rate:", with: ""))
         let query = AggregateQuery(
-            archive: archive, expression: .aggregate(across, .metrics(references)),
-            start: now - (rule.evaluationPeriods + 1) * rule.granularity * Time.second, stop: now,
-            granularity: rule.granularity)
+            archive: archive, expression: .aggregate(across, .metrics(sources.map(\.reference))),
+            start: now - (threshold.evaluationPeriods + 1) * threshold.granularity * Int.second, stop: now,
+            granularity: threshold.granularity)
         let values = try query.run(sources, budget).first?.frame.columns[0] ?? []
-        return Array(values.filter(\.isFinite).suffix(rule.evaluationPeriods))
+        return Array(values.filter(\.isFinite).suffix(threshold.evaluationPeriods))
     }
 }

@@ -1,19 +1,18 @@
 import Hypervisor
-import JSON
 import PlatformKit
 import SQL
 import ServiceAPI
 
 /// Turns notifications and the counters of guests into resources, measures and usage.
 struct Collector: Sendable {
-    private typealias Measure = (name: String, unit: String, value: Double?)
+    private typealias Sample = (name: String, unit: String, value: Double?)
 
     let database: Database
     let world: World
 
     /// Applies a notification in one transaction, and only once.
     func record(_ event: Notification) throws {
-        if event.details == nil, try database.read({ try Alarm.listening(in: event.project, $0).isEmpty }) {
+        if event.kind == nil, try database.read({ try Alarm.listening(in: event.project, $0).isEmpty }) {
             return
         }
         let spans = UsageItem.all(in: event).map { Lock.usage(of: $0.resourceID) }
@@ -29,38 +28,33 @@ struct Collector: Sendable {
 
     private func describe(_ event: Notification, _ locks: WriteLocks, in rows: SQLConnection) throws {
         let type: String
-        let measures: [Measure]
-        var attributes = event.fields
-        switch event.details {
-        case .server(let server):
+        let measures: [Sample]
+        switch event.kind {
+        case .server:
+            let server = event.subject
             type = "instance"
-            attributes = attributes.merging([
-                "flavor_id": server.$instanceFlavorID.sent, "flavor_name": server.$instanceType.sent,
-                "image_ref": server.$imageRefURL.sent,
-                "server_group": server.metadata?["metering.server_group"] ?? JSONValue.null,
-            ])
             measures = [
                 ("vcpus", "vcpu", server.vcpus), ("memory", "MiB", server.memoryMB),
                 ("disk.root.size", "GiB", server.rootGB), ("disk.ephemeral.size", "GiB", server.ephemeralGB),
             ]
-        case .volume(let volume):
+        case .volume:
             type = "volume"
-            measures = [("volume.size", "GiB", volume.$size.sent.double)]
-        case .image(let image):
+            measures = [("volume.size", "GiB", event.size)]
+        case .image:
             type = "image"
-            measures = [("image.size", "B", image.$size.sent.double)]
+            measures = [("image.size", "B", event.size)]
         case .snapshot, .backup, .restorePoint, .rewindHistory, .floatingIP, .database, .databaseBackup, nil: return
         }
         guard let id = event.resourceKey else { return }
-        let names = try ResourceType.require(type, in: rows).names
+        let names = try ResourceType.require(type, in: rows).attributes.names
         let resource = try upsert(id, type: type, since: event.time, locks, in: rows) { resource in
             resource.projectID = event.project
             resource.userID = event.subject.userID
-            resource.attributes = .object(names.map { JSONMember($0, attributes.field($0)) })
+            resource.attributes = Attributes(names.map { ($0, event.attribute($0)) })
             if event.isDeletion, resource.endedAt == nil { resource.endedAt = max(event.time, resource.startedAt) }
         }
         if let end = resource.endedAt {
-            try rows.run("UPDATE resource SET ended_at = ? WHERE parent_id = ?", [.int(end), .text(resource.id)])
+            try rows.run("UPDATE resource SET ended_at = ? WHERE parent_id = ?", [.int(end), resource.id.sql])
         } else {
             try add(measures, to: resource, at: event.time, in: rows)
         }
@@ -91,13 +85,13 @@ struct Collector: Sendable {
         return resource
     }
 
-    private func add(_ measures: [Measure], to resource: Resource, at time: Int, in rows: SQLConnection) throws {
+    private func add(_ measures: [Sample], to resource: Resource, at time: Int, in rows: SQLConnection) throws {
         for (name, unit, value) in measures {
             guard let value else { continue }
-            let fields: JSONValue = ["archive_policy_name": .string(Policy.collected), "unit": .string(unit)]
+            let settings = MetricSettings(archivePolicyName: Policy.collected, unit: unit)
             var metric =
                 try Metric.named(name, of: resource.id, in: rows)
-                ?? MetricFactory(.collector, world, in: rows).create(name, fields, on: resource)
+                ?? MetricFactory(.collector, world, in: rows).create(name, settings, on: resource)
             // During an upgrade, a node of the previous version creates metrics without the resource's project.
             if metric.resourceProject != resource.projectID {
                 metric.belong(to: resource)
@@ -126,19 +120,21 @@ struct Collector: Sendable {
             func advance(_ name: String, to reading: Int) throws -> (increase: Int, elapsed: Int?) {
                 let counter = Counter(
                     id: "\(node)/\(id)/\(name)", reading: max(0, reading),
-                    bootedAt: now - guest.uptimeSeconds * Time.second, readAt: now)
+                    bootedAt: now - guest.uptimeSeconds * Int.second, readAt: now)
                 return try counter.replacePrevious(in: rows)
             }
             func addDevice(_ type: String, _ name: String, _ measures: [(String, String, Int)]) throws {
                 let device = try upsert("\(id)-\(name)", type: type, since: now, locks, in: rows) { device in
-                    (device.projectID, device.userID, device.parentID) = (server.projectID, server.userID, server.id)
-                    device.attributes = ["instance_id": .string(id), "name": .string(name)]
+                    device.projectID = server.projectID
+                    device.userID = server.userID
+                    device.parentID = server.id
+                    device.attributes = Attributes([("instance_id", id.stored), ("name", name.stored)])
                 }
                 try add(measures.map { ($0.0, $0.1, Double(max(0, $0.2))) }, to: device, at: now, in: rows)
             }
             let cpu = try advance("cpu", to: guest.cpuNanoseconds)
             let percent = cpu.elapsed.map { Double(cpu.increase) / 10 / Double($0) / Double(max(1, guest.vcpus)) }
-            let own: [Measure] = [
+            let own: [Sample] = [
                 ("cpu", "ns", Double(guest.cpuNanoseconds)), ("memory.resident", "MiB", Double(guest.usedMemoryMiB)),
                 ("cpu_util", "%", percent.map { min(100, ($0 * 100).rounded() / 100) }),
             ]
@@ -179,14 +175,14 @@ struct Collector: Sendable {
             let account = try upsert(project, type: "swift_account", since: now, locks, in: rows) {
                 $0.projectID = project
             }
-            let measures: [Measure] = [
+            let measures: [Sample] = [
                 ("storage.objects.size", "B", Double(usage.bytes)),
                 ("storage.objects", "object", Double(usage.objects)),
                 ("storage.objects.containers", "container", Double(usage.containers)),
             ]
             try add(measures, to: account, at: now, in: rows)
             let span = UsageSpan(
-                id: world.newID(), resourceID: account.id, projectID: project, item: "objects", variant: "",
+                id: world.newID(), resourceID: account.id.text, projectID: project, item: "objects", variant: "",
                 quantity: usage.bytes, startedAt: now)
             try span.replaceOpen(isCounted: usage.containers > 0, in: rows)
         }
@@ -249,7 +245,7 @@ private struct Counter: Record {
         }
         try update(in: rows)
         // Uptimes are whole seconds and are read a moment earlier, so one boot's time varies a little.
-        let isNewBoot = bootedAt > previous.readAt && bootedAt > previous.bootedAt + 30 * Time.second
+        let isNewBoot = bootedAt > previous.readAt && bootedAt > previous.bootedAt + 30 * Int.second
         if isNewBoot || reading < previous.reading { return (reading, nil) }
         return (reading - previous.reading, readAt > previous.readAt ? readAt - previous.readAt : nil)
     }

@@ -4,18 +4,15 @@ import ServiceAPI
 
 /// A notification of another service.
 struct Notification: Sendable {
-    /// What an event says about a resource that is metered.
-    enum Details: Sendable {
-        case server(ServerEvent)
-        case volume(VolumeEvent)
-        case snapshot(SnapshotEvent)
-        case backup(BackupEvent)
-        case restorePoint(RestorePointEvent)
-        case rewindHistory(RewindHistoryEvent)
-        case image(ImageEvent)
-        case floatingIP
-        case database(DatabaseEvent)
-        case databaseBackup(DatabaseBackupEvent)
+    /// The kinds of resources that are metered, by the first word of the event's type.
+    enum Kind: String {
+        case volume, snapshot, backup, image
+        case server = "compute"
+        case restorePoint = "restore_point"
+        case rewindHistory = "rewind_history"
+        case floatingIP = "floatingip"
+        case database = "trove"
+        case databaseBackup = "trove.backup"
     }
 
     let id, type, project: String
@@ -23,17 +20,17 @@ struct Notification: Sendable {
     let resourceID: String?
     let subject: EventSubject
     /// `nil` for a resource that is not metered.
-    let details: Details?
+    let kind: Kind?
     let isDeletion: Bool
     /// The subject as it was sent, for resource attributes and for the conditions of users' alarms.
-    let fields: JSONValue
+    private let fields: JSONValue
     /// Whether it comes from another system, through the message broker.
     var isExternal = false
 
     /// Fails for notifications that concern no project.
     init?(_ message: JSONValue, now: Int) {
         guard let envelope = EventEnvelope(event: message), !envelope.eventType.hasPrefix("identity."),
-            let time = try? Time.parse(envelope.timestamp, now: now),
+            let time = try? GivenTime(envelope.timestamp).resolved(now: now),
             let subject = EventSubject(event: envelope.subject), let project = subject.project
         else { return nil }
         id = envelope.messageID
@@ -42,29 +39,11 @@ struct Notification: Sendable {
         self.time = time
         self.subject = subject
         resourceID = envelope.resourceID
-        details = Self.details(of: envelope)
+        kind = envelope.eventType.hasPrefix("trove.backup.") ? .databaseBackup : Kind(rawValue: envelope.kind)
         fields = envelope.subject
         isDeletion =
             ["\(envelope.kind).delete.end", "compute.instance.delete.end", "image.delete"].contains(envelope.eventType)
             || subject.state == "deleted" || subject.status == "deleted"
-    }
-
-    private static func details(of envelope: EventEnvelope) -> Details? {
-        let subject = envelope.subject
-        return switch envelope.kind {
-        case "compute": ServerEvent(event: subject).map(Details.server)
-        case "volume": VolumeEvent(event: subject).map(Details.volume)
-        case "snapshot": SnapshotEvent(event: subject).map(Details.snapshot)
-        case "backup": BackupEvent(event: subject).map(Details.backup)
-        case "restore_point": RestorePointEvent(event: subject).map(Details.restorePoint)
-        case "rewind_history": RewindHistoryEvent(event: subject).map(Details.rewindHistory)
-        case "image": ImageEvent(event: subject).map(Details.image)
-        case "floatingip": Details.floatingIP
-        case "trove" where envelope.eventType.hasPrefix("trove.backup."):
-            DatabaseBackupEvent(event: subject).map(Details.databaseBackup)
-        case "trove": DatabaseEvent(event: subject).map(Details.database)
-        default: nil
-        }
     }
 
     /// Whether its strings fit into the tables.
@@ -80,10 +59,26 @@ struct Notification: Sendable {
     var resourceKey: String? { resourceID.map { isExternal ? "external-\($0)" : $0 } }
 
     /// What event alarms can ask about: the common traits, and the subject's fields except those for administrators.
-    var traits: JSONValue {
-        let shown = (fields.members ?? []).filter { !$0.name.contains(":") && !["host", "node"].contains($0.name) }
-        return JSONValue.object(shown).merging([
-            "project_id": .string(project), "tenant_id": .string(project), "resource_id": JSONValue(resourceID),
-        ])
+    func trait(_ name: String) -> JSONValue {
+        switch name {
+        case "project_id", "tenant_id": project.stored
+        case "resource_id": resourceID.stored
+        case "host", "node": .null
+        default: name.contains(":") ? .null : fields.field(name)
+        }
     }
+
+    /// An attribute of a built-in resource type, as it was sent.
+    func attribute(_ name: String) -> AttributeValue {
+        switch name {
+        case "flavor_id": subject.$instanceFlavorID.sent
+        case "flavor_name": subject.$instanceType.sent
+        case "image_ref": subject.$imageRefURL.sent
+        case "server_group": subject.metadata["metering.server_group"] ?? .null
+        default: fields.field(name)
+        }
+    }
+
+    /// The size for a measure, which unlike a quantity of usage can have a fraction.
+    var size: Double? { subject.$size.sent.double }
 }

@@ -7,7 +7,9 @@ package struct StoreUsage: Sendable {
     let bytes, objects, containers: Int
 
     package init(bytes: Int, objects: Int, containers: Int) {
-        (self.bytes, self.objects, self.containers) = (bytes, objects, containers)
+        self.bytes = bytes
+        self.objects = objects
+        self.containers = containers
     }
 }
 
@@ -17,8 +19,11 @@ package struct StoreRequests: Sendable {
     let reads, writes, receivedBytes, sentBytes: Int
 
     package init(project: String, reads: Int, writes: Int, receivedBytes: Int, sentBytes: Int) {
-        (self.project, self.reads, self.writes) = (project, reads, writes)
-        (self.receivedBytes, self.sentBytes) = (receivedBytes, sentBytes)
+        self.project = project
+        self.reads = reads
+        self.writes = writes
+        self.receivedBytes = receivedBytes
+        self.sentBytes = sentBytes
     }
 }
 
@@ -35,7 +40,7 @@ struct StoreSampler: Sendable {
     /// Does nothing while the node is starting, or if another node has taken this interval.
     func run(goesOn: () -> Bool) throws {
         let database = collector.database
-        guard world.time - startedAt > configuration.interval * Time.second,
+        guard world.time - startedAt > configuration.interval * Int.second,
             try Round.claim("store", seconds: interval, now: world.time, in: database)
         else { return }
         // A deleted project's objects count until they are gone.
@@ -63,9 +68,9 @@ struct StoreSampler: Sendable {
             while goesOn() {
                 let query = [("visibility", "all"), ("os_hidden", isHidden), ("limit", "200")] + marker
                 let page = try service.read(ImageUsagePage.self, ["v2", "images"], query: query, world)
-                suspects.formSymmetricDifference(page.images.filter { $0.storedBytes > 0 }.map(\.id))
+                suspects.formSymmetricDifference(page.images.filter { $0.storedBytes > 0 }.map(\.id.text))
                 guard page.next != nil, let last = page.images.last else { break }
-                marker = [("marker", last.id)]
+                marker = [("marker", last.id.text)]
             }
         }
         // Each is read again, because it may have changed since it was listed.
@@ -94,14 +99,14 @@ struct StoreSampler: Sendable {
 
 extension LocalService {
     /// A GET with the rights of the metering service.
-    func read<View: Decodable>(
+    func read<View: FieldValue>(
         _ type: View.Type, _ path: [String], query: [(name: String, value: String)] = [], _ world: World
     ) throws -> View {
         try send("GET", path, query: query, as: .service("metering", in: "service"), requestID: "req-\(world.newID())")
-            .read(type)
+            .view(type)
     }
 
-    func readIfPresent<View: Decodable>(_ type: View.Type, _ path: [String], _ world: World) throws -> View? {
+    func readIfPresent<View: FieldValue>(_ type: View.Type, _ path: [String], _ world: World) throws -> View? {
         do { return try read(type, path, world) } catch let fault as Fault where fault.status == 404 { return nil }
     }
 }

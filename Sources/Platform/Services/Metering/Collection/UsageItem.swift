@@ -1,4 +1,3 @@
-import JSON
 import ServiceAPI
 
 /// Something that a project is charged for, as a notification describes it.
@@ -12,36 +11,37 @@ struct UsageItem: Equatable {
 
     /// The items that a notification starts, changes or ends.
     static func all(in event: Notification) -> [UsageItem] {
-        guard let id = event.resourceKey, let details = event.details else { return [] }
-        let isReady = !["creating", "downloading", "error"].contains(event.subject.status)
+        guard let id = event.resourceKey, let kind = event.kind else { return [] }
+        let subject = event.subject
+        let isReady = !["creating", "downloading", "error"].contains(subject.status)
         func sized(_ name: String, _ size: Int?, variant: String = "") -> UsageItem {
             UsageItem(resourceID: id, name: name, variant: variant, quantity: size ?? 0, isCounted: isReady)
         }
-        switch details {
-        case .server(let server):
-            let isLaunched = server.launchedAt?.isEmpty == false
-            let size = server.$localDiskGB.isPresent ? server.localDiskGB : server.diskGB
+        switch kind {
+        case .server:
+            let isLaunched = subject.launchedAt?.isEmpty == false
+            let size = subject.$localDiskGB.isPresent ? subject.localDiskGB : subject.diskGB
             return [
                 UsageItem(resourceID: "disks/\(id)", name: "server_disk", quantity: size ?? 0, isCounted: isLaunched),
                 UsageItem(
-                    resourceID: id, name: "server", variant: server.$instanceType.sent.plainText,
-                    isCounted: isLaunched && event.subject.state != "shelved_offloaded"),
+                    resourceID: id, name: "server", variant: subject.$instanceType.text,
+                    isCounted: isLaunched && subject.state != "shelved_offloaded"),
             ]
-        case .image(let image):
+        case .image:
             let key = (event.isExternal ? "external/" : "") + UsageSpan.imagePrefix + id
-            return [UsageItem(resourceID: key, name: "image", quantity: image.storedBytes)]
-        case .volume(let volume): return [sized("volume", volume.size, variant: volume.volumeType ?? "")]
-        case .snapshot(let snapshot): return [sized("snapshot", snapshot.volumeSize)]
-        case .backup(let backup): return [sized("backup", backup.size)]
-        case .restorePoint(let point):
-            return [sized(point.kind == "backup" ? "server_backup" : "server_snapshot", point.size)]
-        case .rewindHistory(let history): return [sized("rewind_history", history.size)]
+            return [UsageItem(resourceID: key, name: "image", quantity: subject.imageBytes)]
+        case .volume: return [sized("volume", subject.size, variant: subject.volumeType ?? "")]
+        case .snapshot: return [sized("snapshot", subject.volumeSize)]
+        case .backup: return [sized("backup", subject.size)]
+        case .restorePoint:
+            return [sized(subject.kind == "backup" ? "server_backup" : "server_snapshot", subject.size)]
+        case .rewindHistory: return [sized("rewind_history", subject.size)]
         case .floatingIP: return [UsageItem(resourceID: id, name: floatingIP)]
-        case .databaseBackup(let backup): return [sized("database_backup", backup.size)]
-        case .database(let database):
+        case .databaseBackup: return [sized("database_backup", subject.size)]
+        case .database:
             return [
-                UsageItem(resourceID: "\(id)/volume", name: "database_volume", quantity: database.volumeSize ?? 0),
-                sized("database", 1, variant: database.$instanceType.sent.plainText),
+                UsageItem(resourceID: "\(id)/volume", name: "database_volume", quantity: subject.volumeSize ?? 0),
+                sized("database", 1, variant: subject.$instanceType.text),
             ]
         }
     }

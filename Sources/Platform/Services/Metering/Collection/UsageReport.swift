@@ -1,24 +1,38 @@
-import JSON
 import NIOCore
 import PlatformKit
 import SQL
 import ServiceAPI
 
-/// What projects have used in a period, as JSON or CSV.
-struct UsageReport: Sendable {
-    /// How much of one item a project has used.
-    private struct Line {
-        let projectID, item, variant: String
-        let amount: Double
-        let unit: String
+/// The period, the projects and the format of a report.
+struct UsageQuery: Query {
+    enum Format: String, FieldChoice { case json, csv }
 
-        var view: JSONValue {
-            [
-                "project_id": .string(projectID), "item": .string(item), "variant": .string(variant),
-                "amount": .number(amount), "unit": .string(unit),
-            ]
-        }
+    static let unknownMembers: UnknownMembers? = .refused
+    var start, stop: GivenTime?
+    var projectID: String?
+    var allProjects = false
+    var format = Format.json
+}
+
+/// What projects have used in a period.
+struct UsageView: Document {
+    /// How much of one item a project has used.
+    struct Line: Document {
+        var projectID = ""
+        var item = ""
+        var variant = ""
+        var amount = 0.0
+        var unit = ""
     }
+
+    var start = Moment.blank
+    var stop = Moment.blank
+    var usage: [Line] = []
+}
+
+/// Reports usage as JSON or CSV.
+struct UsageReport: Sendable {
+    private typealias Line = UsageView.Line
 
     private static let columns = ["project_id", "item", "variant", "amount", "unit", "start", "stop", "variant_id"]
 
@@ -26,7 +40,7 @@ struct UsageReport: Sendable {
     let service: @Sendable (_ name: String) -> LocalService?
     let world: World
 
-    var routes: [Route] { [Route("GET", "/v1/usage", .reader("metric:get_usage"), report)] }
+    var routes: [Route] { [Route(.get, "/v1/usage", .reader("metric:get_usage"), run: report)] }
 
     /// Adds bytes or requests to the hour of `time`.
     static func add(
@@ -40,29 +54,26 @@ struct UsageReport: Sendable {
             """
             INSERT INTO tally VALUES (?, ?, ?, ?, ?) ON CONFLICT (project_id, starts_at, item, variant)
             DO UPDATE SET amount = tally.amount + excluded.amount
-            """, [.text(project), .int(Time.floor(time, to: 3600)), .text(item), .text(variant), .int(amount)])
+            """, [.text(project), .int(Period.floor(time, to: 3600)), .text(item), .text(variant), .int(amount)])
     }
 
-    private func report(_ call: Call) throws -> Reply {
-        let options = JSONValue.object(call.query.map { JSONMember($0.name, .string($0.value)) })
-        try options.allow(["start", "stop", "project_id", "all_projects", "format"])
-        let isCSV = try options.choice("format", ["json", "csv"]) == "csv"
+    private func report(_ call: Call, _ query: UsageQuery) throws
+        -> EitherResponse<UsageView, FullResponse<Reply.Stream>>
+    {
         let now = world.time
-        let start = try call.time("start", now: now) ?? Period.calendar(.month).range(containing: now).lowerBound
-        let stop = try call.time("stop", now: now) ?? now
+        let start = try query.start?.resolved(now: now) ?? Period.calendar(.month).range(containing: now).lowerBound
+        let stop = try query.stop?.resolved(now: now) ?? now
         guard start <= stop else { throw Fault.input("start is after stop") }
-        let project =
-            try options.flag("all_projects", or: false) ? nil : call.query("project_id") ?? call.rights.project
+        let project = query.allProjects ? nil : query.projectID ?? call.rights.project
         guard call.rights.readsAll || project == call.rights.project else {
             throw Fault.forbidden("metric:get_usage:all_projects")
         }
         let lines = try lines(of: project, from: start, to: max(start, min(stop, now)))
-        let period: JSONValue = ["start": Time.view(start), "stop": Time.view(stop)]
-        guard isCSV else { return Reply(200, period.merging(["usage": .array(lines.map(\.view))])) }
-        let bytes = ByteBuffer(string: try csv(lines, from: start, to: stop))
-        var reply = Reply(200, headers: [("Content-Type", "text/csv; charset=utf-8")])
-        reply.stream = Reply.Stream(length: Int64(bytes.readableBytes)) { try $0(bytes) }
-        return reply
+        let view = UsageView(start: Moment(time: start), stop: Moment(time: stop), usage: lines)
+        guard query.format == .csv else { return .first(view) }
+        let bytes = ByteBuffer(string: try csv(view))
+        let stream = Reply.Stream(length: Int64(bytes.readableBytes)) { try $0(bytes) }
+        return .second(FullResponse(stream, headers: [("Content-Type", "text/csv; charset=utf-8")]))
     }
 
     /// The database adds up the spans and hours, so that only the lines of the report are in memory.
@@ -70,7 +81,7 @@ struct UsageReport: Sendable {
         let scope = project == nil ? "" : "AND project_id = ?3"
         let values: [SQLValue] = [.int(start), .int(stop)] + (project.map { [SQLValue.text($0)] } ?? [])
         let seconds = """
-            iif(ended_at < ?2, ended_at, ?2) / \(Time.second) - iif(started_at > ?1, started_at, ?1) / \(Time.second)
+            iif(ended_at < ?2, ended_at, ?2) / \(Int.second) - iif(started_at > ?1, started_at, ?1) / \(Int.second)
             """
         // Bytes times seconds can exceed 64 bits, and rows have no other type for a floating-point number than text.
         func totals(_ amount: String, from source: String, in rows: SQLConnection) throws -> [SQLRow] {
@@ -118,28 +129,26 @@ struct UsageReport: Sendable {
     // MARK: CSV
 
     /// It begins with a byte order mark, without which Excel does not read UTF-8.
-    private func csv(_ lines: [Line], from start: Int, to stop: Int) throws -> String {
-        let names = try lines.contains { $0.item == "volume" } ? volumeTypeNames() : [:]
-        let rows = lines.map { line -> [String] in
+    private func csv(_ view: UsageView) throws -> String {
+        let names = try view.usage.contains { $0.item == "volume" } ? volumeTypeNames() : [:]
+        let start = view.start.text(.shortestWithOffset)
+        let stop = view.stop.text(.shortestWithOffset)
+        let rows = view.usage.map { line -> [String] in
             let name = line.item == "volume" ? names[line.variant] ?? line.variant : line.variant
-            let values: [JSONValue] = [
-                .string(line.projectID), .string(line.item), .string(name), .number(line.amount), .string(line.unit),
-                Time.view(start), Time.view(stop), .string(line.variant),
-            ]
-            return values.map(Self.cell)
+            return [line.projectID, line.item, name].map(Self.cell) + [Self.withoutExponent(String(line.amount))]
+                + [line.unit, start, stop, line.variant].map(Self.cell)
         }
         return "\u{FEFF}" + ([Self.columns] + rows).map { $0.joined(separator: ",") + "\r\n" }.joined()
     }
 
     private func volumeTypeNames() throws -> [String: String] {
         let query = [("is_public", "None"), ("limit", "\(Limits.page)")]
-        let types = try service("volume")?.read(VolumeTypePage.self, ["v3", "types"], query: query, world).volumeTypes
-        return Dictionary((types ?? []).map { ($0.id, $0.name) }) { first, _ in first }
+        let types = try service("volume")?.read([VolumeTypeView].self, ["v3", "types"], query: query, world)
+        return Dictionary((types ?? []).map { ($0.id.text, $0.name) }) { first, _ in first }
     }
 
     /// Quotes a string, and keeps spreadsheets from taking it for a formula.
-    private static func cell(_ value: JSONValue) -> String {
-        guard let text = value.string else { return withoutExponent(value.text) }
+    private static func cell(_ text: String) -> String {
         let quote = UInt8(ascii: "\"")
         let isFormula = text.utf8.first { $0 != UInt8(ascii: " ") }.map { "=+-@\t\r\n".utf8.contains($0) } ?? false
         let escaped: [UInt8] = text.utf8.flatMap { $0 == quote ? [quote, quote] : [$0] }

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 
@@ -27,7 +26,7 @@ struct AggregateQuery {
             case "full_ffill": self = .carried([.forward, .backward])
             case "full_bfill": self = .carried([.backward, .forward])
             default:
-                guard let value = JSONValue.string(text).number else {
+                guard let value = Double(text), value.isFinite else {
                     throw Fault.input("fill must be a number, null, dropna, ffill, bfill, full_ffill or full_bfill")
                 }
                 self = .value(value)
@@ -64,8 +63,8 @@ struct AggregateQuery {
         let distinct = Set(references)
         try budget.spend(distinct.count, on: .metrics)
         return try distinct.sorted { ($0.name, $0.method) < ($1.name, $1.method) }.map { reference in
-            let metric = try Metric.require(reference.name, rights, status: status, in: rows)
-            return Source(reference: reference, metric: metric, label: [metric.id, reference.method])
+            let metric = try Metric.require(MetricID(reference.name), rights, status: status, in: rows)
+            return Source(reference: reference, metric: metric, label: [metric.id.text, reference.method])
         }
     }
 
@@ -77,13 +76,13 @@ struct AggregateQuery {
         var sources: [Source] = []
         let patterns = Set(references).map { ($0, Wildcard($0.name)) }
         for resource in resources {
-            let metrics = try Resource.metrics(of: resource.id, in: rows)
+            let metrics = try Resource.metrics(of: resource.id, in: rows).entries
             try budget.spend(metrics.count, on: .rows)
             for entry in metrics {
                 for (reference, pattern) in patterns where try pattern.matches(entry.name, budget) {
                     try budget.spend(1, on: .metrics)
-                    guard let metric = try Metric.find(entry.value.plainText, in: rows) else { continue }
-                    let label = [resource.id, entry.name, reference.method]
+                    guard let metric = try Metric.find(entry.value, in: rows) else { continue }
+                    let label = [resource.id.text, entry.name, reference.method]
                     sources.append(Source(reference: reference, metric: metric, label: label))
                 }
             }

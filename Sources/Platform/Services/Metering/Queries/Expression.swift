@@ -16,6 +16,10 @@ indirect enum Expression {
         var granularity: Period
 
         var cells: Int { frame.times.count * labels.count }
+
+        func points(column: Int, _ budget: Budget) throws -> [Point] {
+            try frame.points(column: column, granularity: granularity, budget)
+        }
     }
 
     case metrics([Reference])
@@ -47,9 +51,10 @@ indirect enum Expression {
     }
 
     /// Reads nested lists, or their string form.
-    static func parse(_ operations: JSONValue) throws -> Expression {
-        var (tree, budget) = (operations, Limits.filterTerms)
-        if let text = operations.string {
+    static func parse(_ operations: UserExpression) throws -> Expression {
+        var tree = operations.tree
+        var budget = Limits.filterTerms
+        if let text = tree.string {
             var tokens = try Tokens(text)
             tree = try tokens.expression()
             guard tokens.isAtEnd else { throw Tokens.malformed }
@@ -73,7 +78,8 @@ indirect enum Expression {
                 })
         case ("aggregate", 2): return try .aggregate(Aggregation(rest[0].plainText), parse(rest[1], &budget))
         case ("resample", 3):
-            return try .resample(Aggregation(rest[0].plainText), Period(rest[1]), parse(rest[2], &budget))
+            return try .resample(
+                Aggregation(rest[0].plainText), Period(json: rest[1], Coding(.request)), parse(rest[2], &budget))
         case ("rateofchange", 1): return try .map(Aggregation.differences, parse(rest[0], &budget))
         case ("rolling", 3):
             let method = try Aggregation(rest[0].plainText)
@@ -129,8 +135,10 @@ indirect enum Expression {
             table.labels = [["aggregated"]]
             return table
         case .combine(let function, let first, let second):
-            let (left, right) = (try operand(first), try operand(second))
-            let (leftWidth, rightWidth) = (left.labels.count, right.labels.count)
+            let left = try operand(first)
+            let right = try operand(second)
+            let leftWidth = left.labels.count
+            let rightWidth = right.labels.count
             guard left.frame.times == right.frame.times, leftWidth == rightWidth || min(leftWidth, rightWidth) == 1
             else {
                 throw Fault.input("the operands differ in their granularity or their number of series")

@@ -1,10 +1,10 @@
 import JSON
 import PlatformKit
 
-enum Comparison: String, CaseIterable, Sendable {
+/// An operator that compares two values.
+enum Comparison: String, FieldChoice {
     case eq, ne, lt, le, gt, ge
 
-    static let names = allCases.map(\.rawValue)
     private static let symbols: [String: Comparison] = [
         "=": .eq, "==": .eq, "!=": .ne, "≠": .ne, "<": .lt, "<=": .le, "≤": .le, ">": .gt, ">=": .ge, "≥": .ge,
     ]
@@ -36,14 +36,17 @@ struct Wildcard: Sendable {
     private let many, one: Unicode.Scalar
 
     init(_ pattern: String, many: Unicode.Scalar = "*", one: Unicode.Scalar = "?") {
-        (self.pattern, self.many, self.one) = (Array(pattern.unicodeScalars), many, one)
+        self.pattern = Array(pattern.unicodeScalars)
+        self.many = many
+        self.one = one
     }
 
     /// Sixteen characters count as one comparison.
     func matches(_ subject: String, _ budget: Budget) throws -> Bool {
         let text = Array(subject.unicodeScalars)
         try budget.spend(1 + (text.count + pattern.count) / 16, on: .comparisons)
-        var (position, index) = (0, 0)
+        var position = 0
+        var index = 0
         var retry: (position: Int, index: Int)?
         var repeated = 0
         while index < text.count {
@@ -89,9 +92,9 @@ struct Filter: Sendable {
     private init() {}
 
     /// Times such as `-2h` count from `now`.
-    init(_ query: JSONValue, fields: [String], now: Int) throws {
-        var tree = query
-        if let text = query.string {
+    init(_ query: UserExpression, fields: [String], now: Int) throws {
+        var tree = query.tree
+        if let text = tree.string {
             var parser = try FilterParser(text)
             tree = try parser.parse()
         }
@@ -118,7 +121,8 @@ struct Filter: Sendable {
     /// `terms` is how many more the query may have.
     private static func compile(_ node: JSONValue, _ fields: [String], now: Int, _ terms: inout Int) throws -> Test {
         guard let members = node.members, members.count == 1 else { throw Fault.input("a term has one operator") }
-        let (name, argument) = (members[0].name.lowercased(), members[0].value)
+        let name = members[0].name.lowercased()
+        let argument = members[0].value
         terms -= 1 + (name == "in" ? argument.members?.first?.value.array?.count ?? 0 : 0) / 10
         guard terms >= 0 else { throw Fault.input("a query has at most \(Limits.filterTerms) terms") }
         if name == "not" {
@@ -172,10 +176,11 @@ struct Filter: Sendable {
                 return comparison.holds(document.field(field), value)
             }
         }
-        let time = try Time.parse(value, now: now)
+        let time = try GivenTime(value).resolved(now: now)
         return { document, budget in
             try budget.spend(timeCost, on: .comparisons)
-            return (try? Time.parse(document.field(field), now: now)).map { comparison.compare($0, time) } ?? false
+            let actual = try? GivenTime(document.field(field)).resolved(now: now)
+            return actual.map { comparison.compare($0, time) } ?? false
         }
     }
 }

@@ -8,13 +8,14 @@ struct Chunk: Record {
     static let table = "chunk"
     static let periods = 3600
     /// How long a replaced object stays for requests that are reading it.
-    private static let grace = 300 * Time.second
+    private static let grace = 300 * Int.second
 
-    let id, metricID: String
+    let id: String
+    let metricID: MetricID
     let granularity, startsAt, place, size: Int
 
     /// The seconds that a chunk of this granularity covers.
-    static func span(_ granularity: Int) -> Int { min(granularity * periods, Time.maxSeconds) }
+    static func span(_ granularity: Int) -> Int { min(granularity * periods, Limits.seconds) }
 
     /// Up to `limit` chunks of one level that begin in a range of times, oldest first.
     static func all(
@@ -22,10 +23,10 @@ struct Chunk: Record {
     ) throws -> [Chunk] {
         try all(
             where: "metric_id = ? AND granularity = ? AND starts_at >= ? AND starts_at < ? ORDER BY starts_at LIMIT ?",
-            [.text(metric.id), .int(granularity), .int(start), .int(stop), .int(limit)], in: rows)
+            [metric.id.sql, .int(granularity), .int(start), .int(stop), .int(limit)], in: rows)
     }
 
-    static func discard(where condition: Condition, now: Int, in rows: SQLConnection) throws {
+    static func discard(where condition: Page.Filter, now: Int, in rows: SQLConnection) throws {
         try rows.run(
             "INSERT INTO garbage SELECT id, place, ? FROM chunk WHERE \(condition.sql)",
             [.int(now + grace)] + condition.values)
@@ -64,17 +65,17 @@ struct Archive: Sendable {
 
     /// For each granularity, the aggregates of the periods from the one that contains `start` to the last that begins
     /// before `stop`. A metric that has been deleted has none.
-    func read(_ id: String, _ method: String, granularities: [Int], start: Int?, stop: Int?, _ budget: Budget) throws
+    func read(_ id: MetricID, _ method: String, granularities: [Int], start: Int?, stop: Int?, _ budget: Budget) throws
         -> [Frame]
     {
-        let end = stop ?? Time.end
+        let end = stop ?? Limits.endOfTime
         func first(_ level: Policy.Level, of metric: Metric) -> Int {
-            max(Time.floor(start ?? 0, to: level.seconds), Policy.oldest(level, newest: metric.newest))
+            max(Period.floor(start ?? 0, to: level.seconds), Policy.oldest(level, newest: metric.newest))
         }
         let snapshot = try snapshot(id) { metric, policy, rows in
             try budget.spend(min(metric.buffered, Limits.bufferedPoints), on: .pointsRead)
             return try policy.levels.filter { granularities.contains($0.seconds) }.flatMap { level in
-                let from = Time.floor(first(level, of: metric), to: Chunk.span(level.seconds))
+                let from = Period.floor(first(level, of: metric), to: Chunk.span(level.seconds))
                 let chunks = try Chunk.all(
                     of: metric, granularity: level.seconds, from: from, to: end, limit: Budget.Work.chunks.limit + 1,
                     in: rows)
@@ -104,17 +105,18 @@ struct Archive: Sendable {
             try budget.spend(measures.times.count, on: .pointsComputed)
             let recent = try measures.aggregated(by: [Aggregation(method)], per: .seconds(seconds))
             result.append(
-                recent.slice(from: max(from, Time.floor(snapshot.metric.archivedUntil, to: seconds)), to: end))
+                recent.slice(from: max(from, Period.floor(snapshot.metric.archivedUntil, to: seconds)), to: end))
             return result
         }
     }
 
-    private func snapshot(_ id: String, chunks: (Metric, Policy, SQLConnection) throws -> [Chunk]) throws -> Snapshot? {
+    private func snapshot(_ id: MetricID, chunks: (Metric, Policy, SQLConnection) throws -> [Chunk]) throws -> Snapshot?
+    {
         try database.read { rows in
             guard let metric = try Metric.find(id, in: rows) else { return nil }
             let policy = try Policy.require(metric.policyID, in: rows)
             let wanted = try chunks(metric, policy, rows)
-            let batches = try rows.rows("SELECT points FROM batch WHERE metric_id = ? ORDER BY number", [.text(id)])
+            let batches = try rows.rows("SELECT points FROM batch WHERE metric_id = ? ORDER BY number", [id.sql])
             return Snapshot(
                 metric: metric, policy: policy, chunks: wanted, batches: batches.compactMap { $0["points"].blob })
         }
@@ -132,7 +134,7 @@ struct Archive: Sendable {
         var failure: (any Error)?
         for row in due where goesOn() && lease.isHeld {
             do {
-                if let snapshot = try snapshot(row.text("id") ?? "", chunks: Self.unfinishedChunks) {
+                if let snapshot = try snapshot(MetricID(row.id()), chunks: Self.unfinishedChunks) {
                     try archive(snapshot, lease)
                 }
             } catch {
@@ -145,7 +147,7 @@ struct Archive: Sendable {
     func collectGarbage(goesOn: () -> Bool) throws {
         let due = try database.read { try $0.rows("SELECT * FROM garbage WHERE due_at < ?", [.integer(world.trusted)]) }
         for row in due where goesOn() {
-            try stores.objects(row.int("place")).remove(row.text("id") ?? "")
+            try stores.objects(row.int("place")).remove(row.id())
             try database.write(locking: []) { try $0.run("DELETE FROM garbage WHERE id = ?", [row["id"]]) }
         }
     }
@@ -154,7 +156,7 @@ struct Archive: Sendable {
     private static func unfinishedChunks(of metric: Metric, _ policy: Policy, in rows: SQLConnection) throws -> [Chunk]
     {
         try policy.levels.flatMap { level in
-            let start = Time.floor(metric.archivedUntil, to: Chunk.span(level.seconds))
+            let start = Period.floor(metric.archivedUntil, to: Chunk.span(level.seconds))
             return try Chunk.all(of: metric, granularity: level.seconds, from: start, to: start + 1, limit: 1, in: rows)
         }
     }
@@ -166,43 +168,48 @@ struct Archive: Sendable {
             var end = max(snapshot.metric.archivedUntil, Policy.oldest(level, newest: snapshot.metric.newest))
             for _ in 0..<chunksPerPass {
                 let next = measures.index(of: end)
-                guard next < measures.times.count else { return Time.end }
-                end = Time.floor(measures.times[next], to: span) + span * Time.second
+                guard next < measures.times.count else { return Limits.endOfTime }
+                end = Period.floor(measures.times[next], to: span) + span * Int.second
             }
             return end
         }
-        return ends.min() ?? Time.end
+        return ends.min() ?? Limits.endOfTime
     }
 
     private func archive(_ snapshot: Snapshot, _ lease: Lease) throws {
-        let (metric, policy, measures) = (snapshot.metric, snapshot.policy, try snapshot.measures())
+        let metric = snapshot.metric
+        let policy = snapshot.policy
+        let measures = try snapshot.measures()
         let closedUntil = max(metric.archivedUntil, policy.cutoff(newest: metric.newest))
         let until = min(closedUntil, Self.endOfPass(measures, snapshot))
         let methods = try policy.methodNames.map { try Aggregation($0) }
-        var (written, obsolete) = ([Chunk](), [Condition]())
+        var written = [Chunk]()
+        var obsolete = [Page.Filter]()
         for level in policy.levels {
-            let (seconds, oldest) = (level.seconds, Policy.oldest(level, newest: metric.newest))
+            let seconds = level.seconds
+            let oldest = Policy.oldest(level, newest: metric.newest)
             let existing = snapshot.chunks.filter { $0.granularity == seconds }
             let span = Chunk.span(seconds)
             obsolete.append(
-                Condition(
+                Page.Filter(
                     "metric_id = ? AND granularity = ? AND starts_at <= ?",
-                    [.text(metric.id), .int(seconds), .int(oldest - span * Time.second)]))
+                    [metric.id.sql, .int(seconds), .int(oldest - span * Int.second)]))
             let closed = measures.slice(from: 0, to: until).aggregated(by: methods, per: .seconds(seconds)).slice(
-                from: max(oldest, Time.floor(metric.archivedUntil, to: seconds)), to: Time.floor(until, to: seconds))
-            for start in Set(closed.times.map { Time.floor($0, to: span) }) {
-                var frame = closed.slice(from: start, to: start + span * Time.second)
+                from: max(oldest, Period.floor(metric.archivedUntil, to: seconds)), to: Period.floor(until, to: seconds)
+            )
+            for start in Set(closed.times.map { Period.floor($0, to: span) }) {
+                var frame = closed.slice(from: start, to: start + span * Int.second)
                 if let old = existing.first(where: { $0.startsAt == start }) {
-                    var joined = try load(old).slice(from: oldest, to: Time.end)
+                    var joined = try load(old).slice(from: oldest, to: Limits.endOfTime)
                     joined.append(frame)
                     frame = joined
-                    obsolete.append(Condition("id", is: old.id))
+                    obsolete.append(Page.Filter("id", is: old.id))
                 }
                 written.append(try store(frame, of: metric, granularity: seconds, start: start))
             }
         }
         // One earlier measure stays, because a rate needs it.
-        let firstOpen = policy.levels.map { Time.floor(until, to: $0.seconds) }.min() ?? 0
+        let firstOpen = policy.levels.map { Period.floor(until, to: $0.seconds) }.min() ?? 0
         let rest = measures[max(0, measures.index(of: firstOpen) - 1)..<measures.times.count]
         let encoded = rest.encoded
         try database.write(expecting: [metric.lock]) { rows, locks in
@@ -217,7 +224,7 @@ struct Archive: Sendable {
                 else { throw Lease.Lost() }
                 try chunk.insert(in: rows)
             }
-            let key: [SQLValue] = [.text(metric.id), .int(metric.batches)]
+            let key: [SQLValue] = [metric.id.sql, .int(metric.batches)]
             try rows.run("DELETE FROM batch WHERE metric_id = ? AND number <= ?", key)
             try rows.run("INSERT INTO batch VALUES (?, ?, ?)", key + [.blob(encoded)])
             current.archivedUntil = until
@@ -239,7 +246,7 @@ struct Archive: Sendable {
             place: place, size: bytes.count)
         try database.write(locking: []) {
             try $0.run(
-                "INSERT INTO garbage VALUES (?, ?, ?)", [.text(chunk.id), .int(place), .int(world.time + Time.hour)])
+                "INSERT INTO garbage VALUES (?, ?, ?)", [.text(chunk.id), .int(place), .int(world.time + Int.hour)])
         }
         var pieces = [ByteBuffer(bytes: bytes)]
         try stores.objects(place).write(chunk.id, hashedBy: SeriesMD5()) { pieces.popLast() }

@@ -111,7 +111,7 @@ extension Frame {
         while times.count < count {
             step &+= try reader.next()
             previous &+= step
-            guard step >= 0, previous >= 0, previous < Time.end else { throw Self.damaged }
+            guard step >= 0, previous >= 0, previous < Limits.endOfTime else { throw Self.damaged }
             times.append(previous)
         }
         while columns.count < width {

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 
@@ -17,20 +16,20 @@ final class MetricFactory {
         self.rows = rows
     }
 
-    /// Creates a metric from the fields `archive_policy_name` and `unit`.
-    func create(_ name: String?, _ fields: JSONValue, on resource: Resource?) throws -> Metric {
+    func create(_ name: String?, _ settings: MetricSettings, on resource: Resource?) throws -> Metric {
         if let name {
             try Metric.check(name: name, on: resource?.id, in: rows)
         } else if resource != nil {
             throw Fault.input("a metric of a resource needs a name")
         }
-        guard let policyID = try fields.optionalString("archive_policy_name") ?? name.flatMap(policy) else {
+        guard let policyID = try settings.archivePolicyName ?? name.flatMap(policy) else {
             throw Fault.invalid("No archive policy name was given, and no archive policy rule matches the metric")
         }
         _ = try Policy.require(policyID, status: 400, in: rows)
         if !rights.writesAll { try countAgainstQuota() }
+        try FieldOption.bytes(0...31).check(settings.unit, named: "unit", in: .metering)
         var metric = Metric(
-            id: world.newID(), name: name, unit: try fields.optionalString("unit", max: 31), policyID: policyID,
+            id: MetricID(world.newID()), name: name, unit: settings.unit, policyID: policyID,
             creatorUser: rights.user, creatorProject: rights.project)
         if let resource { metric.belong(to: resource) }
         try metric.insert(in: rows)

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 
@@ -7,59 +6,57 @@ struct PolicyHandlers: Sendable {
     let database: Database
 
     var routes: [Route] {
-        let (read, write) = (Rule.anybody("metric:get_archive_policy"), Rule("metric:change_archive_policy"))
+        let read = Rule.anybody("metric:get_archive_policy")
+        let write = Rule("metric:change_archive_policy")
         return [
-            Route("GET", "/v1/archive_policy", read) { _ in
-                Reply(200, .array(try database.read { try Policy.all(where: "1 = 1 ORDER BY id", in: $0) }.map(\.view)))
-            },
-            Route("POST", "/v1/archive_policy", write, create),
-            Route("GET", "/v1/archive_policy/{name}", read) { call in
-                Reply(200, try database.read { try Policy.require(call["name"], in: $0) }.view)
-            },
-            Route("PATCH", "/v1/archive_policy/{name}", write, update),
-            Route("DELETE", "/v1/archive_policy/{name}", write, delete),
-            Route("GET", "/v1/archive_policy_rule", read) { _ in
-                Reply(200, .array(try database.read { try PolicyRule.ordered(in: $0) }.map(\.view)))
-            },
-            Route("POST", "/v1/archive_policy_rule", write, createRule),
-            Route("GET", "/v1/archive_policy_rule/{name}", read) { call in
-                Reply(200, try database.read { try rule(call, in: $0) }.view)
-            },
-            Route("PATCH", "/v1/archive_policy_rule/{name}", write, renameRule),
-            Route("DELETE", "/v1/archive_policy_rule/{name}", write) { call in
-                try database.write { try rule(call, in: $0).delete(in: $0) }
-                return .done
-            },
+            Route(.get, "/v1/archive_policy", read, run: list),
+            Route(.post, "/v1/archive_policy", write, 201, run: create),
+            Route(.get, "/v1/archive_policy/{name}", read, run: show),
+            Route(.patch, "/v1/archive_policy/{name}", write, run: update),
+            Route(.delete, "/v1/archive_policy/{name}", write, run: delete),
+            Route(.get, "/v1/archive_policy_rule", read, run: listRules),
+            Route(.post, "/v1/archive_policy_rule", write, 201, run: createRule),
+            Route(.get, "/v1/archive_policy_rule/{name}", read, run: showRule),
+            Route(.patch, "/v1/archive_policy_rule/{name}", write, run: renameRule),
+            Route(.delete, "/v1/archive_policy_rule/{name}", write, run: deleteRule),
         ]
     }
 
-    private func create(_ call: Call) throws -> Reply {
-        let policy = try Policy.parse(call.body)
+    private func list(_ call: Call) throws -> [PolicyView] {
+        try database.read { try Policy.all(where: "1 = 1 ORDER BY id", in: $0) }.map { PolicyView($0) }
+    }
+
+    private func show(_ call: Call) throws -> PolicyView {
+        PolicyView(try database.read { try Policy.require(call["name"], in: $0) })
+    }
+
+    private func create(_ call: Call, _ request: CreatePolicyRequest) throws -> FullResponse<PolicyView> {
+        let policy = try request.policy()
         try database.write { rows in
             guard try Policy.find(policy.id, in: rows) == nil else {
                 throw Fault.conflict("Archive policy \(policy.id) already exists")
             }
             try policy.insert(in: rows)
         }
-        return call.created(policy.view, at: "v1", "archive_policy", policy.id)
+        return FullResponse(PolicyView(policy), headers: [call.location("v1", "archive_policy", policy.id)])
     }
 
-    private func update(_ call: Call) throws -> Reply {
-        try call.body.allow(["definition", "back_window"])
-        return try database.write { rows in
+    private func update(_ call: Call, _ request: Deferred<Update<PolicySettings>>) throws -> PolicyView {
+        try database.write { rows in
             var policy = try Policy.require(call["name"], in: rows)
-            let granularities = policy.levels.map { $0.seconds }
-            if call.body.has("definition") { policy.definition = try Policy.definition(of: call.body) }
-            policy.backWindow = try call.body.optionalInteger("back_window", in: 0...1_000_000) ?? policy.backWindow
+            let settings = try request.decode().fields
+            let granularities = policy.levels.map(\.seconds)
+            if settings.$definition.isGiven { policy.levels = try settings.levels() }
+            settings.$backWindow.apply(to: &policy.backWindow)
             guard policy.levels.map({ $0.seconds }) == granularities else {
                 throw Fault.invalid("Archive policy \(policy.id) does not support change: granularities are fixed")
             }
             try policy.update(in: rows)
-            return Reply(200, policy.view)
+            return PolicyView(policy)
         }
     }
 
-    private func delete(_ call: Call) throws -> Reply {
+    private func delete(_ call: Call) throws -> NoContent {
         try database.write { rows in
             let policy = try Policy.require(call["name"], in: rows)
             let users =
@@ -70,6 +67,21 @@ struct PolicyHandlers: Sendable {
             }
             try policy.delete(in: rows)
         }
+        return .done
+    }
+
+    // MARK: Rules
+
+    private func listRules(_ call: Call) throws -> [PolicyRuleView] {
+        try database.read { try PolicyRule.ordered(in: $0) }.map { PolicyRuleView($0) }
+    }
+
+    private func showRule(_ call: Call) throws -> PolicyRuleView {
+        PolicyRuleView(try database.read { try rule(call, in: $0) })
+    }
+
+    private func deleteRule(_ call: Call) throws -> NoContent {
+        try database.write { try rule(call, in: $0).delete(in: $0) }
         return .done
     }
 
@@ -88,28 +100,24 @@ struct PolicyHandlers: Sendable {
         try rule.insert(in: rows)
     }
 
-    private func createRule(_ call: Call) throws -> Reply {
-        try call.body.allow(["name", "metric_pattern", "archive_policy_name"])
-        let rule = try PolicyRule(
-            id: call.body.requiredString("name"), pattern: call.body.requiredString("metric_pattern"),
-            policyID: call.body.requiredString("archive_policy_name"))
+    private func createRule(_ call: Call, _ request: PolicyRuleView) throws -> FullResponse<PolicyRuleView> {
+        let rule = PolicyRule(id: request.name, pattern: request.metricPattern, policyID: request.archivePolicyName)
         try database.write { rows in
             guard try PolicyRule.count(where: "1 = 1", [], in: rows) < Limits.policyRules else {
                 throw Fault(403, "There can be at most \(Limits.policyRules) archive policy rules")
             }
             try add(rule, in: rows)
         }
-        return call.created(rule.view, at: "v1", "archive_policy_rule", rule.id)
+        return FullResponse(PolicyRuleView(rule), headers: [call.location("v1", "archive_policy_rule", rule.id)])
     }
 
-    private func renameRule(_ call: Call) throws -> Reply {
-        try call.body.allow(["name"])
-        return try database.write { rows in
+    private func renameRule(_ call: Call, _ request: Deferred<RenameRuleRequest>) throws -> PolicyRuleView {
+        try database.write { rows in
             var renamed = try rule(call, in: rows)
             try renamed.delete(in: rows)
-            renamed.id = try call.body.requiredString("name")
+            renamed.id = try request.decode().name
             try add(renamed, in: rows)
-            return Reply(200, renamed.view)
+            return PolicyRuleView(renamed)
         }
     }
 }

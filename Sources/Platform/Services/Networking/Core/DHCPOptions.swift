@@ -1,12 +1,10 @@
 import Addressing
-import JSON
 import PlatformKit
+import ServiceAPI
 
 /// The extra DHCP options of ports. Only options that OVN can send are accepted.
 enum DHCPOptions {
-    static let type = ValueType.list(
-        .object([("opt_name", .text(maxLength: 64)), ("opt_value?", .name), ("ip_version?", .integer(4...6))]),
-        maxCount: 30)
+    typealias Option = PortView.DHCPOption
 
     private enum Form { case addresses, address, number(maximum: Int), string, routes }
 
@@ -27,40 +25,36 @@ enum DHCPOptions {
     ]
 
     /// The options after an update: named ones replace the old, and a null value removes one.
-    static func merged(_ port: Entity, over old: Entity) -> JSONValue {
-        let named = port.list("extra_dhcp_opts")
-        let kept = old.list("extra_dhcp_opts").filter { option in !named.contains { key($0) == key(option) } }
-        return .array(kept + named.filter { $0["opt_value"] != nil })
+    static func merged(_ named: [Option], over old: [Option]) -> [Option] {
+        old.filter { option in !named.contains { key($0) == key(option) } } + named.filter { $0.value != nil }
     }
 
-    static func checked(_ options: [JSONValue]) throws -> JSONValue {
+    static func check(_ options: [Option]) throws {
         guard Set(options.map(key)).count == options.count else {
             throw Fault.invalidInput("a DHCP option is listed twice")
         }
-        return .array(
-            try options.map { option in
-                _ = try translate(option)
-                return option.with([JSONMember("ip_version", .integer(version(option)))])
-            })
+        for option in options { _ = try translate(option) }
     }
 
     /// A port's options of one IP version, as OVN writes them.
-    static func translated(_ port: Entity, version wanted: Int) -> [String: String] {
-        let options = port.list("extra_dhcp_opts").filter { version($0) == wanted }
+    static func translated(_ port: PortView, version wanted: Int) -> [String: String] {
+        let options = port.dhcpOptions.filter { $0.ipVersion == wanted }
         return Dictionary(options.compactMap { try? translate($0) }) { $1 }
     }
 
-    private static func version(_ option: JSONValue) -> Int { option["ip_version"]?.integer ?? 4 }
-    private static func key(_ option: JSONValue) -> String { "\(version(option)) \(option.text("opt_name"))" }
+    private static func key(_ option: Option) -> String { "\(option.ipVersion) \(option.name)" }
 
-    private static func translate(_ option: JSONValue) throws -> (String, String) {
-        let (name, value, version) = (option.text("opt_name"), option.text("opt_value"), version(option))
+    private static func translate(_ option: Option) throws -> (String, String) {
+        let name = option.name
+        let version = option.ipVersion
         let candidates = known[version] ?? []
         guard let entry = candidates.first(where: { $0.names.contains(name) || $0.ovn == name }) else {
             throw Fault.invalidInput(
                 "the supported DHCP options for IPv\(version) are \(candidates.map { $0.names[0] }.joined(separator: ", "))"
             )
         }
+        let invalid = Fault.invalidInput("the value of DHCP option \(name) is not valid")
+        guard let value = option.value else { throw invalid }
         let parts = value.split(separator: ",").map { $0.filter { $0 != " " } }
         let addresses = parts.compactMap { IPAddress($0) }.filter { $0.version == version }
         var text: String?
@@ -83,7 +77,7 @@ enum DHCPOptions {
             if routes.count * 2 == parts.count { text = "{" + routes.joined(separator: ", ") + "}" }
         default: break
         }
-        guard let text else { throw Fault.invalidInput("the value of DHCP option \(name) is not valid") }
+        guard let text else { throw invalid }
         return (entry.ovn, text)
     }
 }

@@ -1,16 +1,16 @@
 import Addressing
 import HostNetwork
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Physical networks whose addresses come from a DHCP server outside the cloud. Hosts report what their guests get.
 enum ExternalDHCP {
     /// Port security admits only addresses that this service has assigned.
-    static func check(_ network: Entity) throws {
-        guard network.flag("external_dhcp") else { return }
-        guard network["provider:physical_network"] != .null, !network.flag("port_security_enabled"),
-            !network.flag("router:external")
+    static func check(_ network: NetworkView) throws {
+        guard network.hasExternalDHCP else { return }
+        guard network.segment.physicalNetwork != nil, !network.portSecurityEnabled,
+            !network.isExternal
         else {
             throw Fault.invalidInput(
                 "external_dhcp needs a flat or VLAN network without port security and without router:external")
@@ -29,8 +29,8 @@ enum ExternalDHCP {
         for entry in observed where IPAddress(entry.address) != nil {
             guard let known = stored[entry.port], known != entry.address else { continue }
             try context.write { tx -> Void in
-                guard let port = try tx.find(Ports.self, entry.port) else { return }
-                try tx.set(Ports.self, port, ["observed_address": .string(entry.address)])
+                guard let port = try tx.find(Ports.self, PortID(entry.port)) else { return }
+                try tx.set(Ports.self, port) { $0.observedAddress = entry.address }
             }
         }
     }
@@ -42,6 +42,6 @@ enum ExternalDHCP {
             SELECT port.id AS id, \(name) FROM port JOIN network ON network.id = network_id
             WHERE binding_host_id = ? AND external_dhcp = 1
             """, [.text(host)])
-        return Dictionary(rows.map { ($0.text("id") ?? "", $0.text(name) ?? "") }) { $1 }
+        return Dictionary(rows.compactMap { row in row.text("id").map { ($0, row.text(name) ?? "") } }) { $1 }
     }
 }

@@ -1,16 +1,16 @@
 import Addressing
 import HostNetwork
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// The DNS names of ports. A network's guests resolve them through their host's agent.
 enum PortNames {
     static let defaultDomain = NamePolicy.defaultDomain
 
     /// The first label of the port's name.
-    static func hostName(of port: Entity) -> String? {
-        port.text("dns_name").split(separator: ".").first.map(String.init)
+    static func hostName(of port: PortView) -> String? {
+        port.dnsName.split(separator: ".").first.map(String.init)
     }
 
     static func domain(_ candidates: String...) -> String {
@@ -24,42 +24,40 @@ enum PortNames {
     }
 
     /// On someone else's network, a port can have neither a domain of its own nor a name that another project has.
-    static func settle(_ port: inout Entity, from old: Entity, on network: Entity, _ tx: Transaction) throws {
-        guard port.changes("dns_name", "dns_domain", from: old) else { return }
-        try checkDomain(port.text("dns_domain"))
-        guard tx.owns(network) || !port.changes("dns_domain", from: old) else {
+    static func settle(_ port: inout PortView, from old: PortView, on network: NetworkView, _ tx: Transaction) throws {
+        guard port.dnsName != old.dnsName || port.dnsDomain != old.dnsDomain else { return }
+        try checkDomain(port.dnsDomain)
+        guard tx.owns(network) || port.dnsDomain == old.dnsDomain else {
             throw Fault.notAuthorized("update_port:dns_domain")
         }
-        let name = port.text("dns_name").lowercased()
-        port["dns_name"] = .string(name)
+        let name = port.dnsName.lowercased()
+        port.dnsName = name
         guard !name.isEmpty else { return }
         let full = fullName(of: port, on: network)
         guard name == full || !name.contains("."), isName(full.dropLast()) else {
             throw Fault.invalidInput("dns_name must be one DNS label, or a full name in the port's domain")
         }
-        guard try named(hostName(of: port) ?? "", full, on: network, tx).allSatisfy({ $0.project == port.project })
+        guard try named(hostName(of: port) ?? "", full, on: network, tx).allSatisfy({ $0.projectID == port.projectID })
         else {
             throw Fault.named(409, "DuplicateRecordSet", "Another project has the name \(name) on this network.")
         }
     }
 
     /// `dns_assignment`
-    static func assignments(of port: Entity, networkDomain: String) -> JSONValue {
-        let domain = domain(port.text("dns_domain"), networkDomain)
-        return .array(
-            port.list("fixed_ips").map { entry in
-                let host =
-                    hostName(of: port) ?? "host-"
-                    + String(entry.text("ip_address").map { ".:".contains($0) ? "-" : $0 })
-                return [
-                    "hostname": .string(host), "ip_address": entry["ip_address"] ?? .null,
-                    "fqdn": .string("\(host).\(domain)"),
-                ]
-            })
+    static func assignments(of port: PortView, networkDomain: String) -> [PortView.DNSAssignment] {
+        let domain = domain(port.dnsDomain, networkDomain)
+        let name = hostName(of: port)
+        return port.addresses.map { address in
+            var entry = PortView.DNSAssignment()
+            entry.hostname = name ?? "host-" + String(address.map { $0 == "." || $0 == ":" ? "-" : $0 })
+            entry.ipAddress = address
+            entry.fqdn = "\(entry.hostname).\(domain)"
+            return entry
+        }
     }
 
     /// What to do with a guest's query. `name` is in lower case, without a final dot.
-    static func lookUp(_ name: String, on networkID: String, from guest: IPAddress, _ tx: Transaction) throws
+    static func lookUp(_ name: String, on networkID: NetworkID, from guest: IPAddress, _ tx: Transaction) throws
         -> NameLookup
     {
         guard let network = try tx.find(Networks.self, networkID) else { return .refuse }
@@ -67,15 +65,15 @@ enum PortNames {
         return try records.isEmpty ? policy(of: network, tx).lookUp(name, from: guest) : .records(records)
     }
 
-    static func policy(of network: Entity, _ tx: Transaction) throws -> NamePolicy {
+    static func policy(of network: NetworkView, _ tx: Transaction) throws -> NamePolicy {
         let subnets = try tx.all(Subnets.self, "network_id = ?", network.id).map { subnet in
-            NamePolicy.Subnet(subnet.cidr, servers: subnet.texts("dns_nameservers").compactMap { IPAddress($0) })
+            NamePolicy.Subnet(subnet.cidr, servers: subnet.dnsNameservers)
         }
         return NamePolicy(subnets: subnets, reachesOutside: try reachesOutside(network, tx))
     }
 
-    private static func reachesOutside(_ network: Entity, _ tx: Transaction) throws -> Bool {
-        if network.flag("router:external") || network["provider:physical_network"].string != nil { return true }
+    private static func reachesOutside(_ network: NetworkView, _ tx: Transaction) throws -> Bool {
+        if network.isExternal || network.segment.physicalNetwork != nil { return true }
         return try tx.count(
             "router",
             "gateway_port_id IS NOT NULL AND id IN (SELECT device_id FROM port WHERE device_owner = ? AND network_id = ?)",
@@ -83,30 +81,30 @@ enum PortNames {
     }
 
     /// The addresses of a name, or the name behind an IPv4 reverse name.
-    private static func resolve(_ name: String, on network: Entity, _ tx: Transaction) throws -> [String] {
+    private static func resolve(_ name: String, on network: NetworkView, _ tx: Transaction) throws -> [String] {
         guard isName(name[...]) else { return [] }
         let labels = name.split(separator: ".")
         if name.hasSuffix(".in-addr.arpa"),
             let address = IPAddress(labels.dropLast(2).reversed().joined(separator: "."))
         {
-            let port = try tx.find(Ports.self, Allocations(tx).holder(of: address, onNetwork: network.id) ?? "")
+            let port = try tx.find(Ports.self, Allocations(tx).holder(of: address, onNetwork: network.id))
             return port.flatMap { hostName(of: $0) == nil ? nil : [fullName(of: $0, on: network)] } ?? []
         }
-        let full = labels.count == 1 ? "\(name).\(domain(network.text("dns_domain")))" : name + "."
+        let full = labels.count == 1 ? "\(name).\(domain(network.dnsDomain))" : name + "."
         return try named(String(labels.first ?? ""), full, on: network, tx)
-            .filter { labels.count == 1 || fullName(of: $0, on: network) == full }.flatMap(\.fixedIPs).map(
-                \.address.description)
+            .filter { labels.count == 1 || fullName(of: $0, on: network) == full }.flatMap(\.addresses)
     }
 
-    static func fullName(of port: Entity, on network: Entity) -> String {
-        "\(hostName(of: port) ?? "").\(domain(port.text("dns_domain"), network.text("dns_domain")))"
+    static func fullName(of port: PortView, on network: NetworkView) -> String {
+        "\(hostName(of: port) ?? "").\(domain(port.dnsDomain, network.dnsDomain))"
     }
 
-    private static func named(_ host: String, _ full: String, on network: Entity, _ tx: Transaction) throws -> [Entity]
+    private static func named(_ host: String, _ full: String, on network: NetworkView, _ tx: Transaction) throws
+        -> [PortView]
     {
         try tx.all(
             Ports.self,
-            where: ("network_id = ? AND dns_name IN (?, ?) LIMIT 32", [.text(network.id), .text(host), .text(full)]))
+            where: ("network_id = ? AND dns_name IN (?, ?) LIMIT 32", [network.id.sql, .text(host), .text(full)]))
     }
 
     private static func isName(_ name: Substring) -> Bool {

@@ -1,8 +1,8 @@
 import Addressing
 import HostNetwork
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Makes the copies of its networks that a host keeps.
 enum HostDirectory {
@@ -21,29 +21,29 @@ enum HostDirectory {
                 """, [.text(host)])
         }
         // It changes whenever the network or one of its ports does.
-        let generations = rows.map { row in
+        let generations = rows.compactMap { row in
             let numbers = ["own", "ports", "changes"].map { "\(row.integer($0) ?? 0) " }
-            return (row.text("id") ?? "", numbers.joined() + (row.text("latest") ?? ""))
+            return row.text("id").map { ($0, numbers.joined() + (row.text("latest") ?? "")) }
         }
         return try CopyChanges(Dictionary(generations) { $1 }, known: known, limit: 4) { id in
-            try context.read { try read(id, host, $0) }
+            try context.read { try read(NetworkID(id), host, $0) }
         }
     }
 
-    private static func read(_ id: String, _ host: String, _ tx: Transaction) throws -> NetworkCopy? {
-        guard let entity = try tx.find(Networks.self, id) else { return nil }
+    private static func read(_ id: NetworkID, _ host: String, _ tx: Transaction) throws -> NetworkCopy? {
+        guard let stored = try tx.find(Networks.self, id) else { return nil }
         let condition =
             "network_id = ?1 AND (binding_host_id = ?2 OR dns_name <> '') "
             + "ORDER BY CASE WHEN binding_host_id = ?2 THEN 0 ELSE 1 END LIMIT \(maxPorts)"
-        var network = NetworkCopy(try PortNames.policy(of: entity, tx))
-        for port in try tx.all(Ports.self, where: (condition, [.text(id), .text(host)])) {
-            let addresses = port.fixedIPs.map(\.address)
-            let identity = PortIdentity(port: port.id, device: port.text("device_id"), project: port.project)
-            for address in addresses where port.text("binding:host_id") == host {
-                network.add(identity, at: address, mac: port.text("mac_address"))
+        var network = NetworkCopy(try PortNames.policy(of: stored, tx))
+        for port in try tx.all(Ports.self, where: (condition, [id.sql, .text(host)])) {
+            let addresses = port.fixedIPs.map(\.ipAddress)
+            let identity = PortIdentity(port: port.id.text, device: port.deviceID, project: port.projectID)
+            for address in addresses where port.boundHost == host {
+                network.add(identity, at: address, mac: port.macAddress.description)
             }
             guard let label = PortNames.hostName(of: port) else { continue }
-            let full = PortNames.fullName(of: port, on: entity)
+            let full = PortNames.fullName(of: port, on: stored)
             for name in [label, String(full.dropLast())] {
                 network.records[name, default: []] += addresses.map(\.description)
             }

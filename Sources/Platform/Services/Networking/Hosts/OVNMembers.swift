@@ -1,6 +1,6 @@
 import HostNetwork
-import JSON
 import PlatformKit
+import ServiceAPI
 
 /// Decides which hosts run OVN's databases: the first one alone, and from three hosts on, three as a Raft cluster.
 ///
@@ -12,60 +12,60 @@ struct OVNMembers {
     private static let settlingTime: Int64 = 90
 
     /// Hosts whose nodes have been removed from the cluster. OVN would keep them as gateways, and a last one would wait for them.
-    let retired: [Entity]
-    private let members: [Entity]
+    let retired: [Agent]
+    private let members: [Agent]
     private let isClustered: Bool
     /// The members that are down, or may still be joining.
-    private let unsettled: [Entity]
+    private let unsettled: [Agent]
     private let controlNodes: Set<String>
     /// Whether a control node could become a member.
     private let hasWaitingControlNode: Bool
 
-    init(_ agents: [Entity], _ tx: Transaction, isInCluster: (_ node: String) -> Bool, controlNodes: Set<String>) {
+    init(_ agents: [Agent], _ tx: Transaction, isInCluster: (_ node: String) -> Bool, controlNodes: Set<String>) {
         self.controlNodes = controlNodes
         // This node may not have heard yet of one that has just joined.
-        retired = agents.filter { !Agents.isAlive($0, tx) && !isInCluster($0.text("node_id")) }
+        retired = agents.filter { !$0.isAlive(tx) && !isInCluster($0.nodeID) }
         let gone = Set(retired.map(\.id))
         let present = gone.isEmpty ? agents : agents.filter { !gone.contains($0.id) }
-        members = present.filter { $0.flag("is_central") }
-        let canCluster = present.count >= Self.clusterSize && present.allSatisfy { $0["ovn_servers"] != .null }
-        isClustered = canCluster || members.contains { !$0.text("ovn_servers").isEmpty }
+        members = present.filter(\.isCentral)
+        let canCluster = present.count >= Self.clusterSize && present.allSatisfy { $0.ovnServers != nil }
+        isClustered = canCluster || members.contains(where: \.isInRaftCluster)
         let settled = Moment.text(tx.now - Self.settlingTime)
         unsettled = members.filter {
-            !Agents.isAlive($0, tx) || $0.text("ovn_servers").isEmpty || $0.text("updated_at") >= settled
+            !$0.isAlive(tx) || !$0.isInRaftCluster || $0.common.updatedAt >= settled
         }
         hasWaitingControlNode = present.contains {
-            !$0.flag("is_central") && controlNodes.contains($0.text("node_id")) && $0["ovn_servers"] == ""
-                && Agents.isAlive($0, tx)
+            !$0.isCentral && controlNodes.contains($0.nodeID) && $0.ovnServers == ""
+                && $0.isAlive(tx)
         }
     }
 
     /// The member that gives its place to the control node that has sent a report.
-    func displaced(by report: HostReport) -> Entity? {
+    func displaced(by report: HostReport) -> Agent? {
         guard members.count == Self.clusterSize, unsettled.count <= 1, controlNodes.contains(report.nodeID),
             report.ovnServers == "", !report.usesSiteDatabases,
-            !members.contains(where: { $0.text("host") == report.host })
+            !members.contains(where: { $0.host == report.host })
         else { return nil }
         // The two that stay must work.
-        return (unsettled.isEmpty ? members : unsettled).last { !controlNodes.contains($0.text("node_id")) }
+        return (unsettled.isEmpty ? members : unsettled).last { !controlNodes.contains($0.nodeID) }
     }
 
     /// Whether the host that has sent a report is to become a member.
     func admits(_ report: HostReport) -> Bool {
-        guard !report.usesSiteDatabases, !members.contains(where: { $0.text("host") == report.host }) else {
+        guard !report.usesSiteDatabases, !members.contains(where: { $0.host == report.host }) else {
             return false
         }
-        let isFounded = members.contains { !$0.text("ovn_servers").isEmpty }
+        let isFounded = members.contains(where: \.isInRaftCluster)
         guard !members.isEmpty else { return !report.isWitness }
         return isFounded && members.count < Self.clusterSize && report.ovnServers == ""
             && (controlNodes.contains(report.nodeID) || !hasWaitingControlNode)
     }
 
-    var first: Entity? { members.first }
+    var first: Agent? { members.first }
 
     var planned: [HostPlan.OVNMember] {
         (isClustered ? members : []).map {
-            HostPlan.OVNMember(node: $0.text("node_id"), address: $0.text("address"), servers: $0.text("ovn_servers"))
+            HostPlan.OVNMember(node: $0.nodeID, address: $0.address, servers: $0.ovnServers ?? "")
         }
     }
 }

@@ -3,45 +3,14 @@ import Cryptography
 import Daemon
 import Encoding
 import Glibc
-import HAProxy
-import JSON
 import NIOCore
 import PlatformKit
-
-extension Attribute {
-    /// What the TLS of listeners and pools has in common.
-    static let tls: [Attribute] = [
-        Attribute("tls_ciphers", .nullable(.word(maxLength: 2048, also: ":+-_!@=,"))),
-        Attribute("tls_versions", .nullable(.list(.choice(HAProxyConfiguration.tlsVersions), maxCount: 4))),
-        Attribute("alpn_protocols", .nullable(.list(.choice(["h2", "http/1.1", "http/1.0"]), maxCount: 3))),
-        // The copies that `BalancerCertificates` makes.
-        Attribute("certificates", .document, .hidden),
-    ]
-}
+import ServiceAPI
 
 /// Reads the certificates that a request names from the key manager, with the caller's rights.
 ///
 /// A listener or pool keeps encrypted copies, so it depends neither on the secrets nor on that user afterwards.
 struct BalancerCertificates: Sendable {
-    enum Use: String {
-        case identity, authorities, revocations
-    }
-
-    private struct Container: Decodable {
-        struct Entry: Decodable {
-            let name: String?
-            let secretRef: String
-        }
-
-        let secretRefs: [Entry]
-    }
-
-    /// By the name of the attribute.
-    private static let uses: [String: Use] = [
-        "default_tls_container_ref": .identity, "sni_container_refs": .identity, "tls_container_ref": .identity,
-        "client_ca_tls_container_ref": .authorities, "ca_tls_container_ref": .authorities,
-        "client_crl_container_ref": .revocations, "crl_container_ref": .revocations,
-    ]
     private static let maxPerRequest = 100
     /// Encrypted keys take up to a second each.
     private static let maxTime = Duration.seconds(30)
@@ -56,73 +25,44 @@ struct BalancerCertificates: Sendable {
         }
     }
 
-    /// The call with a parameter for each certificate in its body. Parsing them can take long, so it holds no lock.
-    func fetching(for call: Call) throws -> Call {
-        let wanted = Dictionary(Self.references(in: call.body).map { (Self.key($0.use, $0.url), $0) }) { $1 }
-        guard !wanted.isEmpty, let box = keyManager?.box else { return call }
+    /// Encrypted copies by the keys of the references. Parsing can take long, so the caller must hold no lock.
+    func copies(of references: [CertificateReference], for call: Call) throws -> [String: String] {
+        let wanted = Set(references)
+        guard let box = keyManager?.box else { return [:] }
         guard wanted.count <= Self.maxPerRequest else {
             throw Fault.invalid("A request names at most \(Self.maxPerRequest) certificates.")
         }
-        var parameters = call.parameters
+        var copies: [String: String] = [:]
         let began = monotonic.nanoseconds
-        for (key, reference) in wanted {
+        for reference in wanted {
             guard .nanoseconds(monotonic.nanoseconds - began) < Self.maxTime else {
                 throw Fault.invalid(
                     "Decrypting the certificates takes too long. Store them unencrypted, or name fewer.")
             }
             do {
-                let sealed = try box.seal(fetch(reference.use, reference.url, call), context: Array(key.utf8))
-                parameters[key] = String(decoding: ByteText.base64(sealed), as: UTF8.self)
+                let sealed = try box.seal(fetch(reference.use, reference.url, call), context: Array(reference.key.utf8))
+                copies[reference.key] = String(decoding: ByteText.base64(sealed), as: UTF8.self)
             } catch let fault as Fault where fault.status < 500 {
                 throw Fault.invalid("Could not retrieve certificate \(reference.url.prefix(255)): \(fault.message)")
             }
         }
-        return call.with(parameters: parameters)
+        return copies
     }
 
-    /// Checks the TLS settings of a listener or pool, and gives it the copies that its references need.
-    static func settle(_ part: inout Entity, _ tx: Transaction) throws {
-        if let ciphers = part["tls_ciphers"].string, !certificate_has_ciphers(ciphers) {
-            throw Fault.invalid("tls_ciphers names no cipher for TLS 1.2 that OpenSSL knows.")
+    /// In PEM, in the order of the references that have this use.
+    func open(_ use: CertificateReference.Use, of references: [CertificateReference], in tls: TLSSettings) throws
+        -> [String]
+    {
+        try references.filter { $0.use == use }.map { reference in
+            guard let box = keyManager?.box, let copy = tls.certificates?[reference.key],
+                let sealed = ByteText.bytes(base64: copy.utf8)
+            else { throw Fault(500, "A certificate is not readable.") }
+            return String(decoding: try box.open(sealed, context: Array(reference.key.utf8)), as: UTF8.self)
         }
-        let places = Set(part.texts("tls_versions").compactMap(HAProxyConfiguration.tlsVersions.firstIndex))
-        guard (places.max() ?? 0) - (places.min() ?? 0) < max(places.count, 1) else {
-            throw Fault.invalid("tls_versions cannot leave out a version between two others.")
-        }
-        let keys = Set(references(in: .object(uses.keys.map { JSONMember($0, part[$0]) })).map { key($0.use, $0.url) })
-        let copies = try keys.sorted().map { key in
-            guard let copy = tx.certificates[key] ?? part["certificates"][key]?.string else {
-                throw Fault(503, "The key manager is not running.")
-            }
-            return JSONMember(key, .string(copy))
-        }
-        part["certificates"] = copies.isEmpty ? .null : .object(copies)
-    }
-
-    /// In PEM, in the order of the attributes.
-    func open(_ attributes: String..., of part: Entity) throws -> [String] {
-        try Self.references(in: .object(attributes.map { JSONMember($0, part[$0]) })).map { use, url in
-            let key = Self.key(use, url)
-            guard let box = keyManager?.box, let sealed = ByteText.bytes(base64: part["certificates"].text(key).utf8)
-            else {
-                throw Fault(500, "A certificate is not readable.")
-            }
-            return String(decoding: try box.open(sealed, context: Array(key.utf8)), as: UTF8.self)
-        }
-    }
-
-    private static func key(_ use: Use, _ url: String) -> String { "\(use.rawValue) \(url)" }
-
-    private static func references(in value: JSONValue) -> [(use: Use, url: String)] {
-        (value.array ?? []).flatMap(references)
-            + (value.members ?? []).flatMap { member in
-                guard let use = uses[member.name] else { return references(in: member.value) }
-                return (member.value.array ?? [member.value]).compactMap(\.string).map { (use, $0) }
-            }
     }
 
     /// Only the id in the URL counts: nothing is fetched from another server.
-    private func fetch(_ use: Use, _ url: String, _ call: Call) throws -> [UInt8] {
+    private func fetch(_ use: CertificateReference.Use, _ url: String, _ call: Call) throws -> [UInt8] {
         var problem: UnsafePointer<CChar>?
         let converted: UnsafeMutablePointer<CChar>?
         if use == .identity, let container = try container(url, call) {
@@ -160,8 +100,9 @@ struct BalancerCertificates: Sendable {
         return Array(String(cString: converted).utf8)
     }
 
-    private func container(_ url: String, _ call: Call) throws -> Container? {
-        do { return try get(["containers", Self.id(in: url)], call).read() } catch let fault as Fault
+    private func container(_ url: String, _ call: Call) throws -> SecretContainerView? {
+        do { return try get(["containers", Self.id(in: url)], call).view(SecretContainerView.self) } catch let fault
+            as Fault
             where fault.status == 404
         { return nil }
     }

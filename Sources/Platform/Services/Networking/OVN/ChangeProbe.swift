@@ -7,8 +7,10 @@ import PlatformKit
 ///
 /// ovn-northd passes `nb_cfg` on, and each ovn-controller reports it once Open vSwitch has the flows.
 struct ChangeProbe {
-    /// In nanoseconds: the time that a change gets, and between two looks at hosts that are late.
-    private static let (interval, recheck): (UInt64, UInt64) = (20_000_000_000, 2_000_000_000)
+    /// In nanoseconds: the time that a change gets.
+    private static let interval: UInt64 = 20_000_000_000
+    /// In nanoseconds, between two looks at hosts that are late.
+    private static let recheck: UInt64 = 2_000_000_000
 
     /// The last change, with the names of the hosts that should get it, by chassis.
     private var sent: (number: Int, at: UInt64, hosts: [String: String])?
@@ -30,9 +32,9 @@ struct ChangeProbe {
         }
         guard isDue else { return }
         let agents = try context.read { tx in
-            try tx.all(Agents.self).filter { Agents.isAlive($0, tx) && !Agents.isWitness($0) }
+            try tx.all(Agent.self).filter { $0.isAlive(tx) && !$0.isWitness }
         }
-        sent = (0, now, Dictionary(agents.map { ($0.text("chassis"), $0.text("host")) }) { $1 })
+        sent = (0, now, Dictionary(agents.map { ($0.chassis, $0.host) }) { $1 })
         guard !agents.isEmpty else { return }
         try northbound.transact([
             ["op": "mutate", "table": "NB_Global", "where": [], "mutations": [["nb_cfg", "+=", 1]]]

@@ -1,4 +1,6 @@
 import OVSDB
+import PlatformKit
+import ServiceAPI
 
 /// What the reconciler writes to OVN in one piece. A unit refers only to rows of its own or of earlier units.
 enum Unit: String, CaseIterable, Sendable {
@@ -18,7 +20,10 @@ struct Owner: Hashable, Sendable, CustomStringConvertible {
 
     static let defaults = Owner(.defaults, "all")
 
-    init(_ unit: Unit, _ id: String) { (self.unit, self.id) = (unit, id) }
+    init(_ unit: Unit, _ id: String) {
+        self.unit = unit
+        self.id = id
+    }
 
     init?(_ text: String) {
         let parts = text.split(separator: ":")
@@ -89,10 +94,13 @@ struct RowKey: Hashable, Sendable {
     let table: Table
     let name: String
 
-    init(_ table: Table, _ name: String) { (self.table, self.name) = (table, name) }
+    init(_ table: Table, _ name: String) {
+        self.table = table
+        self.name = name
+    }
 
-    static func network(_ id: String) -> RowKey { RowKey(.logicalSwitch, "neutron-\(id)") }
-    static func router(_ id: String) -> RowKey { RowKey(.router, "neutron-\(id)") }
+    static func network(_ id: NetworkID) -> RowKey { RowKey(.logicalSwitch, "neutron-\(id)") }
+    static func router(_ id: RouterID) -> RowKey { RowKey(.router, "neutron-\(id)") }
 }
 
 /// A row as it should be in OVN.

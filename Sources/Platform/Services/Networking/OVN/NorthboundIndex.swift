@@ -25,7 +25,8 @@ struct NorthboundIndex {
     /// By the UUID of the member.
     private var memberships: [String: Set<Membership>] = [:]
 
-    private static let (ownerMark, nameMark) = ("ringfort:owner", "ringfort:name")
+    private static let ownerMark = "ringfort:owner"
+    private static let nameMark = "ringfort:name"
 
     /// The columns that the index needs in the replica, by table. What users size is only compared.
     static var monitoredColumns: [String: Replica.Columns] {

@@ -6,6 +6,7 @@ import Logging
 import OVSDB
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Makes OVN's northbound database say what SQL says, and writes statuses back. One lives as long as its connections.
 ///
@@ -54,16 +55,13 @@ final class Reconciler {
     private static let transactionCost = 16 << 10
     /// Changes on other nodes are noticed within this time.
     private static let pollMilliseconds: Int32 = 200
-    private static let (retryNanoseconds, pingNanoseconds): (UInt64, UInt64) = (1_000_000_000, 15_000_000_000)
-    private static let types: [Unit: any Resource.Type] = [
-        .network: Networks.self, .subnet: Subnets.self, .addressGroup: AddressGroups.self,
-        .securityGroup: SecurityGroups.self,
-        .rule: SecurityGroupRules.self, .router: Routers.self, .port: Ports.self, .floatingIP: FloatingIPs.self,
-        .loadBalancer: LoadBalancers.self,
-    ]
+    private static let retryNanoseconds: UInt64 = 1_000_000_000
+    private static let pingNanoseconds: UInt64 = 15_000_000_000
 
     init(_ databases: OVNDatabases, context: Context, lease: Lease, logger: Logger) throws {
-        (self.context, self.lease, self.logger) = (context, lease, logger)
+        self.context = context
+        self.lease = lease
+        self.logger = logger
         northbound = try OVSDBClient(
             databases.northbound, certificates: databases.certificates, database: "OVN_Northbound",
             monitoring: NorthboundIndex.monitoredColumns)
@@ -71,7 +69,7 @@ final class Reconciler {
             databases.southbound, certificates: databases.certificates, database: "OVN_Southbound",
             monitoring: SouthboundIndex.monitoredColumns)
         backlog.add(.defaults, of: Backlog.noProject)
-        for unit in Self.types.keys {
+        for unit in Unit.allCases where unit != .defaults {
             for row in try context.read(nil, { try $0.rows.rows("SELECT id, project_id FROM \(unit.rawValue)") }) {
                 guard let id = row.text("id") else { continue }
                 backlog.add(Owner(unit, id), of: row.text("project_id") ?? Backlog.noProject)
@@ -82,7 +80,9 @@ final class Reconciler {
     /// Returns when `goesOn` is false or the lease is lost. Throws when a database fails.
     func run(reportingTo progress: ReconcilerProgress, goesOn: () -> Bool) throws {
         progress.noteConnected()
-        var (revision, lastRetry, lastPing) = (UInt64?.none, UInt64(0), context.world.monotonic.nanoseconds)
+        var revision = UInt64?.none
+        var lastRetry = UInt64(0)
+        var lastPing = context.world.monotonic.nanoseconds
         while lease.isHeld, goesOn() {
             let now = context.world.monotonic.nanoseconds
             if now - lastPing > Self.pingNanoseconds {
@@ -256,7 +256,7 @@ final class Reconciler {
                 metadata: ["resource": "\(owner)", "reason": "\(error)"])
         } else if owner.unit == .loadBalancer {
             // Only the second failure shows, because the first can be a race with another client of OVN.
-            statuses += LoadBalancers.failureStatements.map { Status(owner: owner, sql: $0, values: [.text(owner.id)]) }
+            statuses += LoadBalancer.failureStatements.map { Status(owner: owner, sql: $0, values: [.text(owner.id)]) }
         }
     }
 
@@ -281,55 +281,73 @@ final class Reconciler {
     static func rows(of owner: Owner, health: [BalancerTranslation.Probe: String] = [:], _ tx: Transaction) throws
         -> [DesiredRow]
     {
-        guard let type = types[owner.unit] else { return owner == .defaults ? SecurityTranslation.defaults : [] }
-        guard let entity = try tx.find(type, owner.id) else { return [] }
+        func rows<Rules: Resource>(_ type: Rules.Type, _ translate: (Rules.Item) throws -> [DesiredRow]) throws
+            -> [DesiredRow]
+        {
+            try tx.find(type, ResourceID(owner.id)).map(translate) ?? []
+        }
         switch owner.unit {
-        case .defaults: return []
-        case .network: return SwitchTranslation.rows(ofNetwork: entity)
-        case .subnet: return try SwitchTranslation.rows(ofSubnet: entity, tx)
-        case .addressGroup: return SecurityTranslation.rows(ofAddressGroup: entity)
-        case .securityGroup: return [DesiredRow(SecurityTranslation.portGroup(entity.id))]
-        case .rule: return try SecurityTranslation.rows(ofRule: entity, tx)
-        case .router: return try RouterTranslation.rows(ofRouter: entity, tx)
-        case .port: return try SwitchTranslation.rows(ofPort: entity, tx)
-        case .floatingIP: return try RouterTranslation.rows(ofFloatingIP: entity, tx)
-        case .loadBalancer: return try BalancerTranslation(entity, health: health, tx).rows()
+        case .defaults: return owner == .defaults ? SecurityTranslation.defaults : []
+        case .network: return try rows(Networks.self, SwitchTranslation.rows(ofNetwork:))
+        case .subnet: return try rows(Subnets.self) { try SwitchTranslation.rows(ofSubnet: $0, tx) }
+        case .addressGroup: return try rows(AddressGroups.self, SecurityTranslation.rows(ofAddressGroup:))
+        case .securityGroup: return try rows(SecurityGroups.self) { [DesiredRow(SecurityTranslation.portGroup($0.id))] }
+        case .rule: return try rows(SecurityGroupRules.self) { try SecurityTranslation.rows(ofRule: $0, tx) }
+        case .router: return try rows(Routers.self) { try RouterTranslation.rows(ofRouter: $0, tx) }
+        case .port: return try rows(Ports.self) { try SwitchTranslation.rows(ofPort: $0, tx) }
+        case .floatingIP: return try rows(FloatingIPs.self) { try RouterTranslation.rows(ofFloatingIP: $0, tx) }
+        case .loadBalancer:
+            return try rows(LoadBalancer.self) { try BalancerTranslation($0, health: health, tx).rows() }
         }
     }
 
     /// The statuses that differ from the stored ones.
     private func changedStatuses(of owner: Owner, _ tx: Transaction) throws -> [Status] {
-        guard let type = Self.types[owner.unit], let entity = try tx.find(type, owner.id) else { return [] }
-        func set(_ column: String, of entity: Entity, to value: String) -> [Status] {
-            guard entity.text(column) != value else { return [] }
+        func set<Rules: Resource, Value: RawRepresentable<String>>(
+            _ type: Rules.Type, _ item: Rules.Item, _ column: String, from old: Value, to new: Value
+        ) -> [Status] {
+            guard new != old else { return [] }
+            let sql = "UPDATE \(type.table) SET \(column) = ? WHERE id = ?"
             return [
                 Status(
-                    owner: owner, sql: "UPDATE \(entity.kind.table) SET \(column) = ? WHERE id = ?",
-                    values: [.text(value), .text(entity.id)], lock: Lock.of(entity))
+                    owner: owner, sql: sql, values: [.text(new.rawValue), item.id.sql], lock: type.lockName(of: item))
             ]
         }
-        if owner.unit == .loadBalancer {
-            let translation = try BalancerTranslation(entity, health: hosts.health, tx)
-            let outcome = translation.provisioningStatus
-            return translation.statuses().flatMap { part, status in
-                // A failure concerns the load balancer and the parts that have never worked.
-                let isConcerned = outcome == "ACTIVE" || part.id == entity.id || part["provisioning_status"] != "ACTIVE"
-                let provisioning = outcome.flatMap { isConcerned ? set("provisioning_status", of: part, to: $0) : nil }
-                return set("operating_status", of: part, to: status) + (provisioning ?? [])
-            }
+        func settle<Part: OctaviaResource>(_ part: Part, _ status: OperatingStatus, _ outcome: ProvisioningStatus?)
+            -> [Status]
+        {
+            let operating = set(Part.self, part, "operating_status", from: part.basics.operatingStatus, to: status)
+            let old = part.basics.provisioningStatus
+            // A failure concerns the load balancer and the parts that have never worked.
+            guard let outcome, part is LoadBalancer || old != .active else { return operating }
+            return operating + set(Part.self, part, "provisioning_status", from: old, to: outcome)
         }
-        let isActive = owner.unit == .port ? isUp(entity) : entity["router_id"] != .null
-        return set("status", of: entity, to: isActive ? "ACTIVE" : "DOWN")
+        if owner.unit == .port, let port = try tx.find(Ports.self, PortID(owner.id)) {
+            return set(Ports.self, port, "status", from: port.status, to: isUp(port) ? .active : .down)
+        }
+        if owner.unit == .floatingIP, let floating = try tx.find(FloatingIPs.self, FloatingIPID(owner.id)) {
+            return set(
+                FloatingIPs.self, floating, "status", from: floating.status,
+                to: floating.routerID == nil ? .down : .active)
+        }
+        guard owner.unit == .loadBalancer, let balancer = try tx.find(LoadBalancer.self, ResourceID(owner.id)) else {
+            return []
+        }
+        let translation = try BalancerTranslation(balancer, health: hosts.health, tx)
+        let outcome = translation.provisioningStatus
+        var statuses: [Status] = []
+        for (part, status) in translation.statuses() { statuses += settle(part, status, outcome) }
+        return statuses
     }
 
-    private func isUp(_ port: Entity) -> Bool {
-        let row = index.row(RowKey(.switchPort, port.id), in: northbound.replica)
+    private func isUp(_ port: PortView) -> Bool {
+        let row = index.row(RowKey(.switchPort, port.id.text), in: northbound.replica)
         guard row?["up"]?.isTrue == true, row?["enabled"]?.isTrue == true else { return false }
         // `up` stays true when a port leaves a dead host. Routers' ports and subports ask for no host of their own.
-        let host = port.text("binding:host_id")
-        guard !host.isEmpty, !DeviceOwner.isRouter(port), port.text("device_owner") != DeviceOwner.subport else {
+        let host = port.boundHost
+        guard !host.isEmpty, !port.isRouterPort, port.deviceOwner != DeviceOwner.subport else {
             return true
         }
-        return hosts.isClaimed(port.id, by: host, in: southbound.replica)
+        return hosts.isClaimed(port.id.text, by: host, in: southbound.replica)
     }
 }

@@ -1,6 +1,7 @@
 import Daemon
 import OVSDB
 import PlatformKit
+import ServiceAPI
 import Synchronization
 
 /// How this node's reconciler gets on, for the health check.
@@ -48,8 +49,8 @@ final class ReconcilerProgress: Sendable {
         HealthCheck("ovn", grace: .seconds(5)) { [self] outcome in
             // This throws while the database is unreachable, which then is the cause of the lag.
             let (memberCount, down) = try context.read { tx in
-                let members = try tx.all(Agents.self, "is_central = 1")
-                return (members.count, members.filter { !Agents.isAlive($0, tx) }.map { $0.text("host") }.sorted())
+                let members = try tx.all(Agent.self, "is_central = 1")
+                return (members.count, members.filter { !$0.isAlive(tx) }.map(\.host).sorted())
             }
             let exposed = try context.read(nil, Self.gatewayFindings) + Self.findings(late: lateHosts.withLock { $0 })
             let state = state.withLock { $0 }
@@ -62,11 +63,11 @@ final class ReconcilerProgress: Sendable {
     /// External networks whose routers have no gateway, or only one possible gateway in a cloud that could survive a loss.
     private static func gatewayFindings(_ tx: Transaction) throws -> [Finding] {
         let networks = try tx.all(Networks.self, "router_external = 1")
-        let agents = try networks.isEmpty ? [] : tx.all(Agents.self)
+        let agents = try networks.isEmpty ? [] : tx.all(Agent.self)
         return try networks.compactMap { network in
-            let hosts = agents.filter { Agents.reaches($0, network) }
+            let hosts = agents.filter { $0.reaches(network) }
             let isServed = hosts.contains {
-                Agents.isAlive($0, tx) && $0.flag("admin_state_up") && !Agents.isUnplugged($0, from: network)
+                $0.isAlive(tx) && $0.adminStateUp && !$0.isUnplugged(from: network)
             }
             if !isServed, !agents.isEmpty,
                 try tx.count("router", "gateway_port_id IN (SELECT id FROM port WHERE network_id = ?)", network.id) > 0
@@ -79,7 +80,7 @@ final class ReconcilerProgress: Sendable {
             guard agents.count >= 3, hosts.count == 1 else { return nil }
             return .note(
                 "single-gateway",
-                "Only host \(hosts[0].text("host")) reaches the external network \(network.id), so its floating IPs "
+                "Only host \(hosts[0].host) reaches the external network \(network.id), so its floating IPs "
                     + "do not survive the loss of that host.",
                 fix: "Use an external network on a --physical-network that several hosts have.")
         }

@@ -1,6 +1,6 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// Limits on what takes room in OVN and is no resource with a quota. All projects share OVN's processes, so one
 /// project's share of their memory and time has a bound.
@@ -15,33 +15,33 @@ enum SizeLimits {
     static let maxBackends = 10_000
 
     /// Throws unless an address group, stored or new, may get so many more addresses.
-    static func requireRoom(forAddresses added: Int, in group: Entity, _ tx: Transaction) throws {
+    static func requireRoom(forAddresses added: Int, in group: AddressGroup, _ tx: Transaction) throws {
         guard added > 0 else { return }
-        let stored = try countAddresses(in: "address_group WHERE project_id = ?", group.project, tx)
+        let stored = try countAddresses(in: "address_group WHERE project_id = ?", group.projectID, tx)
         guard stored + added <= maxGroupAddresses else {
             throw exceeded("A project's address groups have at most \(maxGroupAddresses) addresses in all.")
         }
         let users = try tx.select(
             "SELECT project_id, count(*) AS n FROM security_group_rule WHERE remote_address_group_id = ? GROUP BY project_id",
-            [.text(group.id)])
+            [group.id.sql])
         for user in users {
             // No project's rules can keep an administrator from adding to a shared group.
             guard let project = user.text("project_id"), let rules = user.integer("n"),
-                project == group.project || !tx.isAdmin
+                project == group.projectID || !tx.isAdmin
             else { continue }
             try requireRoom(forRuleAddresses: Int(rules) * added, in: project, tx)
         }
     }
 
     /// Throws unless a new security group rule fits.
-    static func requireRoom(forRule rule: Entity, _ tx: Transaction) throws {
-        guard let group = rule["remote_address_group_id"].string else { return }
+    static func requireRoom(forRule rule: SecurityGroupRuleView, _ tx: Transaction) throws {
+        guard let group = rule.remoteAddressGroupID else { return }
         let added = try countAddresses(in: "address_group WHERE id = ?", group, tx)
-        try requireRoom(forRuleAddresses: added, in: rule.project, tx)
+        try requireRoom(forRuleAddresses: added, in: rule.projectID, tx)
     }
 
     /// Throws unless a load balancer may get so many more backends.
-    static func requireRoom(forBackends added: Int, in balancer: String, _ tx: Transaction) throws {
+    static func requireRoom(forBackends added: Int, in balancer: LoadBalancer.ID, _ tx: Transaction) throws {
         guard added > 0 else { return }
         let stored = try tx.count(
             "listener JOIN member ON member.pool_id = listener.default_pool_id", "listener.loadbalancer_id = ?",
@@ -66,13 +66,10 @@ enum SizeLimits {
                 + "counted once for each rule.")
     }
 
-    /// Counts the commas of the stored lists, which is much cheaper than parsing them.
-    private static func countAddresses(in source: String, _ value: String, _ tx: Transaction) throws -> Int {
+    /// The database counts much faster than the lists are decoded. In PostgreSQL, `json()` is a cast.
+    private static func countAddresses(in source: String, _ value: some RecordID, _ tx: Transaction) throws -> Int {
         let rows = try tx.select(
-            """
-            SELECT sum(length(addresses) - length(replace(addresses, ',', '')) + 1) AS n
-            FROM \(source) AND addresses <> '[]'
-            """, [.text(value)])
+            "SELECT sum(json_array_length(json(addresses))) AS n FROM \(source)", [value.sql])
         return Int(rows.first?.integer("n") ?? 0)
     }
 

@@ -1,13 +1,15 @@
 import HAProxy
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// What a host has last reported about its HAProxy for one load balancer.
 struct BalancerProcess: Record, Equatable {
     static let table = "balancer_process"
 
-    let id, loadbalancerID, host: String
+    let id: String
+    let loadbalancerID: LoadBalancer.ID
+    let host: String
     let serial: Int
     let hasFailed, isDraining: Bool
     let listeners: [String]
@@ -15,8 +17,8 @@ struct BalancerProcess: Record, Equatable {
     /// By listener.
     var openConnections: [String: Int]
 
-    static func all(of balancer: String, _ tx: Transaction) throws -> [BalancerProcess] {
-        try all(where: "loadbalancer_id = ? ORDER BY host", [.text(balancer)], in: tx.rows)
+    static func all(of balancer: LoadBalancer.ID, _ tx: Transaction) throws -> [BalancerProcess] {
+        try all(where: "loadbalancer_id = ? ORDER BY host", [balancer.sql], in: tx.rows)
     }
 
     /// The load balancers that a host should run.
@@ -26,7 +28,8 @@ struct BalancerProcess: Record, Equatable {
             SELECT loadbalancer.id AS id, serial FROM port JOIN loadbalancer ON loadbalancer.id = device_id
             WHERE binding_host_id = ? AND device_owner = ?
             """, [.text(host), .text(DeviceOwner.proxy)])
-        return Dictionary(rows.map { ($0.text("id") ?? "", Int($0.integer("serial") ?? 0)) }) { $1 }
+        let serials = rows.compactMap { row in row.text("id").map { ($0, Int(row.integer("serial") ?? 0)) } }
+        return Dictionary(serials) { $1 }
     }
 
     /// For a host that returns: forgets the processes that have missed a change, so that they get no connections
@@ -50,7 +53,7 @@ struct BalancerProcess: Record, Equatable {
             for (id, serial) in serials where report.knownSerials[id] != serial {
                 // One load balancer whose rows cannot be read must not hold up the host's others.
                 do {
-                    let tree = try BalancerTree(tx.get(LoadBalancers.self, id), tx)
+                    let tree = try BalancerTree(tx.get(LoadBalancer.self, ResourceID(id)), tx)
                     assignments[id] = .plan(try ProxyTranslation(tree, context.certificates, tx).plan(on: report.host))
                 } catch  where !(error is SQLFailure) {}
             }
@@ -84,7 +87,7 @@ struct BalancerProcess: Record, Equatable {
         }
         for process in report.processes.values {
             for (listener, traffic) in process.traffic where traffic.hasCounts {
-                try ListenerTraffic.add(traffic, to: listener, tx)
+                try ListenerTraffic.add(traffic, to: ResourceID(listener), tx)
             }
         }
     }
@@ -94,11 +97,11 @@ struct BalancerProcess: Record, Equatable {
     {
         guard !report.processes.isEmpty else { return [] }
         let rows = try all(where: "host = ?", [.text(report.host)], in: tx.rows)
-        let stored = Dictionary(rows.map { ($0.loadbalancerID, $0) }) { $1 }
+        let stored = Dictionary(rows.map { ($0.loadbalancerID.text, $0) }) { $1 }
         return try report.processes.filter { assigned[$0.key] != nil }.compactMap { id, process in
             let open = process.traffic.mapValues(\.openConnections).filter { $0.value > 0 }
             let new = BalancerProcess(
-                id: "\(id) \(report.host)", loadbalancerID: id, host: report.host, serial: process.serial,
+                id: "\(id) \(report.host)", loadbalancerID: ResourceID(id), host: report.host, serial: process.serial,
                 hasFailed: process.hasFailed, isDraining: process.isDraining, listeners: process.listeners.sorted(),
                 health: process.health,
                 openConnections: process.traffic.isEmpty ? stored[id]?.openConnections ?? [:] : open)
@@ -112,10 +115,10 @@ struct BalancerProcess: Record, Equatable {
 struct ListenerTraffic: Record {
     static let table = "listener_traffic"
 
-    let id: String
+    let id: Listener.ID
     var bytesIn = 0, bytesOut = 0, totalConnections = 0, requestErrors = 0
 
-    static func add(_ traffic: Traffic, to listener: String, _ tx: Transaction) throws {
+    static func add(_ traffic: Traffic, to listener: Listener.ID, _ tx: Transaction) throws {
         guard try tx.count("listener", "id = ?", listener) > 0 else { return }
         let old = try find(listener, in: tx.rows)
         var sum = old ?? ListenerTraffic(id: listener)
@@ -125,20 +128,33 @@ struct ListenerTraffic: Record {
         sum.requestErrors += traffic.errors
         try old == nil ? sum.insert(in: tx.rows) : sum.update(in: tx.rows)
     }
+}
 
-    /// The statistics of some listeners of one load balancer together.
-    static func reply(for listeners: [Entity], _ tx: Transaction) throws -> Reply {
-        guard listeners.isEmpty || listeners.contains(where: { $0.flag("is_proxied") }) else {
+/// The statistics of some listeners of one load balancer together.
+struct TrafficView: Document {
+    static let envelope: Envelope = "stats"
+
+    var activeConnections = 0
+    var bytesIn = 0
+    var bytesOut = 0
+    var requestErrors = 0
+    var totalConnections = 0
+}
+
+extension TrafficView {
+    init(of listeners: [Listener], _ tx: Transaction) throws {
+        guard let balancer = listeners.first?.loadbalancerID else { return }
+        guard listeners.contains(where: \.isProxied) else {
             throw Fault(501, "OVN serves this by itself, and counts nothing.")
         }
-        let counts = try listeners.compactMap { try find($0.id, in: tx.rows) }
-        let processes = try ProxyState(of: listeners.first?.text("loadbalancer_id") ?? "", tx).processes
-        let open = processes.flatMap { process in listeners.compactMap { process.openConnections[$0.id] } }
-        func sum(_ value: (ListenerTraffic) -> Int) -> JSONValue { .integer(counts.map(value).reduce(0, +)) }
-        let statistics: JSONValue = [
-            "active_connections": .integer(open.reduce(0, +)), "bytes_in": sum(\.bytesIn), "bytes_out": sum(\.bytesOut),
-            "request_errors": sum(\.requestErrors), "total_connections": sum(\.totalConnections),
-        ]
-        return Reply(200, ["stats": statistics])
+        let processes = try ProxyState(of: balancer, tx).processes
+        for listener in listeners {
+            activeConnections += processes.compactMap { $0.openConnections[listener.id.text] }.reduce(0, +)
+            guard let traffic = try ListenerTraffic.find(listener.id, in: tx.rows) else { continue }
+            bytesIn += traffic.bytesIn
+            bytesOut += traffic.bytesOut
+            requestErrors += traffic.requestErrors
+            totalConnections += traffic.totalConnections
+        }
     }
 }

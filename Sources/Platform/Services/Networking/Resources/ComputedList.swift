@@ -1,29 +1,43 @@
 import JSON
 import PlatformKit
 
-/// A short list that is not stored, with the filters and `fields` that every list has.
-struct ComputedList {
-    let collection: String
-    /// The attributes that a request can filter by.
-    let filters: Set<String>
-    /// Further query parameters that are accepted.
-    var options: Set<String> = []
+/// An entry of a short list that is not stored.
+protocol ComputedItem: Document {
+    /// The members that a request can filter by; by default all.
+    static var filters: [String] { get }
+    /// Further query parameters that are accepted, and have no effect.
+    static var options: [String] { get }
+}
 
-    func reply(_ items: [JSONValue], to call: Call) throws -> Reply {
-        let names = Set(call.query.map(\.name)).subtracting(Listing.controls).subtracting(options)
-        if let unknown = names.subtracting(filters).min() { throw Listing.invalidFilter(unknown) }
-        let fields = Set(call.values("fields"))
-        let wanted = items.filter { item in
-            names.allSatisfy { name in call.values(name).contains { text in Self.matches(item[name], text) } }
-        }
-        let views = wanted.map { item in
-            fields.isEmpty ? item : JSONValue.object((item.members ?? []).filter { fields.contains($0.name) })
-        }
-        return Reply(200, [collection: .array(views)])
+extension ComputedItem {
+    static var filters: [String] { layout.fields.map(\.name) }
+    static var options: [String] { [] }
+}
+
+/// The filters and `fields` that such a list has, like every other.
+struct ComputedList<Item: ComputedItem>: RouteInput, Sendable {
+    private let selection: FieldsQuery
+    private let filters: [String: [String]]
+
+    init(from call: Call, in envelope: Envelope?) throws {
+        let ignored = ListControls.layout.fields.map(\.name) + Item.options
+        selection = try FieldsQuery(from: call)
+        filters = try AllParameters(from: call).values.filter { !ignored.contains($0.key) }
+        if let unknown = Set(filters.keys).subtracting(Item.filters).min() { throw Fault.invalidFilter(unknown) }
     }
 
-    private static func matches(_ value: JSONValue?, _ text: String) -> Bool {
-        if let flag = value?.bool { return flag == ValueDecoder.boolean(text) }
-        return value?.string == text
+    static func describe(in signature: inout RouteSignature, envelope: Envelope?) {
+        let parameters = (Item.filters + Item.options).map { ($0, [String].schema) }
+        signature.queries += [FieldsQuery.schema, .object(required: [:], optional: Dictionary(parameters) { $1 })]
+    }
+
+    func select(from items: [Item]) -> [Selected<Item>] { selection.select(from: items.filter(passes)) }
+
+    private func passes(_ item: Item) -> Bool {
+        item.fieldValues.allSatisfy { field, value, _ in
+            filters[field.name]?.contains { text in
+                value.bool == nil ? value.string == text : value == (try? field.canonical(.string(text)))
+            } ?? true
+        }
     }
 }

@@ -1,106 +1,94 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
-// Creating, updating and deleting with all rules: validation, access, quotas, the resource's own, and events.
+// Creating, updating and deleting with all rules: access, quotas, the resource's own, and events. The limits of the
+// fields have been checked when the request was decoded.
 extension Transaction {
-    /// `preset` holds attributes that the service chooses itself, also read-only ones.
+    /// `preset` sets what the service chooses itself, whatever the caller may set.
     @discardableResult
-    func create(_ type: any Resource.Type, _ body: JSONValue, preset: [String: JSONValue] = [:]) throws -> Entity {
-        var entity = Entity(type.kind)
-        entity["project_id"] = .string(project)
-        try assign(body, to: &entity, isNew: true)
-        guard isAdmin || entity.project == project else { throw Fault.notAuthorized("create_\(type.kind.table)") }
-        guard !entity.project.isEmpty || preset["project_id"] != nil else {
-            throw Fault.named(400, "HTTPBadRequest", "project_id is required with a token that has no project.")
+    func create<Rules: Resource>(
+        _ type: Rules.Type, _ request: Rules.Item, preset: ((inout Rules.Item) -> Void)? = nil
+    ) throws -> Rules.Item {
+        try authorize(type, request, over: nil)
+        var item = request
+        let owner = request.common.$projectID.isGiven ? request.projectID : project
+        guard isAdmin || owner == project else { throw Fault.notAuthorized("create_\(type.table)") }
+        item.projectID = owner
+        preset?(&item)
+        guard !item.projectID.isEmpty || allowsOwnResources else {
+            throw Fault.malformed("project_id is required with a token that has no project.")
         }
-        entity.values.merge(preset) { $1 }
-        entity.given.formUnion(preset.keys)
-        for attribute in type.kind.attributes where attribute.options.contains(.required) {
-            guard entity.given.contains(attribute.name) else {
-                throw Fault.named(
-                    400, "HTTPBadRequest",
-                    "Failed to parse request. Required attribute '\(attribute.name)' not specified")
-            }
+        stamp(&item)
+        try type.prepare(&item, self)
+        if !item.projectID.isEmpty { try locks.require(Lock.project(item.projectID)) }
+        if type.hasQuota { try NetworkQuotas.requireRoom(for: type.table, in: item.projectID, self) }
+        try insert(type, item)
+        if let shared = type.sharing, item[keyPath: shared] {
+            try RBACPolicies.setWildcard(.shared, true, on: type, item, self)
         }
-        if entity["id"] == .null { entity["id"] = .string(world.newID()) }
-        (entity["created_at"], entity["updated_at"]) = (.string(Moment.text(now)), .string(Moment.text(now)))
-        try type.prepare(&entity, self)
-        if !entity.project.isEmpty { try locks.require(Lock.project(entity.project)) }
-        try NetworkQuotas.requireRoom(for: type, in: entity.project, self)
-        try insert(type, entity)
-        if type.isShareable, entity.flag("shared") { try RBACPolicies.setWildcard(.shared, true, on: entity, self) }
-        try type.created(entity, self)
-        entity = try get(type, entity.id)
-        try record("create", type, entity)
-        return entity
+        try type.created(item, self)
+        item = try get(type, item.id)
+        try record("create", type, item)
+        return item
     }
 
+    /// Takes over the given fields of `request`. `old` must be as it was read.
     @discardableResult
-    func update(_ type: any Resource.Type, _ old: Entity, _ body: JSONValue) throws -> Entity {
-        var entity = old
-        try assign(body, to: &entity, isNew: false)
-        if type.isShareable, entity.changes("shared", from: old) {
-            try RBACPolicies.setWildcard(.shared, entity.flag("shared"), on: old, self)
+    func update<Rules: Resource>(_ type: Rules.Type, _ old: Rules.Item, _ request: Rules.Item) throws -> Rules.Item {
+        try authorize(type, request, over: old)
+        var item = old
+        item.merge(request)
+        if let shared = type.sharing, item[keyPath: shared] != old[keyPath: shared] {
+            try RBACPolicies.setWildcard(.shared, item[keyPath: shared], on: type, old, self)
         }
-        try type.update(&entity, from: old, self)
-        entity = try save(type, entity, over: old)
-        try record("update", type, entity)
-        return entity
+        try type.update(&item, from: old, self)
+        item = try save(type, item, over: old)
+        try record("update", type, item)
+        return item
     }
 
-    func delete(_ type: any Resource.Type, _ entity: Entity) throws {
-        try record("delete", type, entity)
-        try type.delete(entity, self)
-        try remove(type, entity)
-        if type.isShareable { try rows.run("DELETE FROM rbac_policy WHERE object_id = ?", [.text(entity.id)]) }
+    func delete<Rules: Resource>(_ type: Rules.Type, _ item: Rules.Item) throws {
+        try record("delete", type, item)
+        try type.delete(item, self)
+        try remove(type, item)
+        if type.sharing != nil { try rows.run("DELETE FROM rbac_policy WHERE object_id = ?", [item.id.sql]) }
     }
 
     /// Deletes all that meet a condition.
-    func deleteAll(_ type: any Resource.Type, _ condition: String, _ value: String) throws {
-        for entity in try all(type, condition, value) { try elevated.delete(type, entity) }
+    func deleteAll(_ type: (some Resource).Type, _ condition: String, _ value: some RecordID) throws {
+        for item in try all(type, condition, value) { try elevated.delete(type, item) }
     }
 
-    private func assign(_ body: JSONValue, to entity: inout Entity, isNew: Bool) throws {
-        let kind = entity.kind
-        guard let members = body.members else {
-            throw Fault.named(400, "HTTPBadRequest", "Unable to find '\(kind.member)' in request body")
-        }
-        let unknown = members.map(\.name).filter { kind[$0] == nil }
-        guard unknown.isEmpty else {
-            throw Fault.named(
-                400, "HTTPBadRequest", "Unrecognized attribute(s) '\(unknown.joined(separator: ", ").prefix(255))'")
-        }
-        if let tenant = body["tenant_id"], let project = body["project_id"], tenant != project {
-            throw Fault.named(400, "HTTPBadRequest", "'project_id' and 'tenant_id' do not match")
-        }
-        for member in members {
-            guard let attribute = kind[member.name] else { continue }
-            guard !attribute.options.contains(.readOnly), isNew || !attribute.options.contains(.fixed) else {
-                throw Fault.named(
-                    400, "HTTPBadRequest",
-                    isNew
-                        ? "Attribute '\(member.name)' not allowed in POST"
-                        : "Cannot update read-only attribute \(member.name)")
+    /// Gives a new resource its id and its times.
+    func stamp(_ item: inout some NetworkResource) {
+        item.id = ResourceID(world.newID())
+        item.common.createdAt = Moment.text(now)
+        item.common.updatedAt = item.common.createdAt
+    }
+
+    /// Others than administrators may name an `.admin` field only with the value that it has.
+    private func authorize<Rules: Resource>(_ type: Rules.Type, _ request: Rules.Item, over old: Rules.Item?) throws {
+        guard !isAdmin else { return }
+        for (index, (field, value, isGiven)) in request.fieldValues.enumerated()
+        where isGiven && field.declaration.isAdminOnly {
+            let isDefault = value == field.defaultValue
+            let isCurrent = old.map { field.declaration.isStored && $0.fieldValues[index].value == value } ?? isDefault
+            // To accept the current value of a field that they cannot see would confirm a guess, such as a host's name.
+            guard isCurrent, isDefault || field.declaration.isVisible == nil else {
+                throw Fault.notAuthorized("\(old == nil ? "create" : "update")_\(type.table):\(field.name)")
             }
-            if member.value == .null, attribute.options.contains(.ignoresNull) { continue }
-            let value = try attribute.type.convert(member.value, of: member.name)
-            // To accept the current value of a hidden attribute would confirm a guess, such as a hypervisor's name.
-            let isKnown = !attribute.options.contains(.adminView) || value == attribute.initial
-            guard isAdmin || !attribute.options.contains(.admin) || isKnown && value == entity[attribute.name] else {
-                throw Fault.notAuthorized("\(isNew ? "create" : "update")_\(kind.table):\(member.name)")
-            }
-            entity[attribute.name] = value
-            entity.given.insert(attribute.name)
         }
     }
 
     /// Adds an event such as `port.create.end` to the outbox.
-    private func record(_ verb: String, _ type: any Resource.Type, _ entity: Entity) throws {
-        let name = type.kind.member
-        var payload = [JSONMember(name, try elevated.view(type, entity))]
-        if verb == "delete" { payload.append(JSONMember("\(name)_id", entity["id"])) }
+    private func record<Rules: Resource>(_ verb: String, _ type: Rules.Type, _ item: Rules.Item) throws {
+        var payload = ResourceEvent<Rules>()
+        payload.view = try elevated.view(type, item)
+        if verb == "delete" { payload.deletedID = item.id }
         workload.add(statements: 3)
-        try Outbox.add(Event("\(name).\(verb).end", .object(payload)), from: publisher, world, in: rows)
+        let event = Event("\(Rules.Item.name).\(verb).end", payload.json(Coding(.response, dialect: .neutron)))
+        try Outbox.add(event, from: publisher, world, in: rows)
     }
 }

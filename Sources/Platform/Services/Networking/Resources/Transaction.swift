@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// The rows of the service within one database transaction, as one caller may see and change them.
 struct Transaction {
@@ -19,6 +20,8 @@ struct Transaction {
     let publisher: String
     let world: World
     var checksQuotas = true
+    /// Whether it can create what no request can: managed ports, default groups, and resources without a project.
+    private(set) var allowsOwnResources = false
     var locks = WriteLocks.complete
     let workload = Workload()
     let changedBalancers = BalancerChanges()
@@ -29,57 +32,69 @@ struct Transaction {
     /// The same transaction, for what the service does itself once the caller's request has been authorized.
     var elevated: Transaction {
         var copy = self
-        (copy.isAdmin, copy.readsAll) = (true, true)
+        copy.isAdmin = true
+        copy.readsAll = true
+        return copy
+    }
+
+    /// The elevated transaction that creates a resource of the service's own.
+    var asService: Transaction {
+        var copy = elevated
+        copy.allowsOwnResources = true
         return copy
     }
 
     // Reading, whoever the caller is.
 
-    func all(_ type: any Resource.Type, _ condition: String = "1 = 1", _ values: String...) throws -> [Entity] {
-        try all(type, where: (condition + " ORDER BY created_at, id", values.map(SQLValue.text)))
+    func all<Rules: Resource>(_ type: Rules.Type, _ condition: String = "1 = 1", _ values: any RecordID...) throws
+        -> [Rules.Item]
+    {
+        try all(type, where: (condition + " ORDER BY created_at, id", values.map(\.sql)))
     }
 
-    func all(_ type: any Resource.Type, where condition: Condition) throws -> [Entity] {
-        let found = try select("SELECT * FROM \(type.kind.table) WHERE \(condition.sql)", condition.values).map {
+    func all<Rules: Resource>(_ type: Rules.Type, where condition: Condition) throws -> [Rules.Item] {
+        let found = try select("SELECT * FROM \(type.table) WHERE \(condition.sql)", condition.values).map {
             try decode(type, $0)
         }
-        try locks.require(found.compactMap(Lock.of))
+        try locks.require(found.compactMap(type.lockName))
         return found
     }
 
     /// Runs a query and counts its work.
     func select(_ sql: String, _ values: [SQLValue] = []) throws -> [SQLRow] {
         let found = try rows.rows(sql, values)
-        workload.add(statements: 1, values: found.count * (found.first?.names.count ?? 0))
+        workload.add(found)
         return found
     }
 
-    func decode(_ type: any Resource.Type, _ row: SQLRow) throws -> Entity {
-        let entity = try Entity(type.kind, row)
-        workload.add(listEntries: entity.values.values.reduce(0) { $0 + ($1.array?.count ?? 0) })
-        return entity
+    func decode<Rules: Resource>(_ type: Rules.Type, _ row: SQLRow) throws -> Rules.Item {
+        let item = try Rules.Item(row: row)
+        workload.add(listEntries: item.common.tags.count + type.listEntries(of: item))
+        return item
     }
 
-    func first(_ type: any Resource.Type, _ condition: String, _ values: String...) throws -> Entity? {
-        try all(type, where: (condition + " LIMIT 1", values.map(SQLValue.text))).first
+    func first<Rules: Resource>(_ type: Rules.Type, _ condition: String, _ values: any RecordID...) throws -> Rules
+        .Item?
+    {
+        try all(type, where: (condition + " LIMIT 1", values.map(\.sql))).first
     }
 
-    func find(_ type: any Resource.Type, _ id: String) throws -> Entity? {
-        id.isEmpty ? nil : try first(type, "id = ?", id)
+    func find<Rules: Resource>(_ type: Rules.Type, _ id: Rules.ID?) throws -> Rules.Item? {
+        try id.flatMap { try first(type, "id = ?", $0) }
     }
 
-    func get(_ type: any Resource.Type, _ id: String) throws -> Entity {
-        guard let entity = try find(type, id) else { throw type.kind.notFound(id) }
-        return entity
+    func get<Rules: Resource>(_ type: Rules.Type, _ id: Rules.ID) throws -> Rules.Item {
+        guard let item = try find(type, id) else { throw type.notFound(id) }
+        return item
     }
 
     /// The first column of each row.
-    func texts(_ sql: String, _ values: String...) throws -> [String] {
-        try select(sql, values.map(SQLValue.text)).compactMap { row in row.names.first.flatMap(row.text) }
+    func texts(_ sql: String, _ values: any RecordID...) throws -> [String] {
+        try select(sql, values.map(\.sql)).compactMap { row in row.names.first.flatMap(row.text) }
     }
 
-    func count(_ table: String, _ condition: String, _ values: String...) throws -> Int {
-        let row = try rows.row("SELECT count(*) AS n FROM \(table) WHERE \(condition)", values.map(SQLValue.text))
+    func count(_ table: String, _ condition: String, _ values: any RecordID...) throws -> Int {
+        let row = try rows.row("SELECT count(*) AS n FROM \(table) WHERE \(condition)", values.map(\.sql))
         let count = Int(row?.integer("n") ?? 0)
         // The database counts rows about ten times faster than it returns values.
         workload.add(statements: 1, values: count / 10)
@@ -89,7 +104,7 @@ struct Transaction {
     // Reading, as the caller.
 
     /// The rows that the caller sees.
-    func scope(_ type: any Resource.Type) -> Condition {
+    func scope<Rules: Resource>(_ type: Rules.Type) -> Condition {
         guard !readsAll else { return ("1 = 1", []) }
         guard !project.isEmpty else { return ("1 = 0", []) }
         guard let others = type.visibility(to: project) else { return ("project_id = ?", [.text(project)]) }
@@ -97,101 +112,104 @@ struct Transaction {
     }
 
     /// Throws 404 unless the caller sees the resource.
-    func visible(_ type: any Resource.Type, _ id: String) throws -> Entity {
+    func visible<Rules: Resource>(_ type: Rules.Type, _ id: Rules.ID) throws -> Rules.Item {
         let scope = scope(type)
-        guard let entity = try all(type, where: ("id = ? AND \(scope.sql)", [.text(id)] + scope.values)).first else {
-            throw type.kind.notFound(id)
+        guard let item = try all(type, where: ("id = ? AND \(scope.sql)", [id.sql] + scope.values)).first else {
+            throw type.notFound(id)
         }
-        return entity
+        return item
     }
 
     /// Throws 404 unless the caller sees the resource, and 403 unless it is theirs.
-    func owned(_ type: any Resource.Type, _ id: String) throws -> Entity {
-        let entity = try visible(type, id)
-        try requireOwner(of: entity, to: "update_\(type.kind.table)")
-        return entity
+    func owned<Rules: Resource>(_ type: Rules.Type, _ id: Rules.ID) throws -> Rules.Item {
+        let item = try visible(type, id)
+        try requireOwner(of: item, to: "update_\(type.table)")
+        return item
     }
 
-    func owns(_ entity: Entity) -> Bool { isAdmin || !project.isEmpty && entity.project == project }
+    func owns(_ item: some NetworkResource) -> Bool { isAdmin || !project.isEmpty && item.projectID == project }
 
-    func requireOwner(of entity: Entity, to action: String) throws {
-        guard owns(entity) else { throw Fault.notAuthorized(action) }
+    func requireOwner(of item: some NetworkResource, to action: String) throws {
+        guard owns(item) else { throw Fault.notAuthorized(action) }
     }
 
-    /// What a response shows of a resource. `fields` may be empty for all.
-    func view(_ type: any Resource.Type, _ entity: Entity, fields: [String] = []) throws -> JSONValue {
-        var view: [String: JSONValue] = ["tenant_id": entity["project_id"]]
-        view.reserveCapacity(entity.values.count + 8)
-        for attribute in type.kind.stored where !attribute.options.contains(.hidden) {
-            if readsAll || !attribute.options.contains(.adminView) { view[attribute.name] = entity[attribute.name] }
+    /// What a response shows of a resource.
+    func view<Rules: Resource>(_ type: Rules.Type, _ stored: Rules.Item) throws -> Rules.View {
+        var item = stored
+        item.common.tenantID = item.projectID
+        if let shared = type.sharing, !item[keyPath: shared], item.projectID != project {
+            item[keyPath: shared] = try RBACPolicies.isShared(item.id, with: project, self)
         }
-        for attribute in type.kind.attributes {
-            if case .only(let value) = attribute.type { view[attribute.name] = value }
-        }
-        if type.isShareable, !entity.flag("shared"), entity.project != project {
-            view["shared"] = .bool(try RBACPolicies.isShared(entity.id, with: project, self))
-        }
-        try type.complete(&view, of: entity, self)
-        let names = fields.isEmpty ? view.keys.sorted() : Set(fields).sorted()
-        return .object(names.compactMap { name in view[name].map { JSONMember(name, $0) } })
+        try type.complete(&item, self)
+        return try type.view(of: item, self)
+    }
+
+    /// The views of all that meet a condition.
+    func views<Rules: Resource>(_ type: Rules.Type, _ condition: String, _ value: some RecordID) throws -> [Rules.View]
+    {
+        try all(type, condition, value).map { try view(type, $0) }
     }
 
     // Storing, without the resource's rules.
 
-    func insert(_ type: any Resource.Type, _ entity: Entity) throws {
-        try lockForChange(entity)
-        let stored = type.kind.stored
+    func insert<Rules: Resource>(_ type: Rules.Type, _ item: Rules.Item) throws {
+        try lockForChange(type, item)
+        let stored = item.fieldValues.filter(\.field.declaration.isStored)
         try rows.run(
-            "INSERT INTO \(type.kind.table) (\(stored.map(\.column).joined(separator: ", "))) "
-                + "VALUES (\(marks(stored.count)))", stored.map { SQLValue(json: entity[$0.name]) })
-        try link(entity, replacing: nil)
-        try type.invalidate(entity, self)
+            "INSERT INTO \(type.table) (\(stored.map(\.field.column).joined(separator: ", "))) "
+                + "VALUES (\(marks(stored.count)))", stored.map { SQLValue(json: $0.value) })
+        try link(type, item, replacing: .blank)
+        try type.invalidate(item, self)
     }
 
-    /// Writes the attributes that differ from `old` and raises the revision.
+    /// Writes the fields that differ from `old` and raises the revision.
     @discardableResult
-    func save(_ type: any Resource.Type, _ entity: Entity, over old: Entity) throws -> Entity {
-        try lockForChange(old)
-        let changed = type.kind.stored.filter { entity[$0.name] != old[$0.name] }
+    func save<Rules: Resource>(_ type: Rules.Type, _ item: Rules.Item, over old: Rules.Item) throws -> Rules.Item {
+        try lockForChange(type, old)
+        let changed = zip(item.fieldValues, old.fieldValues).filter {
+            $0.field.declaration.isStored && $0.value != $1.value
+        }.map(\.0)
         try rows.run(
-            "UPDATE \(type.kind.table) SET \(changed.map { "\($0.column) = ?, " }.joined())"
+            "UPDATE \(type.table) SET \(changed.map { "\($0.field.column) = ?, " }.joined())"
                 + "revision_number = revision_number + 1, updated_at = ? WHERE id = ?",
-            changed.map { SQLValue(json: entity[$0.name]) } + [.text(Moment.text(now)), .text(entity.id)])
-        try link(entity, replacing: old)
+            changed.map { SQLValue(json: $0.value) } + [.text(Moment.text(now)), item.id.sql])
+        try link(type, item, replacing: old)
         let cosmetic: Set<String> = ["name", "description", "tags"]
-        if changed.contains(where: { !cosmetic.contains($0.name) }) {
+        if changed.contains(where: { !cosmetic.contains($0.field.name) }) {
             try type.invalidate(old, self)
-            try type.invalidate(entity, self)
+            try type.invalidate(item, self)
         }
-        return try get(type, entity.id)
+        return try get(type, item.id)
     }
 
-    /// Sets some attributes of a stored resource.
+    /// Sets some fields of a stored resource.
     @discardableResult
-    func set(_ type: any Resource.Type, _ old: Entity, _ values: [String: JSONValue]) throws -> Entity {
-        var entity = old
-        entity.values.merge(values) { $1 }
-        return try save(type, entity, over: old)
+    func set<Rules: Resource>(_ type: Rules.Type, _ old: Rules.Item, _ change: (inout Rules.Item) throws -> Void) throws
+        -> Rules.Item
+    {
+        var item = old
+        try change(&item)
+        return try save(type, item, over: old)
     }
 
     /// Raises the revision of a resource whose children have changed.
-    func touch(_ type: any Resource.Type, _ id: String) throws {
+    func touch<Rules: Resource>(_ type: Rules.Type, _ id: Rules.ID) throws {
         try rows.run(
-            "UPDATE \(type.kind.table) SET revision_number = revision_number + 1, updated_at = ? WHERE id = ?",
-            [.text(Moment.text(now)), .text(id)])
+            "UPDATE \(type.table) SET revision_number = revision_number + 1, updated_at = ? WHERE id = ?",
+            [.text(Moment.text(now)), id.sql])
     }
 
-    func remove(_ type: any Resource.Type, _ entity: Entity) throws {
-        try lockForChange(entity)
-        try type.invalidate(entity, self)
-        try rows.run("DELETE FROM \(type.kind.table) WHERE id = ?", [.text(entity.id)])
-        try rows.run("DELETE FROM link WHERE source_id = ?", [.text(entity.id)])
+    func remove<Rules: Resource>(_ type: Rules.Type, _ item: Rules.Item) throws {
+        try lockForChange(type, item)
+        try type.invalidate(item, self)
+        try rows.run("DELETE FROM \(type.table) WHERE id = ?", [item.id.sql])
+        try rows.run("DELETE FROM link WHERE source_id = ?", [item.id.sql])
     }
 
     /// Has the reconciler write these resources to OVN again.
-    func markPending(_ unit: Unit, _ ids: [String]) throws {
+    func markPending(_ unit: Unit, _ ids: [some RecordID]) throws {
         workload.add(statements: ids.count)
-        pending.owners.formUnion(ids.filter { !$0.isEmpty }.map { Owner(unit, $0).description })
+        pending.owners.formUnion(ids.map(\.description).filter { !$0.isEmpty }.map { Owner(unit, $0).description })
     }
 
     /// At the end of a write. All writes lock these rows in the same order.
@@ -205,18 +223,18 @@ struct Transaction {
         }
     }
 
-    private func link(_ entity: Entity, replacing old: Entity?) throws {
-        for attribute in entity.kind.stored
-        where attribute.options.contains(.linked) && entity[attribute.name] != old?[attribute.name] ?? .array([]) {
-            let key: [SQLValue] = [.text(entity.id), .text(attribute.name)]
+    private func link<Rules: Resource>(_ type: Rules.Type, _ item: Rules.Item, replacing old: Rules.Item) throws {
+        func links(of item: Rules.Item) -> [String: [String]] {
+            type.links(of: item).merging(["tags": item.common.tags]) { $1 }
+        }
+        let former = links(of: old)
+        for (relation, targets) in links(of: item) where targets != former[relation] {
+            let key = [item.id.sql, relation.sql]
             try rows.run("DELETE FROM link WHERE source_id = ? AND relation = ?", key)
-            for target in Set(entity.list(attribute.name).map { $0.string ?? $0.text("ip_address") }) {
+            for target in Set(targets) {
                 workload.add(statements: 1)
-                try rows.run("INSERT INTO link VALUES (?, ?, ?)", key + [.text(target)])
+                try rows.run("INSERT INTO link VALUES (?, ?, ?)", key + [target.sql])
             }
         }
     }
 }
-
-/// `?, ?, ?`
-func marks(_ count: Int) -> String { Array(repeating: "?", count: count).joined(separator: ", ") }

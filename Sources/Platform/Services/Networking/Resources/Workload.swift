@@ -1,3 +1,5 @@
+import SQL
+
 /// Counts the work of one request, in values read from the database.
 ///
 /// One operation costs about as much as the rows that it concerns, and quotas limit those. A bulk request or a page
@@ -12,6 +14,9 @@ final class Workload {
     private static let listEntryCost = 4
 
     private(set) var total = 0
+
+    /// Counts a query with its result.
+    func add(_ rows: [SQLRow]) { add(statements: 1, values: rows.count * (rows.first?.names.count ?? 0)) }
 
     func add(statements: Int = 0, values: Int = 0, listEntries: Int = 0) {
         total += statements * Self.statementCost + values + listEntries * Self.listEntryCost

@@ -1,60 +1,56 @@
 import Addressing
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// TCP and UDP ports of a floating IP, or ranges of them, that lead to ports of internal addresses.
 enum PortForwardings: Resource {
-    static let kind = Kind(
-        "port_forwarding", "port_forwardings", title: "PortForwarding",
-        [
-            Attribute("floatingip_id", .id, .hidden), Attribute("protocol", .choice(["tcp", "udp"]), default: "tcp"),
-            // The first and, for a range, the last port.
-            Attribute("external_port", .nullable(.port)), Attribute("external_last", .port, .hidden),
-            Attribute("internal_port", .nullable(.port)), Attribute("internal_last", .port, .hidden),
-            Attribute("external_port_range", .nullable(.textOrNumber), .transient),
-            Attribute("internal_port_range", .nullable(.textOrNumber), .transient),
-            Attribute("internal_port_id", .id, .required), Attribute("internal_ip_address", .address, .required),
-        ])
+    typealias Item = PortForwardingView
+
+    /// Each is a port, or a range such as `8000:8010`.
+    struct Filters: Query {
+        var externalPortRange, internalPortRange: String?
+    }
+
+    static let title = "PortForwarding"
     /// From one floating IP, and to one port.
     private static let maxCount = 1000
     /// Of one floating IP. OVN has an entry for each.
     private static let maxPorts = 2000
-    private static let sides = ["external", "internal"]
 
-    static func prepare(_ rule: inout Entity, _ tx: Transaction) throws { try update(&rule, from: Entity(kind), tx) }
+    static func prepare(_ rule: inout PortForwardingView, _ tx: Transaction) throws {
+        try update(&rule, from: .blank, tx)
+    }
 
-    static func update(_ rule: inout Entity, from old: Entity, _ tx: Transaction) throws {
-        for side in sides { try settlePorts(side, of: &rule) }
-        guard [1, ports("external", of: rule).count].contains(ports("internal", of: rule).count) else {
+    static func update(_ rule: inout PortForwardingView, from old: PortForwardingView, _ tx: Transaction) throws {
+        if let ports = try requested("external", rule.$externalPort, rule.externalPortRange) {
+            rule.externalPort = ports.lowerBound
+            rule.externalLast = ports.count > 1 ? ports.upperBound : nil
+        }
+        if let ports = try requested("internal", rule.$internalPort, rule.internalPortRange) {
+            rule.internalPort = ports.lowerBound
+            rule.internalLast = ports.count > 1 ? ports.upperBound : nil
+        }
+        guard [1, rule.externalPorts.count].contains(rule.internalPorts.count) else {
             throw Fault.badRequest("A range of ports leads to one port, or to a range of the same length.")
         }
         try check(rule, from: old, tx)
     }
 
-    /// Each external port with the internal one that it leads to.
-    static func pairs(of rule: Entity) -> [(external: Int, internal: Int)] {
-        let (outer, inner) = (ports("external", of: rule), ports("internal", of: rule))
-        return outer.map { ($0, min(inner.lowerBound + $0 - outer.lowerBound, inner.upperBound)) }
+    static func complete(_ rule: inout PortForwardingView, _ tx: Transaction) {
+        rule.externalPortRange = "\(rule.externalPorts.lowerBound):\(rule.externalPorts.upperBound)"
+        rule.internalPortRange = "\(rule.internalPorts.lowerBound):\(rule.internalPorts.upperBound)"
+        if rule.externalPorts.count > 1 { rule.externalPort = nil }
+        if rule.internalPorts.count > 1 { rule.internalPort = nil }
     }
 
-    static func complete(_ view: inout [String: JSONValue], of rule: Entity, _ tx: Transaction) {
-        for side in sides {
-            let range = ports(side, of: rule)
-            view["\(side)_port_range"] = .string("\(range.lowerBound):\(range.upperBound)")
-            if range.count > 1 { view["\(side)_port"] = JSONValue.null }
+    static func conditions(_ filters: Filters, _ tx: Transaction) throws -> [Condition?] {
+        try [("external", filters.externalPortRange), ("internal", filters.internalPortRange)].map { side, text in
+            guard let text else { return nil }
+            let ports = try range(text, of: "\(side)_port_range")
+            let last = "coalesce(\(side)_last, \(side)_port)"
+            return ("\(side)_port = \(ports.lowerBound) AND \(last) = \(ports.upperBound)", [])
         }
-    }
-
-    static func filter(_ name: String, _ values: [String], _ tx: Transaction) throws -> Condition? {
-        guard let side = sides.first(where: { name == "\($0)_port_range" }) else { return nil }
-        let range = try range(values[0], of: name)
-        return ("\(side)_port = \(range.lowerBound) AND coalesce(\(side)_last, \(side)_port) = \(range.upperBound)", [])
-    }
-
-    private static func ports(_ side: String, of rule: Entity) -> ClosedRange<Int> {
-        let first = rule.number("\(side)_port")
-        return first...max(first, rule.number("\(side)_last"))
     }
 
     private static func range(_ text: String, of name: String) throws -> ClosedRange<Int> {
@@ -64,67 +60,75 @@ enum PortForwardings: Resource {
         return first...last
     }
 
-    /// A request names a port or a range.
-    private static func settlePorts(_ side: String, of rule: inout Entity) throws {
-        let (port, last, name) = ("\(side)_port", "\(side)_last", "\(side)_port_range")
-        let single = rule.given.contains(port) ? rule[port].integer : nil
-        if let range = try rule[name].string.map({ try range($0, of: name) }) {
-            guard single.map({ $0...$0 == range }) ?? true else {
-                throw Fault.badRequest("Give \(port) or \(name), not both.")
-            }
-            (rule[port], rule[last]) = (
-                .integer(range.lowerBound), range.count > 1 ? .integer(range.upperBound) : .null
-            )
-        } else if single != nil {
-            rule[last] = .null
+    /// The port or the range that a request names; `nil` if an update keeps them.
+    private static func requested(_ side: String, _ port: Field<Int?>, _ text: String?) throws -> ClosedRange<Int>? {
+        let single = port.isGiven ? port.wrappedValue.map { $0...$0 } : nil
+        let names = "\(side)_port or \(side)_port_range"
+        guard let text else {
+            guard port.wrappedValue != nil else { throw Fault.badRequest("\(names) is required.") }
+            return single
         }
-        guard rule[port] != .null else { throw Fault.badRequest("\(port) or \(name) is required.") }
+        let ports = try range(text, of: "\(side)_port_range")
+        guard single ?? ports == ports else { throw Fault.badRequest("Give \(names), not both.") }
+        return ports
     }
 
-    static func delete(_ rule: Entity, _ tx: Transaction) throws {
-        guard try tx.count("port_forwarding", "floatingip_id = ?", rule.text("floatingip_id")) == 1 else { return }
-        try tx.set(
-            FloatingIPs.self, tx.get(FloatingIPs.self, rule.text("floatingip_id")),
-            ["router_id": .null, "status": "DOWN"])
+    static func delete(_ rule: PortForwardingView, _ tx: Transaction) throws {
+        guard try tx.count("port_forwarding", "floatingip_id = ?", rule.floatingIPID) == 1 else { return }
+        try tx.set(FloatingIPs.self, tx.get(FloatingIPs.self, rule.floatingIPID)) {
+            $0.routerID = nil
+            $0.status = .down
+        }
     }
 
-    static func invalidate(_ rule: Entity, _ tx: Transaction) throws {
-        try tx.markPending(.floatingIP, [rule.text("floatingip_id")])
+    static func invalidate(_ rule: PortForwardingView, _ tx: Transaction) throws {
+        try tx.markPending(.floatingIP, [rule.floatingIPID])
     }
 
-    private static func check(_ rule: Entity, from old: Entity, _ tx: Transaction) throws {
-        let floating = try tx.get(FloatingIPs.self, rule.text("floatingip_id"))
-        let (port, address) = (rule.text("internal_port_id"), rule.text("internal_ip_address"))
-        guard floating["port_id"] == .null,
-            try tx.count("floatingip", "port_id = ? AND fixed_ip_address = ?", port, address) == 0
+    private static func check(_ rule: PortForwardingView, from old: PortForwardingView, _ tx: Transaction) throws {
+        let floating = try tx.get(FloatingIPs.self, rule.floatingIPID)
+        let port = rule.portID
+        guard floating.portID == nil,
+            try tx.count("floatingip", "port_id = ? AND fixed_ip_address = ?", port, rule.address.description) == 0
         else {
             throw Fault.named(
                 409, "FloatingIPPortAlreadyAssociated", "The floating IP or the port is already associated.")
         }
-        let router = try FloatingIPs.path(from: floating, to: port, at: IPAddress(address), tx).router
-        let others = try tx.count(kind.table, "floatingip_id = ? AND id <> ?", floating.id, rule.id)
-        guard others == 0 || floating.text("router_id") == router else {
+        let router = try FloatingIPs.path(from: floating, to: port, at: rule.address, tx).router
+        let others = try tx.count(table, "floatingip_id = ? AND id <> ?", floating.id, rule.id)
+        guard others == 0 || floating.routerID == router else {
             throw Fault.badRequest("All port forwardings of a floating IP must go through the same router.")
         }
         guard others < maxCount,
-            try !rule.changes("internal_port_id", from: old)
-                || tx.count(kind.table, "internal_port_id = ?", port) < maxCount
+            try rule.portID == old.portID
+                || tx.count(table, "internal_port_id = ?", port) < maxCount
         else { throw Fault.badRequest("A floating IP or a port has at most \(maxCount) port forwardings.") }
         let lengths = try tx.select(
             "SELECT sum(external_last - external_port) AS n FROM port_forwarding WHERE floatingip_id = ? AND id <> ?",
-            [.text(floating.id), .text(rule.id)])
-        guard others + Int(lengths.first?.integer("n") ?? 0) + ports("external", of: rule).count <= maxPorts else {
+            [floating.id.sql, rule.id.sql])
+        guard others + Int(lengths.first?.integer("n") ?? 0) + rule.externalPorts.count <= maxPorts else {
             throw Fault.badRequest("A floating IP forwards at most \(maxPorts) ports.")
         }
-        func overlapping(_ side: String) -> String {
-            let range = ports(side, of: rule)
-            return "\(side)_port <= \(range.upperBound) AND coalesce(\(side)_last, \(side)_port) >= \(range.lowerBound)"
-                + " AND protocol = ? AND id <> ?"
-        }
-        let name = rule.text("protocol")
-        let sameSource = "floatingip_id = ? AND \(overlapping("external"))"
-        guard try tx.count(kind.table, sameSource, floating.id, name, rule.id) == 0
+        let overlapping = """
+            floatingip_id = ? AND external_port <= \(rule.externalPorts.upperBound)
+            AND coalesce(external_last, external_port) >= \(rule.externalPorts.lowerBound) AND protocol = ? AND id <> ?
+            """
+        guard try tx.count(table, overlapping, floating.id, rule.protocol.rawValue, rule.id) == 0
         else { throw Fault.badRequest("A duplicate port forwarding entry with same attributes already exists.") }
-        try tx.set(FloatingIPs.self, floating, ["router_id": .string(router)])
+        try tx.set(FloatingIPs.self, floating) { $0.routerID = router }
     }
+}
+
+extension PortForwardingView {
+    /// Each external port with the internal one that it leads to.
+    var pairs: [(external: Int, internal: Int)] {
+        let outer = externalPorts
+        let inner = internalPorts
+        return outer.map { ($0, min(inner.lowerBound + $0 - outer.lowerBound, inner.upperBound)) }
+    }
+
+    fileprivate var externalPorts: ClosedRange<Int> { Self.ports(from: externalPort ?? 0, to: externalLast) }
+    fileprivate var internalPorts: ClosedRange<Int> { Self.ports(from: internalPort ?? 0, to: internalLast) }
+
+    private static func ports(from first: Int, to last: Int?) -> ClosedRange<Int> { first...max(first, last ?? first) }
 }

@@ -1,8 +1,8 @@
 import Addressing
 import HostNetwork
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// The flat network `public` and its subnet, as `--external-network` or `--lan` describes them.
 enum PublicSubnet {
@@ -21,19 +21,19 @@ enum PublicSubnet {
         let network = try ensureNetwork(own)
         if isOnLAN { try requireOnlyHost(host, of: network, tx) }
         let subnets = try tx.all(Subnets.self, "network_id = ? AND ip_version = 4", network.id)
-        let pool: JSONValue = [["start": JSONValue(wanted.pool.lowerBound), "end": JSONValue(wanted.pool.upperBound)]]
-        let settings: JSONValue = [
-            "gateway_ip": JSONValue(wanted.gateway), "allocation_pools": pool,
-            "description": .string(isOnLAN ? lanDescription : ""),
-        ]
+        let pool = [SubnetView.AllocationPool(start: wanted.pool.lowerBound, end: wanted.pool.upperBound)]
+        var settings = SubnetView()
+        settings.gatewayIP = wanted.gateway
+        settings.allocationPools = pool
+        settings.description = isOnLAN ? lanDescription : ""
         let same = subnets.first { $0.cidr == wanted.subnet }
         // Behind NAT the whole range is routed, so an administrator's changes to the pools stay.
-        if let same, isOnLAN ? same["allocation_pools"] == pool : same.text("description") != lanDescription { return }
+        if let same, isOnLAN ? same.allocationPools == pool : same.description != lanDescription { return }
         let old = same ?? subnets.first
         if old != nil { try requireOnlyHost(host, of: network, tx) }
-        if same == nil, let other = subnets.first(where: { $0.text("name") != name }) ?? subnets.dropFirst().first {
+        if same == nil, let other = subnets.first(where: { $0.name != name }) ?? subnets.dropFirst().first {
             throw Fault.conflict(
-                "the network \(network.text("name")) has the subnet \(other.cidr): delete it before you change the range"
+                "the network \(network.name) has the subnet \(other.cidr): delete it before you change the range"
             )
         }
         let routers = try old.map { try detachGateways(from: $0, keeping: same == nil ? nil : wanted.pool, own) } ?? []
@@ -41,52 +41,54 @@ enum PublicSubnet {
             try own.update(Subnets.self, same, settings)
         } else {
             if let old { try own.delete(Subnets.self, old) }
-            let identity = [
-                JSONMember("name", .string(name)), JSONMember("network_id", network["id"]), JSONMember("ip_version", 4),
-                JSONMember("cidr", JSONValue(wanted.subnet)),
-            ]
-            try own.create(Subnets.self, settings.with(identity))
+            settings.name = name
+            settings.networkID = network.id
+            settings.ipVersion = 4
+            settings.cidr = wanted.subnet
+            try own.create(Subnets.self, settings)
         }
         for router in routers {
-            let gateway: JSONValue = ["network_id": network["id"], "enable_snat": router["enable_snat"]]
-            try own.update(Routers.self, own.get(Routers.self, router.id), ["external_gateway_info": gateway])
+            var change = RouterView()
+            change.requestedGateway = .init(networkID: network.id, enableSnat: router.enableSnat)
+            try own.update(Routers.self, own.get(Routers.self, router.id), change)
         }
     }
 
-    private static func ensureNetwork(_ tx: Transaction) throws -> Entity {
+    private static func ensureNetwork(_ tx: Transaction) throws -> NetworkView {
         let physical = HostPlan.externalPhysicalNetwork
-        return try tx.first(Networks.self, "provider_network_type = 'flat' AND provider_physical_network = ?", physical)
-            ?? tx.create(
-                Networks.self,
-                [
-                    "name": .string(name), "router:external": true, "provider:network_type": "flat",
-                    "provider:physical_network": .string(physical),
-                    "is_default": .bool(try tx.count("network", "is_default = 1 AND router_external = 1") == 0),
-                ])
+        let same = "provider_network_type = 'flat' AND provider_physical_network = ?"
+        if let network = try tx.first(Networks.self, same, physical) { return network }
+        var network = NetworkView()
+        network.name = name
+        network.isExternal = true
+        network.segment.type = .flat
+        network.segment.physicalNetwork = physical
+        network.isDefault = try tx.count("network", "is_default = 1 AND router_external = 1") == 0
+        return try tx.create(Networks.self, network)
     }
 
     /// On a LAN, two hosts would both answer ARP for the pool. And no host may change a range that another routes.
-    private static func requireOnlyHost(_ host: String, of network: Entity, _ tx: Transaction) throws {
-        guard let other = try tx.all(Agents.self, "host <> ?", host).first(where: { Agents.reaches($0, network) })
+    private static func requireOnlyHost(_ host: String, of network: NetworkView, _ tx: Transaction) throws {
+        guard let other = try tx.all(Agent.self, "host <> ?", host).first(where: { $0.reaches(network) })
         else { return }
         throw Fault.conflict(
-            "the host \(other.text("host")) routes the network \(network.text("name")) already. Start one of the "
+            "the host \(other.host) routes the network \(network.name) already. Start one of the "
                 + "two with --lan none --external-network none, or delete the other's network agent")
     }
 
     /// Removes the gateways whose addresses are outside `pool`, and returns their routers as they were.
     private static func detachGateways(
-        from subnet: Entity, keeping pool: ClosedRange<IPAddress>?, _ tx: Transaction
-    ) throws -> [Entity] {
-        var routers: [Entity] = []
+        from subnet: SubnetView, keeping pool: ClosedRange<IPAddress>?, _ tx: Transaction
+    ) throws -> [RouterView] {
+        var routers: [RouterView] = []
         var blocking: [IPAddress] = []
         for port in try tx.all(Ports.self, "id IN (SELECT port_id FROM allocation WHERE subnet_id = ?)", subnet.id) {
-            let lost = port.fixedIPs.filter { $0.subnet == subnet.id && pool?.contains($0.address) != true }
+            let lost = port.fixedIPs.filter { $0.subnetID == subnet.id && pool?.contains($0.ipAddress) != true }
             guard !lost.isEmpty else { continue }
-            if port.text("device_owner") == DeviceOwner.gateway {
-                routers.append(try tx.get(Routers.self, port.text("device_id")))
+            if port.deviceOwner == DeviceOwner.gateway {
+                routers.append(try tx.get(Routers.self, RouterID(port.deviceID)))
             } else {
-                blocking += lost.map(\.address)
+                blocking += lost.map(\.ipAddress)
             }
         }
         guard blocking.isEmpty else {
@@ -98,8 +100,8 @@ enum PublicSubnet {
         }
         // Not through the API's rules, which would keep a gateway for the floating IPs that stay.
         for router in routers {
-            try tx.set(Routers.self, router, ["gateway_port_id": .null])
-            try Ports.deleteManaged(router.text("gateway_port_id"), tx)
+            try tx.set(Routers.self, router) { $0.gatewayPortID = nil }
+            try Ports.deleteManaged(router.gatewayPortID, tx)
         }
         return routers
     }

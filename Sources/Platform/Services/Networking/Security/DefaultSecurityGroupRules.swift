@@ -1,43 +1,69 @@
-import JSON
 import PlatformKit
+import ServiceAPI
+
+/// The template of a security group rule.
+struct DefaultSecurityGroupRule: NetworkResource {
+    static let name = "default_security_group_rule"
+
+    @Field(.assignedID) var id: ResourceID<DefaultSecurityGroupRule>
+    @Field(.inline) var common: StandardAttributes
+    @Field var direction: TrafficDirection
+    @Field var ethertype = SecurityGroupRuleView.Ethertype.ipv4
+    @Field(.shortTextOrInteger) var `protocol`: String?
+    @Field var portRangeMin: Int?
+    @Field var portRangeMax: Int?
+    @Field(["remote_ip_prefix", .emptyIsNil, .addressOrPrefix]) var remotePrefix: String?
+    /// `PARENT` stands for the new group itself.
+    @Field([.emptyIsNil, .oneOf(["PARENT"], ignoringCase: true)]) var remoteGroupID: String?
+    @Field(.unstored) var remoteAddressGroupID = Null()
+    @Field var usedInDefaultSG = false
+    @Field var usedInNonDefaultSG = true
+
+    /// The request for the rule in one group.
+    fileprivate func rule(in group: SecurityGroupView) -> SecurityGroupRuleView {
+        var rule = SecurityGroupRuleView()
+        rule.projectID = group.projectID
+        rule.securityGroupID = group.id
+        rule.description = description
+        rule.direction = direction
+        rule.ethertype = ethertype
+        rule.protocol = self.protocol
+        rule.portRangeMin = portRangeMin
+        rule.portRangeMax = portRangeMax
+        rule.remotePrefix = remotePrefix
+        rule.remoteGroupID = remoteGroupID == nil ? nil : group.id
+        return rule
+    }
+}
 
 /// The rules that new security groups get, in all projects. Groups that exist keep theirs.
 enum DefaultSecurityGroupRules: Resource {
-    static let kind = Kind(
-        "default_security_group_rule", "default_security_group_rules", title: "DefaultSecurityGroupRule",
-        SecurityGroupRules.kind.attributes.filter { copied.dropLast(2).contains($0.name) } + [
-            // PARENT stands for the new group itself.
-            Attribute("remote_group_id", .unsetBy("", .choice(["PARENT"]))),
-            Attribute("remote_address_group_id", .only(.null), .transient),
-            Attribute("used_in_default_sg", .bool, default: false),
-            Attribute("used_in_non_default_sg", .bool, default: true),
-        ])
-    private static let copied = [
-        "direction", "ethertype", "protocol", "port_range_min", "port_range_max", "remote_ip_prefix", "remote_group_id",
-        "description",
-    ]
+    typealias Item = DefaultSecurityGroupRule
+
+    static let title = "DefaultSecurityGroupRule"
     private static let maxCount = 50
 
     /// The requests for a new group's rules.
-    static func rules(for group: Entity, _ tx: Transaction) throws -> [JSONValue] {
-        let column = group.text("name") == SecurityGroups.defaultName ? "used_in_default_sg" : "used_in_non_default_sg"
-        return try tx.all(Self.self, "\(column) = 1").map { template in
-            var rule = template
-            if rule["remote_group_id"] != .null { rule["remote_group_id"] = group["id"] }
-            let own = [JSONMember("security_group_id", group["id"]), JSONMember("project_id", group["project_id"])]
-            return .object(copied.map { JSONMember($0, rule[$0]) } + own)
-        }
+    static func rules(for group: SecurityGroupView, _ tx: Transaction) throws -> [SecurityGroupRuleView] {
+        let column = group.name == SecurityGroups.defaultName ? "used_in_default_sg" : "used_in_non_default_sg"
+        return try tx.all(Self.self, "\(column) = 1").map { $0.rule(in: group) }
     }
 
-    static func prepare(_ rule: inout Entity, _ tx: Transaction) throws {
-        rule["project_id"] = ""
+    static func lockName(of template: DefaultSecurityGroupRule) -> String? { nil }
+
+    static func prepare(_ template: inout DefaultSecurityGroupRule, _ tx: Transaction) throws {
+        var rule = template.rule(in: .blank)
         try SecurityGroupRules.settleMatch(&rule)
+        template.projectID = ""
+        template.protocol = rule.protocol
+        template.remotePrefix = rule.remotePrefix
         let others = try tx.all(Self.self)
         guard others.count < maxCount else { throw Fault.conflict("There are at most \(maxCount) default rules.") }
         let match = SecurityTranslation.match(of: rule)
         let same = others.first { other in
-            SecurityTranslation.match(of: other) == match
-                && ["used_in_default_sg", "used_in_non_default_sg"].contains { other.flag($0) && rule.flag($0) }
+            SecurityTranslation.match(of: other.rule(in: .blank)) == match
+                && (other.usedInDefaultSG && template.usedInDefaultSG
+                    || other.usedInNonDefaultSG && template.usedInNonDefaultSG)
         }
         guard let same else { return }
         throw Fault.named(

@@ -10,19 +10,17 @@ struct EventHandlers {
 
     let engine: Engine
 
-    func list(_ call: Call) throws -> Reply {
-        let (top, depth) = (try engine.stack(of: call), try call.nestedDepth())
-        let page = try Page(call.paging(Self.sortKeys, usual: "serial"), Self.listing)
+    func list(_ call: Call, _ input: Deferred<EventQuery>) throws -> [EventView] {
+        let top = try engine.stack(of: call)
+        let query = try input.decode()
+        let depth = query.nestedDepth
+        let page = try query.paging.page(of: Self.listing, columns: Self.sortKeys, usual: "serial", call)
         return try engine.store.database.read { rows in
             let stacks = Dictionary((try [top] + top.descendants(levels: depth, in: rows)).map { ($0.id, $0) }) { $1 }
             var visible = Page.Filter()
             visible.add("stack_id", among: Array(stacks.keys))
             var filter = visible
-            let columns: KeyValuePairs = [
-                "resource_action": "action", "resource_status": "status", "resource_name": "name",
-                "resource_type": "type_name",
-            ]
-            for (name, column) in columns { filter.add(column, among: call.values(name)) }
+            filter.add(matching: query, call)
             if let name = call.parameters["resource"] {
                 filter.add("name", among: [name])
                 let known = try rows.row(
@@ -30,14 +28,14 @@ struct EventHandlers {
                     [.text(top.id), .text(name)])
                 guard known != nil else { throw Fault.notFound("Resource", name) }
             }
-            let views = try page.rows(where: filter, markers: visible, in: rows).map { row in
-                Self.view(row, stacks[row.text("stack_id") ?? ""] ?? top, root: depth > 0 ? top : nil, call)
+            return try page.rows(where: filter, markers: visible, in: rows).map { row in
+                let event = try EventRow(row: row)
+                return EventView(event, stacks[event.stackID] ?? top, root: depth > 0 ? top : nil, call)
             }
-            return Reply(200, ["events": .array(views)])
         }
     }
 
-    func show(_ call: Call) throws -> Reply {
+    func show(_ call: Call) throws -> EventView {
         let stack = try engine.stack(of: call)
         let key = [call["event"], stack.id, call["resource"]].map { SQLValue.text($0) }
         guard
@@ -47,25 +45,57 @@ struct EventHandlers {
         else {
             throw Fault.notFound("Event", call["event"])
         }
-        let properties = try row.text("sealed").map { try engine.store.open($0, for: call["event"]) } ?? [:]
-        return Reply(
-            200, ["event": Self.view(row, stack, root: nil, call).with([JSONMember("resource_properties", properties)])]
-        )
+        let event = try EventRow(row: row)
+        var view = EventView(event, stack, root: nil, call)
+        view.resourceProperties = try event.sealed.map { try engine.store.open($0, for: event.id) } ?? [:]
+        return view
     }
+}
 
-    private static func view(_ row: SQLRow, _ stack: Stack, root: Stack?, _ call: Call) -> JSONValue {
-        func text(_ column: String) -> String { row.text(column) ?? "" }
+/// A row of the table `event`.
+private struct EventRow: Document {
+    var id = ""
+    var stackID = ""
+    var name = ""
+    var typeName = ""
+    var physicalID = ""
+    var action = ""
+    var status = ""
+    var reason = ""
+    var sealed: String?
+    var createdAt = 0
+}
+
+/// An entry in the history of a stack.
+struct EventView: Document {
+    static let envelope: Envelope = "event"
+    var id = ""
+    @Field var eventTime: Moment
+    var resourceName = ""
+    var logicalResourceID = ""
+    var resourceType = ""
+    var physicalResourceID = ""
+    var resourceStatus = ""
+    var resourceStatusReason = ""
+    var links: [LinkView] = []
+    /// Not in a list.
+    @Field(.omitsUnset) var resourceProperties = JSONValue.null
+}
+
+extension EventView {
+    fileprivate init(_ event: EventRow, _ stack: Stack, root: Stack?, _ call: Call) {
+        self.init()
+        id = event.id
+        eventTime = event.createdAt.moment
+        resourceName = event.name
+        logicalResourceID = event.name
+        resourceType = event.typeName
+        physicalResourceID = event.physicalID
+        resourceStatus = "\(event.action)_\(event.status)"
+        resourceStatusReason = event.reason
         let url = stack.url(for: call)
-        let resource = "\(url)/resources/\(RequestTarget.encoded(text("name")))"
-        let links = [("self", "\(resource)/events/\(text("id"))"), ("resource", resource), ("stack", url)]
-        return [
-            "id": .string(text("id")), "event_time": .time(row.integer("created_at").map { Int($0) }),
-            "resource_name": .string(text("name")), "logical_resource_id": .string(text("name")),
-            "resource_type": .string(text("type_name")),
-            "physical_resource_id": .string(text("physical_id")),
-            "resource_status": .string("\(text("action"))_\(text("status"))"),
-            "resource_status_reason": .string(text("reason")),
-            "links": .links(links + (root.map { [("root_stack", $0.url(for: call))] } ?? [])),
-        ]
+        let resource = "\(url)/resources/\(RequestTarget.encoded(event.name))"
+        links = [LinkView("self", "\(resource)/events/\(id)"), LinkView("resource", resource), LinkView("stack", url)]
+        if let root { links.append(LinkView("root_stack", root.url(for: call))) }
     }
 }

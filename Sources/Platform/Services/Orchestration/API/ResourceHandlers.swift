@@ -2,6 +2,7 @@ import Cryptography
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// The resources of a stack, and the signals that they take.
 struct ResourceHandlers {
@@ -9,33 +10,33 @@ struct ResourceHandlers {
 
     private var store: Store { engine.store }
 
-    func list(_ call: Call) throws -> Reply {
-        let (top, depth, session) = (try engine.stack(of: call), try call.nestedDepth(), try engine.session(for: call))
-        var views: [JSONValue] = []
-        for stack in try [top] + store.database.read({ try top.descendants(levels: depth, in: $0) }) {
+    func list(_ call: Call, _ input: Deferred<ResourceListQuery>) throws -> [StackResourceView] {
+        let top = try engine.stack(of: call)
+        let query = try input.decode()
+        let session = try engine.session(for: call)
+        let detail = query.withDetail ? query.detail : nil
+        var views: [StackResourceView] = []
+        for stack in try [top] + store.database.read({ try top.descendants(levels: query.nestedDepth, in: $0) }) {
             let resources = try store.resources(
                 store.emptyScope(of: stack, session: session).context, where: "is_current = 1")
             let dependents = Self.dependents(resources.map { ($0.row.name, $0.row.requires.strings) })
-            for resource in resources where Self.matches(resource.row, call) {
-                views.append(
-                    try view(
-                        resource, requiredBy: dependents[resource.row.name] ?? [],
-                        inDetail: call.isWanted("with_detail"), call))
+            for resource in resources where query.matches(resource.row) {
+                views.append(try view(resource, requiredBy: dependents[resource.row.name] ?? [], detail: detail, call))
             }
         }
-        return Reply(200, ["resources": .array(views)])
+        return views
     }
 
-    func show(_ call: Call) throws -> Reply {
+    func show(_ call: Call, _ query: ResourceQuery) throws -> StackResourceView {
         let resource = try find(call)
         let others = try store.database.read {
             try Resource.Row.all(where: "stack_id = ? AND is_current = 1", [.text(resource.row.stackID)], in: $0)
         }
         let requiredBy = others.filter { $0.requires.strings.contains(resource.row.name) }.map(\.name)
-        return Reply(200, ["resource": try view(resource, requiredBy: requiredBy, inDetail: true, call)])
+        return try view(resource, requiredBy: requiredBy, detail: query, call)
     }
 
-    func metadata(_ call: Call) throws -> Reply {
+    func metadata(_ call: Call) throws -> JSONValue {
         let resource = try find(call)
         var metadata = resource.context.secrets.masking(.object(resource.metadata.entries))
         if resource.row.kind == Server.type.name, resource["user_data_format"] == "SOFTWARE_CONFIG" {
@@ -43,20 +44,18 @@ struct ResourceHandlers {
             let maySignal = call.caller?.roles.contains("member") == true
             metadata[given: "deployments"] = .some(maySignal ? list : Deployment.withoutSignalURLs(list))
         }
-        return Reply(200, ["metadata": metadata])
+        return metadata
     }
 
     /// What the agent in a server polls, with the signature from its user data.
-    func deployments(_ call: Call) throws -> Reply {
-        try checkSignature(call, prefix: "deployments ")
-        return Reply(200, ["deployments": try Deployment.list(for: call["id"], isMasked: false, store)])
+    func deployments(_ call: Call, _ query: SignedQuery) throws -> [JSONValue] {
+        try checkSignature(query, call, prefix: "deployments ")
+        return try Deployment.list(for: call["id"], isMasked: false, store).elements
     }
 
     /// The next update replaces a resource that is marked.
-    func markUnhealthy(_ call: Call) throws -> Reply {
-        let request = try Property.normalize(
-            call.body, [.boolean("mark_unhealthy").required, .string("resource_status_reason")])
-        let (resource, isMarked) = (try find(call), request["mark_unhealthy"] == true)
+    func markUnhealthy(_ call: Call, _ request: MarkUnhealthyRequest) throws -> NoContent {
+        let resource = try find(call)
         try store.write(to: resource.context.stack) { rows in
             for id in [resource.context.stack.rootID, resource.row.stackID] {
                 if let stack = try Stack.find(id, in: rows), stack.status == .inProgress {
@@ -65,25 +64,25 @@ struct ResourceHandlers {
             }
             guard var row = try Resource.Row.find(resource.row.id, in: rows), row.physicalID != nil,
                 row.action != .delete,
-                row.state != "CREATE_FAILED", isMarked || row.state == "CHECK_FAILED"
+                row.state != "CREATE_FAILED", request.markUnhealthy || row.state == "CHECK_FAILED"
             else { return }
-            (row.action, row.status, row.generation) = (
-                .check, isMarked ? .failed : .complete, Resource.Row.markedUnhealthy
-            )
-            let reason = request["resource_status_reason"]?.plainText ?? ""
-            row.reason = reason.isEmpty ? "state changed by request" : String(reason.prefix(2000))
+            row.action = .check
+            row.status = request.markUnhealthy ? .failed : .complete
+            row.generation = Resource.Row.markedUnhealthy
+            row.reason = String(request.resourceStatusReason?.prefix(2000) ?? "state changed by request")
             try row.update(in: rows)
             resource.row = row
             try store.add(resource.event(), in: rows)
         }
-        return Reply(200)
+        return .done
     }
 
     // MARK: Signals
 
-    func signal(_ call: Call) throws -> Reply {
+    /// The sender defines the body, unless it clears a hook.
+    func signal(_ call: Call, _ body: JSONValue) throws -> NoContent {
         let resource = try find(call)
-        guard let hook = call.body["unset_hook"]?.plainText else { return try deliver(call.body, to: resource) }
+        guard let hook = body["unset_hook"]?.plainText else { return try deliver(body, to: resource) }
         try store.write(to: resource.context.stack) { rows in
             let key = [resource.row.stackID, resource.row.name, hook].map { SQLValue.text($0) }
             guard
@@ -98,11 +97,11 @@ struct ResourceHandlers {
             try store.add(resource.event("Hook \(hook) is cleared"), in: rows)
         }
         engine.wake(resource.row.stackID, resource: resource.row.name)
-        return Reply(200)
+        return .done
     }
 
-    private func checkSignature(_ call: Call, prefix: String = "") throws {
-        let given = Array((call.query("signature") ?? call.header("x-auth-token") ?? "").utf8)
+    private func checkSignature(_ query: SignedQuery, _ call: Call, prefix: String = "") throws {
+        let given = Array((query.signature ?? call.header("x-auth-token") ?? "").utf8)
         let expected = Array(store.signature(of: prefix + call["id"]).utf8)
         guard UUIDText.isOne(call["id"]),
             given.withUnsafeBytes({ given in expected.withUnsafeBytes { equalInConstantTime(given, $0) } })
@@ -112,20 +111,20 @@ struct ResourceHandlers {
     }
 
     /// A signal from a server or an alarm, which has the resource's signature instead of a token.
-    func signedSignal(_ call: Call) throws -> Reply {
-        try checkSignature(call)
+    func signedSignal(_ call: Call, _ query: SignalQuery, _ body: JSONValue) throws -> NoContent {
+        try checkSignature(query.signed, call)
         guard let row = try store.database.read({ try Resource.Row.find(call["id"], in: $0) }),
             row.isCurrent || row.action == .delete,
             let stack = try store.database.read({ try Stack.find(row.stackID, in: $0) })
         else { throw Fault.notFound("Resource", call["id"]) }
-        if let run = call.query("run"), run != String(row.generation) {
+        if let run = query.run, run != String(row.generation) {
             throw Fault.conflict("A later run of the deployment has superseded this one.")
         }
         let session = Session(engine, .stack(rootID: stack.rootID), requestID: call.id)
-        return try deliver(call.body, to: Resource(row, store.emptyScope(of: stack, session: session).context))
+        return try deliver(body, to: Resource(row, store.emptyScope(of: stack, session: session).context))
     }
 
-    private func deliver(_ body: JSONValue, to resource: Resource) throws -> Reply {
+    private func deliver(_ body: JSONValue, to resource: Resource) throws -> NoContent {
         guard let handle = resource.type.signal else {
             throw Fault.unsupported("Sending a signal to \(resource.row.typeName)")
         }
@@ -141,7 +140,7 @@ struct ResourceHandlers {
             try store.pruneEvents(of: resource.row.stackID, in: rows)
             try store.add(resource.event(reason, as: .signal), in: rows)
         }
-        return Reply(200)
+        return .done
     }
 
     // MARK: Views
@@ -169,38 +168,34 @@ struct ResourceHandlers {
         return dependents
     }
 
-    private static func matches(_ row: Resource.Row, _ call: Call) -> Bool {
-        let fields: KeyValuePairs = [
-            "type": row.typeName, "status": row.status.rawValue, "action": row.action.rawValue, "name": row.name,
-            "id": row.id,
-            "physical_resource_id": row.physicalID ?? "",
-        ]
-        return fields.allSatisfy { call.query($0.key) == nil || call.values($0.key).contains($0.value) }
-    }
-
-    private func view(_ resource: Resource, requiredBy: [String], inDetail: Bool, _ call: Call) throws -> JSONValue {
-        let (row, stack) = (resource.row, resource.context.stack)
-        var links = [
-            ("self", "\(stack.url(for: call))/resources/\(RequestTarget.encoded(row.name))"),
-            ("stack", stack.url(for: call)),
-        ]
+    private func view(_ resource: Resource, requiredBy: [String], detail: ResourceQuery?, _ call: Call) throws
+        -> StackResourceView
+    {
+        let row = resource.row
+        let url = resource.context.stack.url(for: call)
+        var view = StackResourceView()
+        view.resourceName = row.name
+        view.logicalResourceID = row.name
+        view.physicalResourceID = resource.maskedID
+        view.resourceType = row.typeName
+        view.resourceStatus = row.state
+        view.resourceStatusReason = row.reason
+        view.creationTime = row.createdAt.moment
+        view.updatedTime = row.startedAt.moment
+        view.requiredBy = requiredBy
+        view.parentResource = resource.context.stack.parentResource
+        view.links = [LinkView("self", "\(url)/resources/\(RequestTarget.encoded(row.name))"), LinkView("stack", url)]
         if resource.type.isNested, let child = try store.database.read({ try Stack.find(resource.id, in: $0) }) {
-            links.append(("nested", child.url(for: call)))
+            view.links.append(LinkView("nested", child.url(for: call)))
         }
-        var view: JSONValue = [
-            "resource_name": .string(row.name), "logical_resource_id": .string(row.name),
-            "resource_type": .string(row.typeName),
-            "physical_resource_id": .string(resource.maskedID), "resource_status": .string(row.state),
-            "resource_status_reason": .string(row.reason), "creation_time": .time(row.createdAt),
-            "updated_time": .time(row.startedAt),
-            "required_by": JSONValue(strings: requiredBy), "links": .links(links),
-        ]
-        view[given: "parent_resource"] = stack.parentResource.map { .string($0) }
-        guard inDetail else { return view }
+        guard let detail else { return view }
+        view.description = ""
+        var seen: Set<String> = []
         // One attribute that cannot be read must not hide the resource's status.
-        let attributes = (resource.type.attributes + call.values("with_attr")).map { name in
-            JSONMember(name, resource.context.secrets.masking((try? resource.attribute([.string(name)])) ?? .null))
-        }
-        return view.with([JSONMember("description", ""), JSONMember("attributes", .object(attributes))])
+        view.attributes = OrderedMap(
+            (resource.type.attributes + detail.withAttr).filter { seen.insert($0).inserted }.map { name in
+                (name, resource.context.secrets.masking((try? resource.attribute([.string(name)])) ?? .null))
+            })
+        return view
     }
 }

@@ -8,77 +8,101 @@ struct Routes {
 
     var all: [Route] {
         let resources = ResourceHandlers(engine: engine)
-        let versions = Route("GET", "/", .open) { call in
-            let version: JSONValue = [
-                "id": "v1.0", "status": "CURRENT", "links": .links([("self", "\(call.base)/v1/")]),
-            ]
-            return Reply(300, ["versions": [version]])
-        }
-        let signed = [
-            Route("POST", "/signals/{id}", .open, resources.signedSignal),
-            Route("GET", "/deployments/{id}", .open, resources.deployments),
+        let open = [
+            Route(.get, "/", .open, 300, run: versions),
+            Route(.post, "/signals/{id}", .open, [200, .errors(401, 403, 413)], run: resources.signedSignal),
+            Route(.get, "/deployments/{id}", .open, [.returns("deployments"), .errors(401, 403)], run: resources.deployments),
         ]
-        return [versions] + signed
-            + inProject.map { route in
-                route.prefixed("/v1/{project}") { call in
-                    guard call["project"] == call.caller?.project?.id else {
-                        throw Fault(403, "The project in the path is not the token's.", type: "InvalidTenant")
-                    }
-                    return try route.handler(call)
-                }
-            }
+        return open + [lookups, templateRoutes, stackRoutes, resourceRoutes].joined().map(inProject)
     }
 
-    private var inProject: [Route] {
-        let (changes, stacks) = (StackChanges(engine: engine), StackHandlers(engine: engine))
-        let (resources, previews) = (ResourceHandlers(engine: engine), Previews(engine: engine))
-        let (stack, resource) = ("/stacks/{name}/{id}", "/stacks/{name}/{id}/resources/{resource}")
-        let revision: JSONValue = ["revision": .string(engine.configuration.version)]
-        let lookups =
-            [("GET", ""), ("PUT", ""), ("PATCH", ""), ("DELETE", ""), ("POST", "/actions")]
-            + ["resources", "events", "template", "environment", "files", "outputs"].map { ("GET", "/\($0)") }
-        return lookups.map { method, rest in
-            Route(method, "/stacks/{name}" + rest, read("lookup")) { try stacks.redirect($0, to: rest) }
-        } + [
-            Route("GET", "/build_info", read("build_info")) { _ in Reply(200, ["api": revision, "engine": revision]) },
-            Route("GET", "/resource_types", read("list_resource_types"), TypeHandlers(engine: engine).list),
-            Route("GET", "/resource_types/{type}", read("resource_schema"), TypeHandlers.show),
-            Route("GET", "/resource_types/{type}/template", read("generate_template"), TypeHandlers.template),
-            Route("GET", "/template_versions", read("list_template_versions"), TypeHandlers.versions),
-            Route(
-                "GET", "/template_versions/{version}/functions", read("list_template_functions"), TypeHandlers.functions
-            ),
-            Route("POST", "/validate", .member("stacks:validate_template"), previews.validate),
-
-            Route("GET", "/stacks", read("index"), stacks.list),
-            Route("POST", "/stacks", .member("stacks:create"), changes.create),
-            Route("POST", "/stacks/preview", .member("stacks:preview"), previews.create),
-            Route("GET", stack, read("show"), stacks.show),
-            Route("PUT", stack, .member("stacks:update")) { try changes.update($0, isPatch: false) },
-            Route("PATCH", stack, .member("stacks:update_patch")) { try changes.update($0, isPatch: true) },
-            Route("DELETE", stack, .member("stacks:delete"), changes.delete),
-            Route("PUT", stack + "/preview", .member("stacks:preview_update")) {
-                try previews.update($0, isPatch: false)
-            },
-            Route("PATCH", stack + "/preview", .member("stacks:preview_update_patch")) {
-                try previews.update($0, isPatch: true)
-            },
-            Route("POST", stack + "/actions", .member("actions:action"), changes.act),
-            Route("GET", stack + "/template", read("template"), stacks.template),
-            Route("GET", stack + "/environment", read("environment"), stacks.environment),
-            Route("GET", stack + "/files", read("files"), stacks.files),
-            Route("GET", stack + "/outputs", read("list_outputs"), stacks.listOutputs),
-            Route("GET", stack + "/outputs/{key}", read("show_output"), stacks.showOutput),
-            Route("GET", stack + "/events", read("list_events"), EventHandlers(engine: engine).list),
-
-            Route("GET", stack + "/resources", read("list_resources"), resources.list),
-            Route("GET", resource, read("show_resource"), resources.show),
-            Route("PATCH", resource, .member("resource:mark_unhealthy"), resources.markUnhealthy),
-            Route("GET", resource + "/metadata", read("resource_metadata"), resources.metadata),
-            Route("POST", resource + "/signal", .member("resource:signal"), resources.signal),
-            Route("GET", resource + "/events", read("list_events"), EventHandlers(engine: engine).list),
-            Route("GET", resource + "/events/{event}", read("show_event"), EventHandlers(engine: engine).show),
+    private var lookups: [Route] {
+        let targets: [(Route.Method, String)] = [
+            (.get, ""), (.put, ""), (.patch, ""), (.delete, ""), (.post, "/actions"), (.get, "/resources"),
+            (.get, "/events"), (.get, "/template"), (.get, "/environment"), (.get, "/files"), (.get, "/outputs"),
         ]
+        return targets.map { method, rest in
+            Route(method, "/stacks/{name}" + rest, read("lookup"), 302) { call in
+                try StackHandlers(engine: engine).redirect(call, to: rest)
+            }
+        }
+    }
+
+    private var templateRoutes: [Route] {
+        let types = TypeHandlers(engine: engine)
+        return [
+            Route(.get, "/build_info", read("build_info"), run: build),
+            Route(.get, "/resource_types", read("list_resource_types"), .returns("resource_types"), run: types.list),
+            Route(.get, "/resource_types/{type}", read("resource_schema"), run: types.show),
+            Route(.get, "/resource_types/{type}/template", read("generate_template"), run: types.template),
+            Route(.get, "/template_versions", read("list_template_versions"), run: types.versions),
+            Route(
+                .get, "/template_versions/{version}/functions", read("list_template_functions"), run: types.functions),
+            Route(.post, "/validate", .member("stacks:validate_template"), run: Previews(engine: engine).validate),
+        ]
+    }
+
+    private var stackRoutes: [Route] {
+        let stacks = StackHandlers(engine: engine)
+        let changes = StackChanges(engine: engine)
+        let previews = Previews(engine: engine)
+        let stack = "/stacks/{name}/{id}"
+        return [
+            Route(.get, "/stacks", read("index"), run: stacks.list),
+            Route(.post, "/stacks", .member("stacks:create"), 201, run: changes.create),
+            Route(.post, "/stacks/preview", .member("stacks:preview"), run: previews.create),
+            Route(.get, stack, read("show"), run: stacks.show),
+            Route(.put, stack, .member("stacks:update"), 202) { try changes.update($0, $1, isPatch: false) },
+            Route(.patch, stack, .member("stacks:update_patch"), 202) { try changes.update($0, $1, isPatch: true) },
+            Route(.delete, stack, .member("stacks:delete"), run: changes.delete),
+            Route(.put, "\(stack)/preview", .member("stacks:preview_update")) {
+                try previews.update($0, $1, $2, isPatch: false)
+            },
+            Route(.patch, "\(stack)/preview", .member("stacks:preview_update_patch")) {
+                try previews.update($0, $1, $2, isPatch: true)
+            },
+            Route("\(stack)/actions", .member("actions:action"), actions: changes.actions),
+            Route(.get, "\(stack)/template", read("template"), run: stacks.template),
+            Route(.get, "\(stack)/environment", read("environment"), run: stacks.environment),
+            Route(.get, "\(stack)/files", read("files"), run: stacks.files),
+            Route(.get, "\(stack)/outputs", read("list_outputs"), run: stacks.listOutputs),
+            Route(.get, "\(stack)/outputs/{key}", read("show_output"), run: stacks.showOutput),
+            Route(.get, "\(stack)/events", read("list_events"), run: EventHandlers(engine: engine).list),
+        ]
+    }
+
+    private var resourceRoutes: [Route] {
+        let resources = ResourceHandlers(engine: engine)
+        let events = EventHandlers(engine: engine)
+        let resource = "/stacks/{name}/{id}/resources/{resource}"
+        return [
+            Route(.get, "/stacks/{name}/{id}/resources", read("list_resources"), run: resources.list),
+            Route(.get, resource, read("show_resource"), run: resources.show),
+            Route(.patch, resource, .member("resource:mark_unhealthy"), 200, run: resources.markUnhealthy),
+            Route(
+                .get, "\(resource)/metadata", read("resource_metadata"), .returns("metadata"), run: resources.metadata),
+            Route(.post, "\(resource)/signal", .member("resource:signal"), [200, .errors(413)], run: resources.signal),
+            Route(.get, "\(resource)/events", read("list_events"), run: events.list),
+            Route(.get, "\(resource)/events/{event}", read("show_event"), run: events.show),
+        ]
+    }
+
+    private func versions(_ call: Call) -> [VersionView] {
+        [VersionView(links: [LinkView("self", "\(call.base)/v1/")])]
+    }
+
+    private func build(_ call: Call) -> BuildView {
+        let part = BuildView.Part(revision: engine.configuration.version)
+        return BuildView(api: part, engine: part)
+    }
+
+    private func inProject(_ route: Route) -> Route {
+        route.prefixed("/v1/{project}") { call in
+            guard call["project"] == call.caller?.project?.id else {
+                throw Fault(403, "The project in the path is not the token's.", type: "InvalidTenant")
+            }
+            return try route.handler(call)
+        }
     }
 
     private func read(_ action: String) -> Rule {
@@ -111,43 +135,11 @@ extension Stack {
     }
 }
 
-extension Call {
-    func values(_ name: String) -> [String] { query.filter { $0.name == name }.map(\.value) }
-
-    /// How many levels of nested stacks a list includes.
-    func nestedDepth() throws -> Int {
-        guard let text = query("nested_depth"), text != "MAX" else {
-            return query("nested_depth") == nil ? 0 : Limits.nestingDepth
-        }
-        guard let depth = Int(text), depth >= 0 else {
-            throw Fault.invalid("nested_depth must be a number, and not negative.")
-        }
-        return min(depth, Limits.nestingDepth)
-    }
-
-    /// The request with the `sort_keys` of this API as `Page` knows them. `names` maps keys to columns.
-    func paging(_ names: [String: String], usual: String) -> Call {
-        let keys = values("sort_keys").map { names[$0] ?? $0 }
-        return with(
-            query: query.filter { $0.name != "sort" }
-                + (keys.isEmpty ? [usual] : keys).map { (name: "sort_key", value: $0) })
-    }
-}
-
 extension Page.Filter {
     /// The expression must have one of the values, if there are any.
     mutating func add(_ expression: String, among values: [String]) {
         if !values.isEmpty {
             add("\(expression) IN (\(values.map { _ in "?" }.joined(separator: ", ")))", values.map { .text($0) })
         }
-    }
-}
-
-extension JSONValue {
-    static func links(_ links: [(rel: String, href: String)]) -> JSONValue {
-        .array(links.map { ["rel": .string($0.rel), "href": .string($0.href)] })
-    }
-    static func time(_ microseconds: Int?) -> JSONValue {
-        JSONValue(microseconds.map { Moment.text(Int64($0 / microsecondsPerSecond)) })
     }
 }

@@ -1,4 +1,3 @@
-import JSON
 import PlatformKit
 import SQL
 
@@ -8,18 +7,27 @@ struct StackChanges {
 
     private var store: Store { engine.store }
 
-    func create(_ call: Call) throws -> Reply {
-        let request = try StackRequest(call, engine.session(for: call))
-        let plan = try Validation(request.scope, looksUp: true).plan
-        try change(request.stack, call) { stack, rows in
+    var actions: [RouteAction] {
+        [
+            action("suspend") { try begin(.suspend, on: &$0, $1) },
+            action("resume") { try begin(.resume, on: &$0, $1) },
+            action("check") { try begin(.check, on: &$0, $1) },
+            action("cancel_update") { try cancel(.rollBack, on: &$0, $1) },
+            action("cancel_without_rollback") { try cancel(.stop, on: &$0, $1) },
+        ]
+    }
+
+    func create(_ call: Call, _ request: CreateStackRequest) throws -> FullResponse<NewStackView> {
+        let proposed = try ProposedStack(request.fields, for: .creation(name: request.stackName), call, engine)
+        let plan = try Validation(proposed.scope, looksUp: true).plan
+        try change(proposed.stack, call) { stack, rows in
             try rows.lock("project \(stack.projectID)")
             try Self.checkRoom(for: stack, in: rows)
-            try store.begin(.create, on: &stack, with: request.scope, plan: plan, in: rows)
+            try store.begin(.create, on: &stack, with: proposed.scope, plan: plan, in: rows)
         }
-        let url = request.stack.url(for: call)
-        return Reply(
-            201, ["stack": ["id": .string(request.stack.id), "links": .links([("self", url)])]],
-            headers: [("Location", url)])
+        let url = proposed.stack.url(for: call)
+        let view = NewStackView(id: proposed.stack.id, links: [LinkView("self", url)])
+        return FullResponse(view, headers: [("Location", url)])
     }
 
     static func checkRoom(for stack: Stack, in rows: SQLConnection) throws {
@@ -34,64 +42,63 @@ struct StackChanges {
         }
     }
 
-    func update(_ call: Call, isPatch: Bool) throws -> Reply {
+    func update(_ call: Call, _ request: Deferred<StackRequest?>, isPatch: Bool) throws -> NoContent {
         let old = try changeable(call)
-        let request = try StackRequest(call, engine.session(for: call), updating: old, isPatch: isPatch)
-        let plan = try Validation(request.scope, looksUp: false).plan
-        try UpdateCheck.run(request.scope, plan, in: engine.session(for: call))
+        let fields = try request.decode()?.fields ?? StackFields()
+        let proposed = try ProposedStack(fields, for: .update(old, isPatch: isPatch), call, engine)
+        let plan = try Validation(proposed.scope, looksUp: false).plan
+        try UpdateCheck.run(proposed.scope, plan, in: engine.session(for: call))
         try change(old, call) { stack, rows in
             guard stack.generation == old.generation else { throw Self.busy(stack) }
             guard ![.suspend, .delete].contains(stack.action) else {
                 throw Fault.unsupported("Updating a stack in the state \(stack.state)")
             }
-            (stack.tags, stack.timeoutMinutes, stack.rollsBack) = (
-                request.stack.tags, request.stack.timeoutMinutes, request.stack.rollsBack
-            )
-            try store.begin(.update, on: &stack, with: request.scope, plan: plan, in: rows)
+            stack.adoptOptions(of: proposed.stack)
+            try store.begin(.update, on: &stack, with: proposed.scope, plan: plan, in: rows)
         }
-        return Reply(202)
+        return .done
     }
 
-    func delete(_ call: Call) throws -> Reply {
+    func delete(_ call: Call) throws -> NoContent {
         try change(changeable(call, isDeletion: true), call) { stack, rows in
             try store.begin(.delete, on: &stack, in: rows)
         }
         return .done
     }
 
-    func act(_ call: Call) throws -> Reply {
-        let actions: [String: Action] = ["suspend": .suspend, "resume": .resume, "check": .check]
-        let cancellations: [String: Stack.Cancellation] = [
-            "cancel_update": .rollBack, "cancel_without_rollback": .stop,
-        ]
-        let names = try call.body.map(allowing: actions.keys.sorted() + cancellations.keys.sorted()).map(\.name)
-        guard names.count == 1 else { throw Fault.invalid("Exactly one action must be given.") }
-        // The caller has not seen the template, so it must not get their rights.
-        try change(changeable(call), call, renewsTrust: false) { stack, rows in
-            guard let action = actions[names[0]] else {
-                let cancellable: [Action] =
-                    cancellations[names[0]] == .stop ? [.create, .update, .rollback] : [.create, .update]
-                guard stack.status == .inProgress, cancellable.contains(stack.action) else {
-                    throw Fault.unsupported("Cancelling a stack in the state \(stack.state)")
-                }
-                guard stack.cleanup == nil || cancellations[names[0]] == .stop else {
-                    throw Fault.unsupported("Rolling back an update that is deleting the old resources")
-                }
-                stack.cancellation = cancellations[names[0]]
-                return try stack.update(in: rows)
-            }
-            // A scaling group may be at work by itself.
-            let running = try Stack.all(
-                where: "root_id = ? AND status = 'IN_PROGRESS' LIMIT 1", [.text(stack.id)], in: rows)
-            if let busy = running.first { throw Self.busy(busy) }
-            // A suspended stack can only be resumed, or suspended again.
-            let isSuspended = stack.action == .suspend || stack.action == .resume && stack.status == .failed
-            guard stack.action != .delete, action == .suspend || (action == .resume) == isSuspended else {
-                throw Fault.unsupported("\(action.rawValue) of a stack in the state \(stack.state)")
-            }
-            try store.begin(action, on: &stack, in: rows)
+    private func action(_ name: String, _ start: @escaping @Sendable (inout Stack, SQLConnection) throws -> Void)
+        -> RouteAction
+    {
+        RouteAction(name, nil, 200) { (call: Call, _: Ignored) -> NoContent in
+            // The caller has not seen the template, so it must not get their rights.
+            try change(changeable(call), call, renewsTrust: false, start)
+            return .done
         }
-        return Reply(200)
+    }
+
+    private func cancel(_ cancellation: Stack.Cancellation, on stack: inout Stack, _ rows: SQLConnection) throws {
+        let cancellable: [Action] = cancellation == .stop ? [.create, .update, .rollback] : [.create, .update]
+        guard stack.status == .inProgress, cancellable.contains(stack.action) else {
+            throw Fault.unsupported("Cancelling a stack in the state \(stack.state)")
+        }
+        guard stack.cleanup == nil || cancellation == .stop else {
+            throw Fault.unsupported("Rolling back an update that is deleting the old resources")
+        }
+        stack.cancellation = cancellation
+        try stack.update(in: rows)
+    }
+
+    private func begin(_ action: Action, on stack: inout Stack, _ rows: SQLConnection) throws {
+        // A scaling group may be at work by itself.
+        let running = try Stack.all(
+            where: "root_id = ? AND status = 'IN_PROGRESS' LIMIT 1", [.text(stack.id)], in: rows)
+        if let busy = running.first { throw Self.busy(busy) }
+        // A suspended stack can only be resumed, or suspended again.
+        let isSuspended = stack.action == .suspend || stack.action == .resume && stack.status == .failed
+        guard stack.action != .delete, action == .suspend || (action == .resume) == isSuspended else {
+            throw Fault.unsupported("\(action.rawValue) of a stack in the state \(stack.state)")
+        }
+        try store.begin(action, on: &stack, in: rows)
     }
 
     static func busy(_ stack: Stack) -> Fault {

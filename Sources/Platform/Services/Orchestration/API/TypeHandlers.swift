@@ -5,36 +5,25 @@ import PlatformKit
 struct TypeHandlers {
     let engine: Engine
 
-    func list(_ call: Call) throws -> Reply {
+    func list(_ call: Call, _ query: ResourceTypeQuery) throws -> [Either<String, ResourceTypeSummaryView>] {
         let session = try engine.session(for: call)
+        guard query.supportStatus == "SUPPORTED" else { return [] }
+        let pattern = "*\(query.name.replacing(".*", with: "*"))*"
         let types = ResourceType.all.values.filter { type in
-            (type.service.map(session.has) ?? true)
-                && type.name.matches(wildcard: "*\(call.query("name")?.replacing(".*", with: "*") ?? "")*")
-                && call.query("support_status") ?? "SUPPORTED" == "SUPPORTED"
+            (type.service.map(session.has) ?? true) && type.name.matches(wildcard: pattern)
         }
-        let views = types.sorted { $0.name < $1.name }.map { type -> JSONValue in
-            call.isWanted("with_description")
-                ? ["resource_type": .string(type.name), "description": .string(type.description)] : .string(type.name)
+        return types.sorted { $0.name < $1.name }.map { type in
+            guard query.withDescription else { return .first(type.name) }
+            return .second(ResourceTypeSummaryView(resourceType: type.name, description: type.description))
         }
-        return Reply(200, ["resource_types": .array(views)])
     }
 
-    static func show(_ call: Call) throws -> Reply {
-        let type = try type(of: call)
-        let view: JSONValue = [
-            "resource_type": .string(type.name), "description": .string(type.description),
-            "properties": JSONValue(pairs: type.properties.map { ($0.name, $0.schema) }),
-            "update_policy": JSONValue(pairs: type.updatePolicy.map { ($0.name, $0.schema) }),
-            "attributes": JSONValue(pairs: (type.attributes + ["show"]).map { ($0, [:]) }),
-            "support_status": ["status": "SUPPORTED", "message": .null, "version": .null, "previous_status": .null],
-        ]
-        return Reply(200, view)
-    }
+    func show(_ call: Call) throws -> ResourceTypeView { ResourceTypeView(try type(of: call)) }
 
     /// A provider template that wraps the type.
-    static func template(_ call: Call) throws -> Reply {
+    func template(_ call: Call, _ query: TemplateFormatQuery) throws -> JSONValue {
         let type = try type(of: call)
-        guard call.query("template_type") ?? "hot" == "hot" else {
+        guard query.templateType == "hot" else {
             throw Fault.unsupported("A template_type other than hot")
         }
         let name = type.name.pieces(separatedBy: "::").last ?? ""
@@ -53,44 +42,37 @@ struct TypeHandlers {
         let outputs = type.attributes.map { attribute -> (String, JSONValue) in
             (attribute, ["value": ["get_attr": JSONValue(strings: [name, attribute])]])
         }
-        let template: JSONValue = [
+        return [
             "heat_template_version": "2016-10-14", "description": .string(type.description),
             "parameters": JSONValue(pairs: parameters),
             "resources": JSONValue(pairs: [(name, resource)]), "outputs": JSONValue(pairs: outputs),
         ]
-        return Reply(200, template)
     }
 
-    static func versions(_ call: Call) -> Reply {
-        let views = Template.versions.map { date, alias -> JSONValue in
-            [
-                "version": .string("heat_template_version.\(date)"), "type": "hot",
-                "aliases": JSONValue(strings: alias.map { ["heat_template_version.\($0)"] } ?? []),
-            ]
+    func versions(_ call: Call) -> [TemplateVersionView] {
+        let prefix = "heat_template_version."
+        return Template.versions.map { date, alias in
+            TemplateVersionView(version: prefix + date, aliases: alias.map { [prefix + $0] } ?? [])
         }
-        return Reply(200, ["template_versions": .array(views)])
     }
 
-    static func functions(_ call: Call) throws -> Reply {
+    func functions(_ call: Call, _ query: FunctionQuery) throws -> [FunctionView] {
         guard let version = Template.version(named: call["version"].replacing("heat_template_version.", with: ""))
         else {
             throw Fault.notFound("Template version", call["version"])
         }
         var functions = Function.all.filter { $0.value.since <= version && version < $0.value.until }.mapValues(
             \.description)
-        if call.isWanted("with_condition_func"), version >= "2016-10-14" {
+        if query.withConditionFunc, version >= "2016-10-14" {
             functions.merge([
                 "equals": "Compares two values.", "not": "Negates a condition.", "and": "Requires all conditions.",
                 "or": "Requires any condition.",
             ]) { $1 }
         }
-        let views = functions.sorted { $0.key < $1.key }.map { entry -> JSONValue in
-            ["functions": .string(entry.key), "description": .string(entry.value)]
-        }
-        return Reply(200, ["template_functions": .array(views)])
+        return functions.sorted { $0.key < $1.key }.map { FunctionView(functions: $0.key, description: $0.value) }
     }
 
-    private static func type(of call: Call) throws -> ResourceType {
+    private func type(of call: Call) throws -> ResourceType {
         guard let type = ResourceType.all[call["type"]] else { throw Fault.notFound("Resource Type", call["type"]) }
         return type
     }

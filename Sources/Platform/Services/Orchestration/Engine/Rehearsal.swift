@@ -53,14 +53,14 @@ struct Rehearsal {
 
     /// Whether the cleanup deletes a floating IP, or all that it leads to.
     private func willBeFreed(_ address: FloatingIPView, _ session: Session) throws -> Bool {
-        func isDoomed(port id: String) throws -> Bool {
-            guard !doomed.contains(id), let port = try session.port(id) else { return true }
+        func isDoomed(port id: PortID) throws -> Bool {
+            guard !doomed.contains(id.text), let port = try session.port(id.text) else { return true }
             // A server's own port has the id of the server's row as its description.
             if doomed.contains(port.description) { return true }
             return port.deviceID.hasPrefix("lb-") && doomed.contains(String(port.deviceID.dropFirst("lb-".count)))
         }
-        guard !doomed.contains(address.id) else { return true }
+        guard !doomed.contains(address.id.text) else { return true }
         if let port = address.portID { return try doomed.contains("\(address.id):\(port)") || isDoomed(port: port) }
-        return try address.portForwardings.allSatisfy { try doomed.contains($0.id) || isDoomed(port: $0.portID) }
+        return try address.portForwardings.allSatisfy { try doomed.contains($0.id.text) || isDoomed(port: $0.portID) }
     }
 }

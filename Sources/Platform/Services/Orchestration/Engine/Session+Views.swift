@@ -6,8 +6,8 @@ import ServiceAPI
 /// the user has, and checks the stack's lease.
 extension Session {
     /// `nil` if there is none.
-    func find<View: Decodable>(_ type: View.Type, _ id: String, in collection: APICollection) throws -> View? {
-        try show(id, in: collection)?.read(type)
+    func find<View: FieldValue>(_ type: View.Type, _ id: String, in collection: APICollection) throws -> View? {
+        try show(id, in: collection)?.read(type, minor: Self.versions[collection.service]?.minor)
     }
 
     func port(_ id: String) throws -> PortView? { try find(PortView.self, id, in: .ports) }
@@ -22,21 +22,26 @@ extension Session {
         try list(.floatingIPs, where: fields).map { try $0.read(FloatingIPView.self) }
     }
 
+    /// Points a floating IP at a port, or at none.
+    func point(floatingIP id: String, at port: PortID?) throws {
+        try send("PUT", .floatingIPs, [id], body: Update(FloatingIPView { $0.portID = port }).requestBody())
+    }
+
     /// The names of the availability zones.
     func zones() throws -> [String] {
-        try send("GET", .zones).read([ComputeZoneView].self, "availabilityZoneInfo").map(\.zoneName)
+        try send("GET", .zones).view([ComputeZoneView].self).map(\.zoneName)
     }
 }
 
 extension Resource {
     /// The resource as its service shows it, or `nil` if it is gone.
-    func view<View: Decodable>(_ type: View.Type) throws -> View? {
+    func view<View: FieldValue>(_ type: View.Type) throws -> View? {
         let shown = try show()
         return try shown == .null ? nil : shown.read(type)
     }
 
     /// The same for one that must exist.
-    func existing<View: Decodable>(_ type: View.Type, in collection: APICollection) throws -> View {
+    func existing<View: FieldValue>(_ type: View.Type, in collection: APICollection) throws -> View {
         guard let view = try view(type) else {
             throw Fault.unhealthy("The \(collection.singular) \(id) does not exist.")
         }
@@ -45,8 +50,16 @@ extension Resource {
 }
 
 extension JSONValue {
-    /// A response, or the member of it with this name, as a typed view.
-    func read<View: Decodable>(_ type: View.Type, _ name: String? = nil) throws -> View {
+    /// An item without its envelope as a typed view.
+    func read<View: FieldValue>(_ type: View.Type, minor: Int? = nil) throws -> View {
+        try View(responseBody: self, in: .bare, minor: minor)
+    }
+
+    /// A whole response as a typed view.
+    func view<View: FieldValue>(_ type: View.Type) throws -> View { try View(responseBody: self) }
+
+    /// A response of the image service, or the member of it with this name.
+    func decoded<View: Decodable>(_ type: View.Type, _ name: String? = nil) throws -> View {
         try Reply(200, self).read(type, name)
     }
 }

@@ -7,7 +7,7 @@ import Synchronization
 final class Session: Sendable {
     private static let tokenLifetime = 600 * microsecondsPerSecond
     /// Responses must keep their shape when the compute service gains microversions.
-    private static let versions = ["compute": Microversion(2, 67)]
+    static let versions = ["compute": Microversion(2, 67)]
 
     enum Rights: Sendable {
         case caller(Caller)

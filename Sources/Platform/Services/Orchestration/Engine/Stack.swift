@@ -2,16 +2,21 @@ import JSON
 import PlatformKit
 import SQL
 
-enum Action: String, StoredValue {
+enum Action: String, FieldChoice {
     case initial = "INIT", create = "CREATE", update = "UPDATE", delete = "DELETE", rollback = "ROLLBACK"
     case suspend = "SUSPEND", resume = "RESUME", check = "CHECK", signal = "SIGNAL"
 }
 
-enum Status: String, StoredValue {
+enum Status: String, FieldChoice {
     case inProgress = "IN_PROGRESS", complete = "COMPLETE", failed = "FAILED"
 }
 
 let microsecondsPerSecond = 1_000_000
+
+extension Int {
+    /// A time in a row, which counts microseconds since 1970.
+    var moment: Moment { Moment(Int64(self)) }
+}
 
 /// A root stack, or one that a resource of another stack owns.
 struct Stack: Record {
@@ -56,6 +61,8 @@ struct Stack: Record {
 
     var state: String { "\(action.rawValue)_\(status.rawValue)" }
 
+    var tagList: [String] { tags.pieces(separatedBy: ",").filter { !$0.isEmpty } }
+
     var pseudoParameters: [JSONMember] {
         [("OS::stack_id", id), ("OS::stack_name", name), ("OS::project_id", projectID)].map {
             JSONMember($0.0, .string($0.1))
@@ -65,13 +72,15 @@ struct Stack: Record {
     /// Its present state as Heat announces it.
     var notification: Event {
         let step = status == .inProgress ? "start" : status == .complete ? "end" : "error"
-        let payload: JSONValue = [
-            "tenant_id": .string(projectID), "username": .string(owner), "stack_identity": .string(id),
-            "stack_name": .string(name), "state": .string(state), "state_reason": .string(reason),
-            "create_at": .time(createdAt), "updated_at": .time(updatedAt),
-            "tags": JSONValue(strings: tags.split(separator: ",").map(String.init)),
-        ]
+        let payload = StackNotification(self).json(Coding(.response, dialect: .heat))
         return Event("orchestration.stack.\(action.rawValue.lowercased()).\(step)", payload, isError: status == .failed)
+    }
+
+    /// Takes over what a request sets besides the definition.
+    mutating func adoptOptions(of other: Stack) {
+        tags = other.tags
+        timeoutMinutes = other.timeoutMinutes
+        rollsBack = other.rollsBack
     }
 
     /// A moment in its present operation.

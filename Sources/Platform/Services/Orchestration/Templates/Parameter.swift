@@ -4,7 +4,7 @@ import Patterns
 import PlatformKit
 
 /// The type of a parameter or property. Values are converted to it as far as that loses nothing.
-enum ValueKind: String, Sendable {
+enum ValueKind: String, FieldChoice {
     case string, integer, number, boolean, list, map, any
 
     /// The kind that a parameter type stands for.

@@ -1,5 +1,6 @@
 import JSON
 import PlatformKit
+import ServiceAPI
 
 extension ResourceType {
     static let catalog = [region, catalogService, endpoint]
@@ -57,23 +58,25 @@ extension ResourceType {
     }()
 
     private static func setHosts(_ wanted: [String], of aggregate: Resource) throws {
-        guard let present = try aggregate.session.show(aggregate.id, in: .aggregates)?["hosts"]?.strings else { return }
+        guard let present = try aggregate.session.find(AggregateView.self, aggregate.id, in: .aggregates)?.hosts else {
+            return
+        }
         let changes =
             wanted.filter { !present.contains($0) }.map { ("add_host", $0) }
             + present.filter { !wanted.contains($0) }.map { ("remove_host", $0) }
         for (action, host) in changes {
             try aggregate.session.send(
                 "POST", .aggregates, [aggregate.id, "action"],
-                body: JSONValue(pairs: [(action, ["host": .string(host)])]))
+                body: AggregateHostRequest { $0.host = host }.requestBody(in: Envelope(action)))
         }
     }
 
     private static func setMetadata(of aggregate: Resource) throws {
-        let present = try aggregate.session.show(aggregate.id, in: .aggregates)?["metadata"]?.entries ?? []
-        let removed = present.filter { $0.name != "availability_zone" }.map { JSONMember($0.name, .null) }
-        let metadata = JSONValue.object(removed).with(aggregate["metadata"]?.withStringValues.entries ?? [])
-        guard metadata != [:] else { return }
-        try aggregate.session.send(
-            "POST", .aggregates, [aggregate.id, "action"], body: ["set_metadata": ["metadata": metadata]])
+        let present = try aggregate.session.find(AggregateView.self, aggregate.id, in: .aggregates)?.metadata ?? [:]
+        var request = AggregateMetadataRequest()
+        request.metadata = present.filter { $0.key != "availability_zone" }.mapValues { _ in nil }
+        for entry in aggregate["metadata"]?.entries ?? [] { request.metadata[entry.name] = entry.value.plainText }
+        guard !request.metadata.isEmpty else { return }
+        try aggregate.session.send("POST", .aggregates, [aggregate.id, "action"], body: request.requestBody())
     }
 }

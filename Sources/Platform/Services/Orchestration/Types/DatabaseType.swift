@@ -73,27 +73,27 @@ extension ResourceType {
         }
         guard let property = instance.changed.min() else { return true }
         let shown = try instance.existing(DatabaseInstanceView.self, in: .databaseInstances)
-        var resize: JSONValue?
+        var resize: ResizeDatabaseInstanceRequest?
         if property == "size", let size = instance.integer("size"), size != shown.volume.size {
             let present = shown.volume.size
             if size < present, try instance.context.isRollingBack() {
                 instance.remark = "The instance keeps its size of \(present) GiB: it cannot shrink."
             } else {
-                resize = ["volume": ["size": .integer(size)]]
+                resize = ResizeDatabaseInstanceRequest { request in request.volume = .init { $0.size = size } }
             }
         } else if property == "flavor", let id = try instance.reference(property, in: .flavors),
-            shown.flavor.id != id
+            shown.flavor.id.text != id
         {
-            resize = ["flavorRef": .string(id)]
+            resize = ResizeDatabaseInstanceRequest { $0.flavorRef = id }
         } else if property == "databases" || property == "users" {
             try changeContents(property, of: instance)
         }
         guard let resize else { return instance.changed.remove(property) != nil && instance.changed.isEmpty }
-        let attempt: JSONValue = [.integer(instance.row.generation), resize]
+        let attempt: JSONValue = [.integer(instance.row.generation), resize.requestBody(in: .bare)]
         guard instance.data["requested"] != attempt else {
             throw Fault.conflict("The \(property) could not be changed: \(shown.fault?.message ?? "")")
         }
-        try instance.session.send("POST", .databaseInstances, [instance.id, "action"], body: ["resize": resize])
+        try instance.session.send("POST", .databaseInstances, [instance.id, "action"], body: resize.requestBody())
         instance.data[given: "requested"] = attempt
         return false
     }

@@ -239,7 +239,7 @@ enum Deployment {
             "id": .string("\(row.id)-\(row.generation)"), "name": .string(deployment.name),
             "group": config["group"] ?? "Heat::Ungrouped", "config": content,
             "options": config["options"] ?? [:], "inputs": .array(inputs), "outputs": config["outputs"] ?? [],
-            "creation_time": .time(row.startedAt),
+            "creation_time": .string(row.startedAt.moment.text(.secondsWithZone)),
         ]
     }
 

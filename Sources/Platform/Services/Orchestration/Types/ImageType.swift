@@ -45,7 +45,7 @@ extension ResourceType {
             let (present, wanted) = (try shown(image), try fields(image))
             if image.isCreating {
                 image.data[given: "fields"] = JSONValue(strings: wanted.entries.map(\.name))
-                return try isImported(image, present.read(ImageClient.Image.self).status)
+                return try isImported(image, present.decoded(ImageClient.Image.self).status)
             }
             let gone = (image.data["fields"]?.strings ?? []).filter {
                 wanted[$0] == .none && present[$0]?.string != nil
@@ -70,7 +70,7 @@ extension ResourceType {
 
     private static func isImported(_ image: Resource, _ status: ImageClient.Image.Status) throws -> Bool {
         guard status == .queued else { return status == .active }
-        let tasks = try image.session.send("GET", .images, [image.id, "tasks"]).read([ImageTaskView].self, "tasks")
+        let tasks = try image.session.send("GET", .images, [image.id, "tasks"]).decoded([ImageTaskView].self, "tasks")
         if let failed = tasks.first(where: { $0.status == .failure }) {
             throw Fault.conflict(failed.message ?? "The import has failed.")
         }

@@ -98,7 +98,8 @@ extension ResourceType {
             let areMet = requests.allSatisfy { request in
                 addresses.contains { address in request.entries.allSatisfy { address[$0.name] == $0.value } }
             }
-            if wanted["network_id"]?.string == present.networkID, areMet, [0, addresses.count].contains(requests.count)
+            if wanted["network_id"]?.string == present.networkID.text, areMet,
+                [0, addresses.count].contains(requests.count)
             {
                 guard wanted["enable_snat"]?.bool ?? true != present.enableSnat else { return true }
                 wanted[given: "external_fixed_ips"] = .array(addresses)
@@ -135,7 +136,7 @@ extension ResourceType {
             let ports = try resource.session.ports(where: "device_id", is: router)
             return ports.contains { port in
                 port.deviceOwner != "network:router_gateway"
-                    && (port.id == value || port.fixedIPs.contains { $0.subnetID == value })
+                    && (port.id.text == value || port.fixedIPs.contains { $0.subnetID.text == value })
             } ? id : nil
         }
         (type.service, type.hasNaturalKey, type.find) = ("networking", true, find)
@@ -178,7 +179,7 @@ extension ResourceType {
         }
         @Sendable func gateway(_ resource: Resource) throws -> String? {
             let router = try resource.session.find(RouterView.self, ends(resource).router, in: .routers)
-            return router?.externalGatewayInfo?.networkID
+            return router?.externalGatewayInfo?.networkID.text
         }
         @Sendable func find(_ resource: Resource) throws -> String? {
             let (router, network) = try ends(resource)
@@ -264,10 +265,10 @@ extension ResourceType {
             guard property == "floating_subnet" else { return .none }
             // Only administrators see the address's port.
             let port = try address.session.ports(where: "device_id", is: address.id).first
-            if let subnet = port?.fixedIPs.first?.subnetID { return .string(subnet) }
+            if let subnet = port?.fixedIPs.first?.subnetID.text { return .string(subnet) }
             let id = try address.resolvedID("floating_network")
             let subnets = try address.session.find(NetworkView.self, id, in: .networks)?.subnets ?? []
-            return subnets.count == 1 ? .some(.string(subnets[0])) : .none
+            return subnets.count == 1 ? .some(.string(subnets[0].text)) : .none
         }
     }
 
@@ -296,10 +297,11 @@ extension ResourceType {
         }
         type.delete = { resource in
             let id = resource.string("floatingip_id") ?? ""
-            guard let port = try resource.session.floatingIP(id)?.portID,
+            guard let port = try resource.session.floatingIP(id)?.portID?.text,
                 resource.id.hasSuffix(port), try !isAssociated(id, with: port, besides: resource)
             else { return true }
-            try resource.session.sendUnlessGone("PUT", .floatingIPs, [id], body: ["floatingip": ["port_id": .null]])
+            try resource.session.sendUnlessGone(
+                "PUT", .floatingIPs, [id], body: Update(FloatingIPView { $0.portID = nil }).requestBody())
             return true
         }
     }

@@ -1,3 +1,4 @@
+import Addressing
 import JSON
 import PlatformKit
 import ServiceAPI
@@ -75,10 +76,10 @@ extension ResourceType {
 
     private static func portAttribute(_ port: Resource, _ name: String, _ path: [JSONValue]) throws -> JSONValue? {
         if name == "network" {
-            return try port.session.show(port.view(PortView.self)?.networkID ?? "", in: .networks)?.following(path)
+            return try port.session.show(port.view(PortView.self)?.networkID.text ?? "", in: .networks)?.following(path)
         }
         guard name == "subnets" else { return .none }
-        let ids = try port.view(PortView.self)?.fixedIPs.map(\.subnetID) ?? []
+        let ids = try port.view(PortView.self)?.fixedIPs.map(\.subnetID.text) ?? []
         return JSONValue.array(try ids.compactMap { try port.session.show($0, in: .subnets) }).following(path)
     }
 
@@ -108,7 +109,7 @@ extension ResourceType {
     private static func floatingIPs(on port: Resource) throws -> [FloatingIPView] {
         let leaving = try port.data["leaving"]?.read([PortView.FixedIP].self).map(\.ipAddress) ?? []
         return try port.session.floatingIPs(where: []).filter { address in
-            let target = address.portID == port.id ? address.fixedAddress : nil
+            let target = address.portID?.text == port.id ? address.fixedAddress : nil
             return leaving.contains { $0 == target }
                 || address.portForwardings.contains { leaving.contains($0.address) }
         }

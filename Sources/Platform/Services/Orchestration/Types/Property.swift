@@ -180,23 +180,4 @@ struct Property: Sendable {
         let empty: [ValueKind: JSONValue] = [.list: [], .map: [:]]
         return name == "description" ? "" : empty[kind]
     }
-
-    var schema: JSONValue {
-        var schema: JSONValue = [
-            "type": .string(kind.rawValue), "required": .bool(isRequired), "update_allowed": .bool(isUpdatable),
-            "immutable": .bool(isImmutable),
-        ]
-        schema[given: "default"] = defaultValue ?? implied
-        if !allowed.isEmpty { schema[given: "constraints"] = [["allowed_values": JSONValue(strings: allowed)]] }
-        if let range {
-            schema[given: "constraints"] = [
-                ["range": ["min": .integer(range.lowerBound), "max": .integer(range.upperBound)]]
-            ]
-        }
-        if let keys {
-            let inner = JSONValue(pairs: keys.map { ($0.name, $0.schema) })
-            schema[given: "schema"] = kind == .list ? ["*": ["type": "map", "schema": inner]] : inner
-        }
-        return schema
-    }
 }

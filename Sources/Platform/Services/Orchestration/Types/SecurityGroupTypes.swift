@@ -50,11 +50,11 @@ extension ResourceType {
             let description = rule.description
             let isDefault =
                 description.isEmpty && rule.direction == .egress
-                && rule.protocol ?? .null == .null && rule.remotePrefix == nil && rule.remoteGroupID == nil
+                && rule.protocol == nil && rule.remotePrefix == nil && rule.remoteGroupID == nil
             guard missing.removeValue(forKey: description) == .none,
                 description.hasPrefix(group.row.physicalName) || isDefault && hasEgress
             else { continue }
-            try group.session.sendUnlessGone("DELETE", .securityRules, [rule.id])
+            try group.session.sendUnlessGone("DELETE", .securityRules, [rule.id.text])
         }
         for (description, rule) in missing {
             let body = rule.with([

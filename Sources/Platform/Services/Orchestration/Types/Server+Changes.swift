@@ -10,7 +10,7 @@ extension Server {
             guard try isReady(server) else { return false }
             guard let request = try rebuildRequest(server, server.deferredChanges()) else { return true }
             try server.session.send(
-                "POST", .servers, [server.id, "action"], body: ["rebuild": request], isDryRun: true)
+                "POST", .servers, [server.id, "action"], body: request.requestBody(), isDryRun: true)
             return true
         },
         apply: { server in
@@ -42,9 +42,13 @@ extension Server {
             throw Fault.unsupported("Rebuilding a server that boots from a volume")
         }
         // The rebuild comes too late for a rollback, so what it would refuse is refused here.
-        guard hasNewImage, let image = try item(ImageClient.Image.self, "image", of: new, in: .images) else { return }
+        guard hasNewImage, let imageID = try knownID("image", of: new),
+            let image = try new.session.show(imageID, in: .images)?.decoded(ImageClient.Image.self)
+        else { return }
         guard image.status == .active else { throw Fault.invalid("image: The image is not active.") }
-        guard let flavor = try item(FlavorView.self, "flavor", of: new, in: .flavors) else { return }
+        guard let flavorID = try knownID("flavor", of: new),
+            let flavor = try new.session.find(FlavorView.self, flavorID, in: .flavors)
+        else { return }
         let bytes = image.virtualSize ?? image.size ?? 0
         guard image.minRAM <= flavor.ram, flavor.disk == 0 || image.minDisk <= flavor.disk && bytes <= flavor.disk << 30
         else { throw Fault.invalid("image: The flavor has too little memory or disk for the image.") }
@@ -54,7 +58,9 @@ extension Server {
     static func apply(_ property: String, to server: Resource) throws -> Bool {
         let session = server.session
         switch property {
-        case "name": try session.send("PUT", .servers, [server.id], body: ["server": ["name": .string(server.name)]])
+        case "name":
+            try session.send(
+                "PUT", .servers, [server.id], body: UpdateServerRequest { $0.name = server.name }.requestBody())
         case "tags": try session.send("PUT", .servers, [server.id, "tags"], body: ["tags": server["tags"] ?? []])
         case "metadata":
             try session.send(
@@ -86,7 +92,7 @@ extension Server {
             server.remark = "The server keeps the flavor \(present.originalName): its disk cannot shrink."
             return true
         }
-        return try actOnce(server, ["resize": ["flavorRef": .string(id)]])
+        return try actOnce(server, ResizeServerRequest(flavor: FlavorID(id)).requestBody())
     }
 
     /// Rebuilds the server if that is due, or else only changes its password.
@@ -98,44 +104,43 @@ extension Server {
             throw Fault.conflict("The rebuild failed: \(problem)")
         }
         guard let request = try rebuildRequest(server, changed) else {
-            guard changed.contains("admin_pass"), let password = server["admin_pass"] else { return true }
-            _ = try act(server, ["changePassword": ["adminPass": password]])
+            guard changed.contains("admin_pass"), let password = server.string("admin_pass") else { return true }
+            _ = try act(server, ServerPasswordRequest { $0.adminPass = password }.requestBody())
             server.data[given: "rebuilt"] = generation
             return true
         }
-        _ = try act(server, ["rebuild": request])
+        _ = try act(server, request.requestBody())
         server.data[given: "rebuilt"] = generation
         // If the update fails from here on, the server may have either. The next one must look, whatever it asks for.
         if changed.contains("image") {
             server.before?.given[given: "image"] = .none
             server.before?.resolved[given: "image"] = .none
         }
-        if request["user_data"] != .none { server.before?.given[given: "user_data"] = .string(server.row.id) }
+        if request.$userData.isGiven { server.before?.given[given: "user_data"] = .string(server.row.id) }
         return false
     }
 
     /// `nil` if no rebuild is due.
-    private static func rebuildRequest(_ server: Resource, _ changed: Set<String>) throws -> JSONValue? {
-        let present = try view(of: server).image.id.map(JSONValue.string)
+    private static func rebuildRequest(_ server: Resource, _ changed: Set<String>) throws -> RebuildServerRequest? {
+        let present = try view(of: server).imageID
         let image = try (changed.contains("image") ? imageID(of: server) : .none) ?? present
         let hasNewUserData = changed.contains("user_data") && server["user_data_update_policy"] == "REBUILD"
         guard let image, image != present || hasNewUserData else { return .none }
-        var request: JSONValue = ["imageRef": image]
-        request[given: "adminPass"] = server["admin_pass"]
-        if server["image_update_policy"] == "REBUILD_PRESERVE_EPHEMERAL" { request[given: "preserve_ephemeral"] = true }
-        if hasNewUserData { request[given: "user_data"] = .some(try userData(of: server) ?? .null) }
+        var request = RebuildServerRequest()
+        request.imageRef = image
+        request.guest.adminPass = server.string("admin_pass")
+        if server["image_update_policy"] == "REBUILD_PRESERVE_EPHEMERAL" { request.preserveEphemeral = true }
+        if hasNewUserData { request.userData = try userData(of: server)?.string }
         return request
     }
 
-    private static func imageID(of server: Resource) throws -> JSONValue? {
-        try server.resolved("image").map { JSONValue.string(try server.session.id(of: $0.plainText, in: .images)) }
+    private static func imageID(of server: Resource) throws -> ImageID? {
+        try server.resolved("image").map { ImageID(try server.session.id(of: $0.plainText, in: .images)) }
     }
 
-    private static func item<View: Decodable>(
-        _ type: View.Type, _ property: String, of server: Resource, in collection: APICollection
-    ) throws -> View? {
+    private static func knownID(_ property: String, of server: Resource) throws -> String? {
         guard let id = try server.resolved(property), id != .unknown else { return nil }
-        return try server.session.find(type, id.plainText, in: collection)
+        return id.plainText
     }
 
     private static func requireZone(of server: Resource) throws {

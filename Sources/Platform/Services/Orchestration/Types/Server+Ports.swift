@@ -1,3 +1,4 @@
+import Addressing
 import JSON
 import PlatformKit
 import ServiceAPI
@@ -17,7 +18,8 @@ extension Server {
     }
 
     static func attachedPorts(of server: Resource) throws -> [String] {
-        try server.session.has("networking") ? server.session.ports(where: "device_id", is: server.id).map(\.id) : []
+        try server.session.has("networking")
+            ? server.session.ports(where: "device_id", is: server.id).map(\.id.text) : []
     }
 
     static func givenPorts(in networks: JSONValue?) -> [String] {
@@ -30,7 +32,7 @@ extension Server {
         let own = try ownPorts(of: server)
         return try matches(of: server).map { entry, known in
             if let known {
-                let port = own.first { $0.id == known }
+                let port = own.first { $0.id.text == known }
                 if let port, entry["port"] == .none, port.name != portName(for: entry, of: server) {
                     try configure(port, as: entry, of: server)
                 }
@@ -38,10 +40,10 @@ extension Server {
             }
             let networkID =
                 try entry["network"]?.plainText
-                ?? session.find(SubnetView.self, entry["subnet"]?.plainText ?? "", in: .subnets)?.networkID
+                ?? session.find(SubnetView.self, entry["subnet"]?.plainText ?? "", in: .subnets)?.networkID.text
             if let port = try releasedPort(for: entry, on: networkID, of: server) {
                 try configure(port, as: entry, of: server)
-                return port.id
+                return port.id.text
             }
             var port = fields(for: entry, of: server)
             var address: JSONValue = [:]
@@ -52,7 +54,7 @@ extension Server {
             if port["port_security_enabled"] != false {
                 port[given: "security_groups"] = try securityGroups(of: server)
             }
-            return try session.send("POST", .ports, body: ["port": port]).read(PortView.self, "port").id
+            return try session.send("POST", .ports, body: ["port": port]).view(PortView.self).id.text
         }
     }
 
@@ -72,7 +74,8 @@ extension Server {
             server.data[given: "given_ports"] = JSONValue(strings: given.sorted())
             return false
         }
-        let known = try given.union(ownPorts(of: server).map(\.id)).subtracting(server.data.list("automatic_ports"))
+        let known = try given.union(ownPorts(of: server).map(\.id.text)).subtracting(
+            server.data.list("automatic_ports"))
         let kept = try keptPorts(of: server)
         if let extra = attached.first(where: { known.contains($0) && !kept.contains($0) }) {
             return try detach(port: extra, from: server)
@@ -96,7 +99,7 @@ extension Server {
     }
 
     static func deletePorts(of server: Resource, except kept: [String]) throws {
-        for id in try ownPorts(of: server).map(\.id) where !kept.contains(id) {
+        for id in try ownPorts(of: server).map(\.id.text) where !kept.contains(id) {
             try server.session.sendUnlessGone("DELETE", .ports, [id])
         }
     }
@@ -105,7 +108,7 @@ extension Server {
     static func attach(ports: [String], to server: Resource) throws -> Bool {
         let attached = try attachedPorts(of: server)
         guard let missing = ports.first(where: { !attached.contains($0) }) else { return true }
-        let body: JSONValue = ["interfaceAttachment": ["port_id": .string(missing)]]
+        let body = AttachPortRequest { $0.portID = PortID(missing) }.requestBody()
         return try once("attachment of port \(missing)", on: server) {
             try $0.send("POST", .servers, [server.id, "os-interface"], body: body)
         }
@@ -122,10 +125,10 @@ extension Server {
         let groups = try securityGroups(of: server) ?? server.defaultSecurityGroups()
         let automatic = server.data.list("automatic_ports")
         let attached = try session.ports(where: "device_id", is: server.id).filter { port in
-            server["networks"] == .none || automatic.contains(port.id)
+            server["networks"] == .none || automatic.contains(port.id.text)
         }
         let secured = try (attached + ownPorts(of: server)).filter(\.portSecurityEnabled)
-        for id in Set(secured.map(\.id)) {
+        for id in Set(secured.map(\.id.text)) {
             try session.send("PUT", .ports, [id], body: ["port": ["security_groups": groups]])
         }
     }
@@ -139,12 +142,12 @@ extension Server {
             if let address = entry["floating_ip"]?.string, let port { wanted[given: address] = .string(port) }
         }
         for old in server.data["floating_ips"]?.entries ?? [] where wanted[old.name] == .none {
-            guard try session.floatingIP(old.name)?.portID == old.value.plainText else { continue }
-            try session.send("PUT", .floatingIPs, [old.name], body: ["floatingip": ["port_id": .null]])
+            guard try session.floatingIP(old.name)?.portID?.text == old.value.plainText else { continue }
+            try session.point(floatingIP: old.name, at: nil)
         }
         server.data[given: "floating_ips"] = wanted
         for pair in wanted.entries {
-            try session.send("PUT", .floatingIPs, [pair.name], body: ["floatingip": ["port_id": pair.value]])
+            try session.point(floatingIP: pair.name, at: PortID(pair.value.plainText))
         }
     }
 
@@ -175,7 +178,7 @@ extension Server {
                         fits(port, entry) && (!needsName || port.name == name)
                             && (entry["port_extra_properties"] == .none || !automatic.contains { $0.id == port.id })
                     }
-                    matches[index].id = fitting.map(\.id).filter { id in
+                    matches[index].id = fitting.map(\.id.text).filter { id in
                         (!needsOriginal || original.contains(id)) && !matches.contains { $0.id == id }
                     }.min()
                 }
@@ -189,9 +192,11 @@ extension Server {
             wanted == .none || wanted?.plainText.lowercased() == actual
         }
         let addresses: [PortView.FixedIP?] = port.fixedIPs + [nil]
-        return agrees(entry["network"], port.networkID)
-            && agrees(entry["port_extra_properties"]?["mac_address"], port.macAddress)
-            && addresses.contains { agrees(entry["subnet"], $0?.subnetID) && agrees(entry["fixed_ip"], $0?.ipAddress) }
+        return agrees(entry["network"], port.networkID.text)
+            && agrees(entry["port_extra_properties"]?["mac_address"], port.macAddress.description)
+            && addresses.contains {
+                agrees(entry["subnet"], $0?.subnetID.text) && agrees(entry["fixed_ip"], $0?.ipAddress.description)
+            }
     }
 
     /// The port with a new server's fixed address, if an old server of the stack has let go of it.
@@ -201,7 +206,7 @@ extension Server {
         let query = [
             (name: "network_id", value: network), (name: "fixed_ips", value: "ip_address=\(address)"),
         ]
-        guard let port = try server.session.send("GET", .ports, query: query).read([PortView].self, "ports").first,
+        guard let port = try server.session.send("GET", .ports, query: query).view([PortView].self).first,
             port.deviceID.isEmpty, fits(port, entry),
             let row = try server.context.row(withID: port.description, among: [type]),
             row.stackID == server.row.stackID, try !Resource(row, server.context).released.isEmpty
@@ -227,7 +232,7 @@ extension Server {
     /// Makes an existing port the server's own, with the options that a new one would get.
     private static func configure(_ port: PortView, as entry: JSONValue, of server: Resource) throws {
         let session = server.session
-        let network = try session.find(NetworkView.self, port.networkID, in: .networks)
+        let network = try session.find(NetworkView.self, port.networkID.text, in: .networks)
         let defaults: JSONValue = [
             "admin_state_up": true, "allowed_address_pairs": [], "qos_policy_id": .null,
             "port_security_enabled": .bool(network?.portSecurityEnabled ?? true),
@@ -238,7 +243,7 @@ extension Server {
             groups = try securityGroups(of: server) ?? server.defaultSecurityGroups()
         }
         update[given: "security_groups"] = groups
-        try session.send("PUT", .ports, [port.id], body: ["port": update])
+        try session.send("PUT", .ports, [port.id.text], body: ["port": update])
     }
 
     private static func securityGroups(of server: Resource) throws -> JSONValue? {

@@ -7,6 +7,21 @@ import ServiceAPI
 ///
 /// What it is to get back is in `Resource.data` before it is detached: `lent_ports`, `lent_volumes` and `was_running`.
 extension Server {
+    /// An entry of `lent_volumes`.
+    private struct LentVolume: Document, Equatable {
+        var device: String?
+        @Field("volumeId") var volumeID: VolumeID
+        var deleteOnTermination: Bool?
+
+        init() {}
+
+        init(_ attachment: ServerVolumeView) {
+            device = attachment.device
+            volumeID = attachment.volumeID
+            deleteOnTermination = attachment.deleteOnTermination
+        }
+    }
+
     private static let rootDevice = "/dev/vda"
     /// The first with which an attachment's `delete_on_termination` can be changed.
     private static let attachmentVersion = Microversion(2, 85)
@@ -45,7 +60,7 @@ extension Server {
         }
         // All its ports go and return together, so that they keep their order.
         let movesPorts = claims.contains { [.port, .serverAddress].contains($0.kind) }
-        let named = try givenPorts(in: server.resolved("networks")) + ownPorts(of: server).map(\.id)
+        let named = try givenPorts(in: server.resolved("networks")) + ownPorts(of: server).map(\.id.text)
         let ports = try movesPorts ? interfaces(of: server).filter(named.contains) : []
         guard !ports.isEmpty || !volumes.isEmpty || claims.contains(Claim(.guest, server.id)) else { return true }
         // A guest unmounts its volumes when it shuts down, and configures its ports when it boots after a rollback.
@@ -55,12 +70,13 @@ extension Server {
         let lentPorts = server.data.list("lent_ports")
         server.data[given: "lent_ports"] = JSONValue(strings: lentPorts + ports.filter { !lentPorts.contains($0) })
         let lent = try lentVolumes(of: server)
-        server.data[given: "lent_volumes"] = (lent + volumes.filter { !lent.contains($0) }).stored
+        server.data[given: "lent_volumes"] =
+            (lent + volumes.map { LentVolume($0) }.filter { !lent.contains($0) }).stored
         if shown.state == .active { server.data[given: "was_running"] = true }
         guard server.data.sortedByKey == recorded.sortedByKey else { return false }
-        if stops { return try actOnce(server, ["os-stop": .null]) }
+        if stops { return try actOnce(server, BareServerAction.stop.requestBody()) }
         if let port = ports.last { return try detach(port: port, from: server) }
-        guard let volume = volumes.last?.volumeID else { return true }
+        guard let volume = volumes.last?.volumeID.text else { return true }
         return try once("detachment of volume \(volume)", on: server) {
             try $0.sendUnlessGone("DELETE", .servers, [server.id, "os-volume_attachments", volume])
         }
@@ -78,7 +94,8 @@ extension Server {
                 owner.stackID == server.row.stackID, owner.id != server.row.id
             else { continue }
             // Its name is still the successor's, so `ports(of:)` gives it this server's options again.
-            try session.send("PUT", .ports, [id], body: ["port": ["description": .string(server.row.id)]])
+            try session.send(
+                "PUT", .ports, [id], body: Update(PortView { $0.description = server.row.id }).requestBody())
         }
         // A change of `networks` that is still to be applied attaches what is wanted.
         if !server.changed.contains("networks") {
@@ -88,18 +105,17 @@ extension Server {
         }
         let attached = try attachments(of: server).map(\.volumeID)
         if let volume = try lentVolumes(of: server).first(where: { !attached.contains($0.volumeID) }) {
-            let fields: JSONValue = [
-                "volumeId": .string(volume.volumeID),
-                "delete_on_termination": .bool(volume.deleteOnTermination == true),
-            ]
+            var request = AttachServerVolumeRequest()
+            request.volumeID = volume.volumeID
+            request.deleteOnTermination = volume.deleteOnTermination == true
             return try once("attachment of volume \(volume.volumeID)", on: server) {
                 try $0.send(
                     "POST", .servers, [server.id, "os-volume_attachments"], version: attachmentVersion,
-                    body: ["volumeAttachment": fields])
+                    body: request.requestBody())
             }
         }
         if server.data["was_running"] == true, shown.state == .stopped {
-            return try actOnce(server, ["os-start": .null])
+            return try actOnce(server, BareServerAction.start.requestBody())
         }
         for name in ["lent_ports", "lent_volumes", "was_running"] { server.data[given: name] = .none }
         return true
@@ -110,37 +126,40 @@ extension Server {
     static func keepVolumes(of server: Resource, includingGiven: Bool) throws {
         let given = try includingGiven ? claims(server) : []
         for attachment in try attachments(of: server) where attachment.deleteOnTermination == true {
-            let id = attachment.volumeID
+            let id = attachment.volumeID.text
             let resources = try server.context.store.database.read { rows in
                 try Resource.Row.count(
                     where: "physical_id = ? AND stack_id IN (SELECT id FROM stack WHERE project_id = ?)",
                     [.text(id), .text(server.context.stack.projectID)], in: rows)
             }
             guard resources > 0 || given.contains(Claim(.volume, id)) else { continue }
+            var request = UpdateServerVolumeRequest()
+            request.volumeID = attachment.volumeID
+            request.deleteOnTermination = false
             try server.session.sendUnlessGone(
                 "PUT", .servers, [server.id, "os-volume_attachments", id], version: attachmentVersion,
-                body: ["volumeAttachment": ["volumeId": .string(id), "delete_on_termination": false]])
+                body: request.requestBody())
         }
     }
 
     private static func attachments(of server: Resource) throws -> [ServerVolumeView] {
         let path = [server.id, "os-volume_attachments"]
         return try server.session.sendUnlessGone("GET", .servers, path, version: attachmentVersion)?
-            .read([ServerVolumeView].self, "volumeAttachments") ?? []
+            .view([ServerVolumeView].self) ?? []
     }
 
-    private static func lentVolumes(of server: Resource) throws -> [ServerVolumeView] {
-        try server.data["lent_volumes"]?.read([ServerVolumeView].self) ?? []
+    private static func lentVolumes(of server: Resource) throws -> [LentVolume] {
+        try server.data["lent_volumes"]?.read([LentVolume].self) ?? []
     }
 
     private static func volumes(of server: Resource, among claims: Set<Claim>) throws -> [ServerVolumeView] {
         guard claims.contains(where: { $0.kind == .volume }) else { return [] }
-        return try attachments(of: server).filter { claims.contains(Claim(.volume, $0.volumeID)) }
+        return try attachments(of: server).filter { claims.contains(Claim(.volume, $0.volumeID.text)) }
     }
 
     /// The ids of its ports, in the guest's order.
     private static func interfaces(of server: Resource) throws -> [String] {
         try server.session.send("GET", .servers, [server.id, "os-interface"])
-            .read([ServerPortView].self, "interfaceAttachments").map(\.portID)
+            .view([ServerPortView].self).map(\.portID.text)
     }
 }

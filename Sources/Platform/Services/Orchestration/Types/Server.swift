@@ -1,3 +1,4 @@
+import Addressing
 import Encoding
 import JSON
 import PlatformKit
@@ -66,8 +67,9 @@ enum Server {
         // Only a server that the user has asked to delete takes along the volumes that it was given.
         type.delete = { try delete($0, keepsGivenVolumes: !$0.row.isCurrent || $0.context.isRollingBack()) }
         type.follows = ["OS::Neutron::Subnet", "OS::Neutron::RouterInterface"]
-        type.find = {
-            try $0.session.send("GET", .servers, query: [("tags", $0.row.id)])["servers"]?.elements.first?["id"]?.string
+        type.find = { server in
+            let query = ServerQuery { $0.tags = [server.row.id] }.parameters
+            return try server.session.send("GET", .servers, query: query).view([ServerSummary].self).first?.id.text
         }
         type.cleanUp = { server in
             try deletePorts(of: server, except: [])
@@ -150,12 +152,14 @@ enum Server {
         }
         var request: JSONValue = ["server": body]
         request[given: "os:scheduler_hints"] = server["scheduler_hints"]
-        return try server.session.send("POST", .servers, body: request)["server"]?["id"]?.plainText ?? ""
+        return try server.session.send("POST", .servers, body: request).view(CreatedServerView.self).id.text
     }
 
     private static func converge(_ server: Resource) throws -> Bool {
         guard try isReady(server) else { return false }
-        if try view(of: server).state == .resized { return try act(server, ["confirmResize": .null]) }
+        if try view(of: server).state == .resized {
+            return try act(server, BareServerAction.confirmResize.requestBody())
+        }
         if server.isCreating { server.changed = ["tags"] }
         for property in ["name", "tags", "metadata", "networks", "security_groups", "flavor", "image"]
         where server.changed.contains(property) {
@@ -182,7 +186,7 @@ enum Server {
     private static func pause(_ server: Resource, isSuspending: Bool) throws -> Bool {
         guard try api.isSettled(server, shownAs: server.show()) else { return false }
         guard try view(of: server).state == (isSuspending ? .active : .suspended) else { return true }
-        return try actOnce(server, isSuspending ? ["suspend": .null] : ["resume": .null])
+        return try actOnce(server, (isSuspending ? BareServerAction.suspend : .resume).requestBody())
     }
 
     /// Starts an action. Returns false, because the server has to settle again.
@@ -223,12 +227,12 @@ enum Server {
         let isBeingCreated = server.isCreating && server.row.status == .inProgress && server.releasing == nil
         guard !isBeingCreated, let id = try lastAction(of: server)?.requestID else { return true }
         let action = try server.session.sendUnlessGone("GET", .servers, [server.id, "os-instance-actions", id])
-        return try action?.read(ServerActionView.self, "instanceAction").events?.allSatisfy { $0.result != nil } ?? true
+        return try action?.view(ServerActionView.self).events?.allSatisfy { $0.result != nil } ?? true
     }
 
     static func lastAction(of server: Resource) throws -> ServerActionView? {
         try server.session.send("GET", .servers, [server.id, "os-instance-actions"], query: [("limit", "1")])
-            .read([ServerActionView].self, "instanceActions").first
+            .view([ServerActionView].self).first
     }
 
     private static func attribute(_ server: Resource, _ name: String, _ path: [JSONValue]) throws -> JSONValue? {
@@ -244,10 +248,10 @@ enum Server {
             var id: String?
             let addresses = try network.value.elements.map { shown -> JSONValue in
                 let address = try shown.read(ServerAddress.self)
-                let port = ports.first { $0.macAddress == address.macAddress }
-                id = port?.networkID ?? id
+                let port = ports.first { $0.macAddress.description == address.macAddress }
+                id = port?.networkID.text ?? id
                 return name == "networks"
-                    ? .string(address.address) : shown.with([JSONMember("port", JSONValue(port?.id))])
+                    ? .string(address.address) : shown.with([JSONMember("port", JSONValue(port?.id.text))])
             }
             for key in [network.name, id ?? network.name] { result[given: key] = .array(addresses) }
         }

@@ -115,11 +115,11 @@ extension ResourceType {
             }
             if wanted != [:] { try flavor.session.send("POST", .flavors, path, body: ["extra_specs": wanted]) }
             guard flavor["is_public"] == false else { return true }
-            let access = try flavor.session.send("GET", .flavors, [flavor.id, "os-flavor-access"])["flavor_access"]
-            let present = access?.elements.compactMap { $0["tenant_id"]?.string } ?? []
+            let access = try flavor.session.send("GET", .flavors, [flavor.id, "os-flavor-access"])
+            let present = try access.view([FlavorAccessView].self).map(\.tenantID)
             for (project, isAdded) in try flavor.projectChanges("tenants", from: present) {
-                let action = isAdded ? "addTenantAccess" : "removeTenantAccess"
-                let body = JSONValue(pairs: [(action, ["tenant": .string(project)])])
+                let action: Envelope = isAdded ? "addTenantAccess" : "removeTenantAccess"
+                let body = FlavorAccessRequest(tenant: project).requestBody(in: action)
                 try flavor.session.send("POST", .flavors, [flavor.id, "action"], body: body)
             }
             return true

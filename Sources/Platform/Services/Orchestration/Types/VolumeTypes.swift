@@ -69,17 +69,20 @@ extension ResourceType {
         let shown = try volume.existing(VolumeView.self, in: .volumes)
         var action: JSONValue?
         if property == "read_only" {
-            action = ["os-update_readonly_flag": ["readonly": volume["read_only"] ?? false]]
+            action = ReadOnlyVolumeRequest { $0.readonly = volume["read_only"] == true }.requestBody()
         } else if property == "size", let size = volume.integer("size"), size != shown.size {
             if size < shown.size, try volume.context.isRollingBack() {
                 volume.remark = "The volume keeps its size of \(shown.size) GiB: it cannot shrink."
             } else {
-                action = ["os-extend": ["new_size": .integer(size)]]
+                action = ExtendVolumeRequest { $0.newSize = size }.requestBody()
             }
         } else if property == "volume_type", let id = try volume.reference(property, in: .volumeTypes),
-            shown.volumeTypeID != id
+            shown.volumeTypeID?.text != id
         {
-            action = ["os-retype": ["new_type": .string(id), "migration_policy": "on-demand"]]
+            var request = RetypeVolumeRequest()
+            request.newType = id
+            request.migrationPolicy = .onDemand
+            action = request.requestBody()
         }
         guard let action else { return volume.changed.remove(property) != nil && volume.changed.isEmpty }
         let attempt: JSONValue = [.integer(volume.row.generation), action]
@@ -95,8 +98,9 @@ extension ResourceType {
     private static func isBackedUp(_ volume: Resource) throws -> Bool {
         let name = "\(volume.row.physicalName)-\(volume.row.generation)"
         guard let id = try volume.session.list(.backups, where: [("name", name)]).first?["id"]?.string else {
-            let backup: JSONValue = ["volume_id": .string(volume.id), "name": .string(name), "force": true]
-            try volume.session.send("POST", .backups, body: ["backup": backup])
+            var request = NewVolumeBackup(volumeID: VolumeID(volume.id), name: name)
+            request.force = true
+            try volume.session.send("POST", .backups, body: request.requestBody())
             return false
         }
         let backup = try volume.session.find(BackupView.self, id, in: .backups)
@@ -118,9 +122,9 @@ extension ResourceType {
     ).with { type in
         type.validate = { try $0.requirePrivate(toHave: "projects") }
         type.find = { resource in
-            let query = [(name: "name", value: resource.row.physicalName), (name: "is_public", value: "None")]
-            return try resource.session.send("GET", .volumeTypes, query: query)["volume_types"]?.elements.first?["id"]?
-                .string
+            let query = VolumeTypeQuery { $0.name = [resource.row.physicalName] }.parameters
+            return try resource.session.send("GET", .volumeTypes, query: query).view([VolumeTypeView].self).first?.id
+                .text
         }
     }
 
@@ -133,13 +137,13 @@ extension ResourceType {
         }
         if specs != [:] { try session.send("POST", .volumeTypes, path, body: ["extra_specs": specs]) }
         guard type["is_public"] == false else { return true }
-        let access = try session.send("GET", .volumeTypes, [type.id, "os-volume-type-access"])["volume_type_access"]
-        let present = access?.elements.compactMap { $0["project_id"]?.string } ?? []
+        let access = try session.send("GET", .volumeTypes, [type.id, "os-volume-type-access"])
+        let present = try access.view([VolumeTypeAccessView].self).map(\.projectID)
         for (project, isAdded) in try type.projectChanges("projects", from: present) {
-            let action = isAdded ? "addProjectAccess" : "removeProjectAccess"
+            let action: Envelope = isAdded ? "addProjectAccess" : "removeProjectAccess"
             try session.send(
                 "POST", .volumeTypes, [type.id, "action"],
-                body: JSONValue(pairs: [(action, ["project": .string(project)])]))
+                body: VolumeTypeAccessRequest { $0.project = project }.requestBody(in: action))
         }
         return true
     }
@@ -166,14 +170,15 @@ extension ResourceType {
         // A server that is being replaced shuts down before it loses the volume.
         type.earlierClaims = { resource in
             let volume = try resource.session.find(VolumeView.self, resource.resolvedID("volume_id"), in: .volumes)
-            return Set((volume?.attachments ?? []).compactMap(\.serverID).map { Claim(.guest, $0) })
+            return Set((volume?.attachments ?? []).compactMap(\.serverID).map { Claim(.guest, $0.text) })
         }
         type.find = { try show($0) == .none ? nil : path($0)[2] }
         type.create = { resource in
-            var body: JSONValue = ["volumeId": .string(try path(resource)[2])]
-            body[given: "device"] = resource["mountpoint"]
+            var request = AttachServerVolumeRequest()
+            request.volumeID = VolumeID(try path(resource)[2])
+            request.device = resource.string("mountpoint")
             try resource.waitingForServer {
-                try $0.send("POST", .servers, path(resource).dropLast(), body: ["volumeAttachment": body])
+                try $0.send("POST", .servers, path(resource).dropLast(), body: request.requestBody())
             }
             return try path(resource)[2]
         }

@@ -44,11 +44,11 @@ extension ImageOperation {
 struct ImageCopy: StoredValue {
     static let format = "qcow2"
 
-    let imageID: String
+    let imageID: ImageID
     /// The clone of a local root disk.
-    let staged: [String]
+    let staged: [VolumeID]
     /// For a server that boots from a volume: the ids of the snapshots to take, by volume.
-    let snapshots: [String: String]
+    let snapshots: [VolumeID: SnapshotID]
 
     /// The image of a server that boots from a volume has no bytes, and names the snapshots in a property.
     fileprivate func upload(_ common: ServerSteps) throws {
@@ -67,6 +67,6 @@ struct ImageCopy: StoredValue {
             if let problem = try volumes.problem(of: volume) { throw Fault.conflict(problem) }
             try volumes.upload(volume, to: imageID, format: Self.format)
         }
-        throw Wait(for: "an image upload", until: Signal(.volume, volume))
+        throw Wait(for: "an image upload", until: Signal(.volume, volume.text))
     }
 }

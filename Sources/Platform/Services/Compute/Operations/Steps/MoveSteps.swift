@@ -4,7 +4,7 @@ import SQL
 
 /// An operation that carries out a `Migration`, or decides it.
 protocol MoveOperation: ServerOperation {
-    var migrationID: String { get }
+    var migrationID: MigrationID { get }
 }
 
 extension MoveOperation {
@@ -30,7 +30,7 @@ extension MoveOperation {
 /// The steps that move a server to another host. Disks never move: the new host gets its own attachments.
 struct MoveSteps: Sendable {
     let common: ServerSteps
-    let migrationID: String
+    let migrationID: MigrationID
 
     func migration() throws -> Migration {
         guard let migration = try common.context.read({ try Migration.find(migrationID, in: $0) }) else {
@@ -50,7 +50,7 @@ struct MoveSteps: Sendable {
             let scheduler = Scheduler(
                 context: common.context, placement: placement, server: server, flavor: try migration().newFlavor,
                 requested: requested, excluded: mayStay ? nil : server.host)
-            let host = try common.claimHost(scheduler) { try placement.move($0, keepingOldAs: migrationID) }
+            let host = try common.claimHost(scheduler) { try placement.move($0, keepingOldAs: ConsumerID(migrationID)) }
             return { server, change in
                 try ServerSteps.requireAllowed(host, scheduler, change)
                 server.otherHost = host
@@ -70,13 +70,14 @@ struct MoveSteps: Sendable {
     func giveBack() throws {
         let placement = try common.placement()
         try migration().hasSwitched
-            ? placement.release(migrationID) : placement.moveBack(common.header.serverID, from: migrationID)
+            ? placement.release(ConsumerID(migrationID))
+            : placement.moveBack(ConsumerID(common.header.serverID), from: ConsumerID(migrationID))
     }
 
     /// It comes after the point of no return, and nothing else would give this claim back.
     var releaseSource: ServerStep {
         ServerStep("release source") { _ in
-            try common.placement().release(migrationID)
+            try common.placement().release(ConsumerID(migrationID))
             return nil
         }.failing(.retry)
     }
@@ -95,7 +96,7 @@ struct MoveSteps: Sendable {
     }
 
     /// Makes the destination the server's host, with the new flavor's disks in place of those that they replace.
-    func switchOver(staged: [String] = [], replaced: [String] = [], renewsAttachments: Bool = true) -> ServerStep {
+    func switchOver(staged: [VolumeID] = [], replaced: [VolumeID] = [], renewsAttachments: Bool = true) -> ServerStep {
         ServerStep(
             "switch over",
             recording: { server, change in
@@ -135,7 +136,8 @@ struct MoveSteps: Sendable {
     }
 
     /// A resize or a cold migration, up to where the user confirms or reverts it.
-    func coldMove(on requested: String?, mayStay: Bool, staged: [String] = [], replaced: [String] = []) -> [ServerStep]
+    func coldMove(on requested: String?, mayStay: Bool, staged: [VolumeID] = [], replaced: [VolumeID] = [])
+        -> [ServerStep]
     {
         let move = [
             schedule(on: requested, mayStay: mayStay), clearDestination, common.shutDown, common.createDisks(staged),
@@ -168,7 +170,7 @@ struct MoveSteps: Sendable {
 }
 
 extension Change {
-    func update(migration id: String, _ body: (inout Migration) throws -> Void) throws {
+    func update(migration id: MigrationID, _ body: (inout Migration) throws -> Void) throws {
         guard var migration = try Migration.find(id, in: rows) else { return }
         try body(&migration)
         migration.updatedAt = now

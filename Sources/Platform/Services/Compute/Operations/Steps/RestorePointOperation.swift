@@ -4,8 +4,8 @@ import ServiceAPI
 
 /// Takes all disks of a server at one instant, into a restore point that the request has created.
 protocol RestorePointOperation: ServerOperation {
-    var pointID: String { get }
-    init(header: OperationHeader, pointID: String)
+    var pointID: RestorePointID { get }
+    init(header: OperationHeader, pointID: RestorePointID)
 }
 
 extension RestorePointOperation {
@@ -27,7 +27,7 @@ extension RestorePointOperation {
 
 extension ServerSteps {
     /// From here on the restore point stays, whatever becomes of the operation.
-    func keep(restorePoint id: String) -> ServerStep {
+    func keep(restorePoint id: RestorePointID) -> ServerStep {
         ServerStep("keep snapshot") { _ in
             try volumes().perform(.complete, on: id)
             return nil

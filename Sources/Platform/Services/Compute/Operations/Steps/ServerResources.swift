@@ -1,11 +1,12 @@
-import JSON
+import Addressing
 import ServiceAPI
 import PlatformKit
 
 /// Creates and releases a server's volumes and ports in the other services. Every call is safe to repeat.
 struct ServerResources: Sendable {
     let context: Context
-    let serverID, projectID, requestID: String
+    let serverID: ServerID
+    let projectID, requestID: String
     /// Who creates what the user will see.
     let owner: Caller
 
@@ -35,9 +36,9 @@ struct ServerResources: Sendable {
                 volumeType: disk.volumeType)
             volume.metadata = disk.ovaDisk.map { [ImageClient.ovaDiskKey: "\($0)"] }
             switch disk.source {
-            case .image: volume.imageID = disk.sourceID
-            case .snapshot: volume.snapshotID = disk.sourceID
-            case .clone: volume.sourceVolumeID = disk.sourceID
+            case .image: volume.imageID = disk.sourceImageID
+            case .snapshot: volume.snapshotID = disk.sourceID.map { SnapshotID($0) }
+            case .clone: volume.sourceVolumeID = disk.sourceID.map { VolumeID($0) }
             case .restorePoint: volume.restorePoint = disk.restorePointSource
             case .blank:
                 volume.metadata = (disk.role == .swap ? "swap" : disk.format).map { [VolumeClient.formatKey: $0] }
@@ -50,14 +51,14 @@ struct ServerResources: Sendable {
     /// Whether an operation of the block storage service is filling or reading a volume or a restore point.
     func isBusy(volume id: String) throws -> Bool {
         let client = try context.volumes(as: .nova, requestID)
-        guard let volume = try client.find(VolumeView.self, id) else {
-            return try client.find(RestorePointView.self, id)?.condition == .busy
+        guard let volume = try client.find(VolumeView.self, VolumeID(id)) else {
+            return try client.find(RestorePointView.self, RestorePointID(id))?.condition == .busy
         }
         return [.creating, .uploading, .extending].contains(volume.status)
     }
 
     /// A volume that is still being created. Throws if that has failed.
-    func firstUnready(of disks: [ServerDisk]) throws -> String? {
+    func firstUnready(of disks: [ServerDisk]) throws -> VolumeID? {
         try disks.first { disk in
             let client = try client(disk)
             guard let status = try client.find(VolumeView.self, disk.volumeID)?.status else {
@@ -74,7 +75,7 @@ struct ServerResources: Sendable {
             do {
                 try client.ensure(NewAttachment(id: disk.attachmentID, volumeID: disk.volumeID, serverID: serverID))
             } catch let fault as Fault where fault.code == ServerFault.busy {
-                throw Wait(for: "volume \(disk.volumeID)", until: Signal(.volume, disk.volumeID))
+                throw Wait(for: "volume \(disk.volumeID)", until: Signal(.volume, disk.volumeID.text))
             }
             try client.connect(attachment: disk.attachmentID, host: host, device: disk.device)
         }
@@ -113,7 +114,7 @@ struct ServerResources: Sendable {
 
     // MARK: Ports
 
-    static func inUse(port id: String) -> Fault { .conflict("Port \(id) is in use.") }
+    static func inUse(port id: PortID) -> Fault { .conflict("Port \(id) is in use.") }
 
     /// The server's interfaces, each with a port that is bound to its host.
     func createPorts(of server: Server) throws -> [ServerInterface] {
@@ -132,7 +133,7 @@ struct ServerResources: Sendable {
                 port.networkID == interface.networkID
                     && port.addresses.contains { interface.requestedAddress ?? $0 == $0 }
             }
-            let request = NetworkPlan.port(for: interface, of: server, groups: Array(server.securityGroupIDs))
+            let request = try NetworkPlan.port(for: interface, of: server, groups: Array(server.securityGroupIDs))
             interfaces[index].portID = try (found.map { spare.remove(at: $0) } ?? client.create(request)).id
         }
         let bound = try bind(
@@ -147,44 +148,42 @@ struct ServerResources: Sendable {
     /// Binds those of the ports that still exist, in order. Without a host they stay the server's, but unbound.
     ///
     /// A port without a DNS name gets `hostname`, as in Nova.
-    func bind(_ ports: [String], to host: String?, limits: PortLimits?, as hostname: String? = nil) throws -> [(
+    func bind(_ ports: [PortID], to host: String?, limits: PortLimits?, as hostname: String? = nil) throws -> [(
         mac: String, mtu: Int
     )] {
         let client = context.networks(requestID)
         let zone = try context.read { try Zones(in: $0)[host ?? ""] }
         return try ports.compactMap { id in
             guard let port = try client.find(PortView.self, id) else { return nil }
-            guard ["", serverID].contains(port.deviceID) else {
+            guard ["", serverID.text].contains(port.deviceID) else {
                 throw Self.inUse(port: id)
             }
-            var fields = PortFields(deviceID: serverID, deviceOwner: "compute:\(zone)", host: host ?? "")
-            fields.profile = PortLimits.profile(port.profile, with: limits)
+            let fields = port.change(device: serverID.text, owner: "compute:\(zone)", host: host, limits: limits)
             if port.deviceID != fields.deviceID || port.deviceOwner != fields.deviceOwner || port.host != fields.host
-                || fields.profile != nil
+                || fields.$profile.isGiven
             {
                 var named = fields
-                named.dnsName = port.dnsName.isEmpty ? hostname : nil
+                if let hostname, port.dnsName.isEmpty { named.dnsName = hostname }
                 do {
                     try client.update(id, named)
-                } catch let fault as Fault where named.dnsName != nil && [400, 409].contains(fault.status) {
+                } catch let fault as Fault where named.$dnsName.isGiven && [400, 409].contains(fault.status) {
                     // Another project has the name on this network, or it is too long for the network's domain.
                     try client.update(id, fields)
                 }
             }
-            return (port.macAddress, try client.find(NetworkView.self, port.networkID)?.mtu ?? 1500)
+            return (port.macAddress.description, try client.find(NetworkView.self, port.networkID)?.mtu ?? 1500)
         }
     }
 
     /// Deletes the ports that were made for the server, and gives the user's own back.
-    func releasePorts(of server: Server, only chosen: String? = nil) throws {
+    func releasePorts(of server: Server, only chosen: PortID? = nil) throws {
         let client = context.networks(requestID)
         for port in try ownPorts() where chosen == nil || chosen == port.id {
             let id = port.id
             // The parent port of a trunk cannot be deleted, which must not keep its server from going.
             let outlivesServer = chosen == nil && port.trunkDetails != nil
             if outlivesServer || server.interfaces.contains(where: { $0.portID == id && $0.isPreexisting }) {
-                var fields = PortFields(deviceID: "", deviceOwner: "", host: "")
-                fields.profile = PortLimits.profile(port.profile, with: nil)
+                var fields = port.change(device: "", owner: "", host: nil, limits: nil)
                 if port.dnsName == server.hostname { fields.dnsName = "" }
                 try client.update(id, fields)
             } else {
@@ -194,7 +193,22 @@ struct ServerResources: Sendable {
     }
 
     private func ownPorts() throws -> [PortView] {
-        try context.networks(requestID).list(PortView.self, [("device_id", serverID), ("project_id", projectID)])
-            .filter { $0.deviceOwner.hasPrefix("compute:") }
+        try context.networks(requestID).list(PortView.self) {
+            $0.deviceID = serverID.text
+            $0.projectID = projectID
+        }
+        .filter { $0.deviceOwner.hasPrefix("compute:") }
+    }
+}
+
+extension PortView {
+    /// The request that gives the port to a device. Without a host, it unbinds the port.
+    fileprivate func change(device: String, owner: String, host: String?, limits: PortLimits?) -> PortView {
+        var fields = PortView()
+        fields.deviceID = device
+        fields.deviceOwner = owner
+        fields.host = host ?? ""
+        if let changed = PortLimits.profile(profile, with: limits) { fields.profile = changed }
+        return fields
     }
 }

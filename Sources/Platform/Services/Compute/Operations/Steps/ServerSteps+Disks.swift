@@ -6,12 +6,12 @@ extension ServerSteps {
     func volumes() throws -> VolumeClient { try context.volumes(as: .nova, header.requestID) }
 
     /// Creates and attaches them. The guest does not have them yet.
-    func createDisks(_ staged: [String]) -> ServerStep {
+    func createDisks(_ staged: [VolumeID]) -> ServerStep {
         ServerStep("create disks") { server in
             let disks = server.disks(among: staged)
             try resources.create(disks)
             if let volume = try resources.firstUnready(of: disks) {
-                throw Wait(for: "volume \(volume)", until: Signal(.volume, volume))
+                throw Wait(for: "volume \(volume)", until: Signal(.volume, volume.text))
             }
             try resources.attach(disks, to: server.host)
             return nil
@@ -35,12 +35,12 @@ extension ServerSteps {
     }
 
     /// From here on the guest is started with them.
-    func swapDisks(_ staged: [String]) -> ServerStep {
+    func swapDisks(_ staged: [VolumeID]) -> ServerStep {
         ServerStep("swap disks", recording: { server, _ in server.setDisks(staged, to: .attached) })
     }
 
     /// Makes the volumes show as `in-use`.
-    func completeAttachments(_ staged: [String]) -> ServerStep {
+    func completeAttachments(_ staged: [VolumeID]) -> ServerStep {
         ServerStep("complete attachments") { server in
             try resources.complete(server.disks(among: staged))
             return nil
@@ -91,7 +91,7 @@ extension ServerSteps {
     }
 
     /// Tells the guest about a volume. A shelved server has no guest to tell.
-    func orderingIfHosted(_ method: AgentCommand.Method, _ volume: String) -> Work {
-        { server in try server.host == nil ? nil : ordering(method, volume)(server) }
+    func orderingIfHosted(_ method: AgentCommand.Method, _ volume: VolumeID) -> Work {
+        { server in try server.host == nil ? nil : ordering(method, volume.text)(server) }
     }
 }

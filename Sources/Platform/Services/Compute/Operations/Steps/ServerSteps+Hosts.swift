@@ -14,7 +14,7 @@ extension ServerSteps {
         ServerStep("schedule") { server in
             let placement = try placement()
             // An interrupted attempt may have claimed a host.
-            try placement.release(server.id)
+            try placement.release(ConsumerID(server.id))
             let scheduler = Scheduler(
                 context: context, placement: placement, server: server, flavor: server.flavor, requested: requested,
                 excluded: server.host)
@@ -24,7 +24,7 @@ extension ServerSteps {
                 server.host = host
             }
         } undo: { server in
-            try placement().release(server.id)
+            try placement().release(ConsumerID(server.id))
             return try undo(server)
         }
     }
@@ -34,7 +34,7 @@ extension ServerSteps {
         let server = scheduler.server
         for host in try scheduler.rank().prefix(Self.maxClaims) {
             let allocation = PlacementClient.Allocation(
-                consumer: server.id, project: server.projectID, user: server.userID,
+                consumer: ConsumerID(server.id), project: server.projectID, user: server.userID,
                 resources: [host.provider: scheduler.resources])
             if try claim(allocation) { return host.name }
         }
@@ -53,10 +53,10 @@ extension ServerSteps {
         ServerStep("release claim") { server in
             let placement = try placement()
             let open = "server_id = ? AND status NOT IN ('confirmed', 'reverted')"
-            for migration in try context.read({ try Migration.all(where: open, [.text(server.id)], in: $0) }) {
-                try placement.release(migration.id)
+            for migration in try context.read({ try Migration.all(where: open, [server.id.sql], in: $0) }) {
+                try placement.release(ConsumerID(migration.id))
             }
-            try placement.release(server.id)
+            try placement.release(ConsumerID(server.id))
             return nil
         }.failing(.retry)
     }

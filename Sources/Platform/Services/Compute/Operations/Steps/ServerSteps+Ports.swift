@@ -1,5 +1,4 @@
 import Hypervisor
-import JSON
 import ServiceAPI
 import PlatformKit
 
@@ -11,7 +10,7 @@ extension ServerSteps {
     static let portSeconds = 300
 
     /// Fails the operation before the guest starts or moves, if its new host cannot carry one of the ports.
-    func checkBindings(only port: String? = nil, on host: @escaping @Sendable (Server) -> String? = { $0.host })
+    func checkBindings(only port: PortID? = nil, on host: @escaping @Sendable (Server) -> String? = { $0.host })
         -> ServerStep
     {
         ServerStep("check bindings") { server in
@@ -27,7 +26,7 @@ extension ServerSteps {
     /// Waits for the ports, so that an `ACTIVE` server can be reached.
     ///
     /// `undo` puts the guest away gently, because it has been running on its disks for minutes by then.
-    func awaitPorts(only port: String? = nil, seconds: Int = portSeconds, else undo: AgentCommand.Method? = nil)
+    func awaitPorts(only port: PortID? = nil, seconds: Int = portSeconds, else undo: AgentCommand.Method? = nil)
         -> ServerStep
     {
         ServerStep("await ports") { server in
@@ -47,26 +46,26 @@ extension ServerSteps {
         try requireUp(ports(of: server, only: nil), of: server, seconds: Self.portSeconds)
     }
 
-    private func requireUp(_ ports: [String], of server: Server, seconds: Int) throws {
+    private func requireUp(_ ports: [PortID], of server: Server, seconds: Int) throws {
         guard let down = try firstPortDown(among: ports, of: server) else { return }
         let fault = Fault.conflict("Port \(down) did not become ACTIVE within \(seconds) seconds.").with(Self.portDown)
-        throw Wait(for: "port \(down)", until: Signal(.port, down)).limited(to: .seconds(seconds), else: fault)
+        throw Wait(for: "port \(down)", until: Signal(.port, down.text)).limited(to: .seconds(seconds), else: fault)
     }
 
     /// A port that is administratively down, or whose network is, is as it should be.
-    func firstPortDown(among ports: [String], of server: Server) throws -> String? {
+    func firstPortDown(among ports: [PortID], of server: Server) throws -> PortID? {
         guard !ports.isEmpty, let host = server.host, try hasNetwork(host) else { return nil }
         // A guest that is stopped, or has powered itself off, has no tap devices. One that has crashed is started again
         // by the reconciler, which waits for this operation to end.
         guard let state = try powerState(on: host), state != .shutOff, state != .crashed else { return nil }
         let client = context.networks(header.requestID)
-        return try client.list(PortView.self, where: "id", in: ports).first { port in
+        return try client.list(PortView.self, where: \.id, in: ports).first { port in
             try port.status != .active && port.adminStateUp
                 && client.find(NetworkView.self, port.networkID)?.adminStateUp != false
         }?.id
     }
 
-    private func ports(of server: Server, only port: String?) -> [String] {
+    private func ports(of server: Server, only port: PortID?) -> [PortID] {
         port.map { [$0] } ?? server.interfaces.filter(\.isInGuest).compactMap(\.portID)
     }
 
@@ -76,7 +75,7 @@ extension ServerSteps {
     }
 
     /// Deletes a port that was made for the server, or gives the user's own back.
-    func releasing(port: String) -> Work {
+    func releasing(port: PortID) -> Work {
         { server in
             try resources.releasePorts(of: server, only: port)
             return { server, _ in server.interfaces.removeAll { $0.portID == port } }

@@ -25,7 +25,7 @@ struct ServerSteps: Sendable {
 
     /// Has a host do something with the server's guest, and throws `Wait` while it is at it.
     func order(_ method: AgentCommand.Method, on host: String?, _ argument: String = "") throws {
-        try context.ask(host, AgentCommand(method, server: header.serverID, job: header.id, argument: argument))
+        try context.ask(host, AgentCommand(method, server: header.serverID.text, job: header.id, argument: argument))
     }
 
     /// Work that gives the server's host a command.
@@ -70,7 +70,7 @@ struct ServerSteps: Sendable {
 
     /// `nil` if the host has no such guest.
     func powerState(on host: String?) throws -> PowerState? {
-        try context.ask(host, AgentCommand(.status, server: header.serverID)).string.flatMap(PowerState.init)
+        try context.ask(host, AgentCommand(.status, server: header.serverID.text)).string.flatMap(PowerState.init)
     }
 
     // MARK: Ending
@@ -176,7 +176,7 @@ struct ServerSteps: Sendable {
         case .volume: return try !resources.isBusy(volume: signal.id)
         case .port:
             let isWithdrawn = try context.read { try ServerAction.find(header.id, in: $0)?.problem != nil }
-            return try isWithdrawn || firstPortDown(among: [signal.id], of: server) == nil
+            return try isWithdrawn || firstPortDown(among: [PortID(signal.id)], of: server) == nil
         case .command: return try !context.isRunning(command: signal)
         case .operation, .server, .lease, .node, .guest: return true
         }

@@ -4,7 +4,7 @@ import ServiceAPI
 
 /// An operation on a backup. It goes on when its instance is deleted.
 protocol BackupOperation: InstanceOperation {
-    var backupID: String { get }
+    var backupID: DatabaseBackupID { get }
 }
 
 extension BackupOperation {
@@ -12,16 +12,16 @@ extension BackupOperation {
 
     /// The volume backups with the backup's id as their name. There is one, unless a node has lost its lease.
     func copies(_ work: InstanceWork) throws -> [BackupView] {
-        try work.cloud.volumes.list(BackupView.self, named: backupID)
+        try work.cloud.volumes.list(BackupView.self, named: backupID.text)
     }
 
     func deleteCopies(_ work: InstanceWork) throws {
         for copy in try copies(work) {
             // A copy that could not be deleted earlier is tried once more.
-            guard copy.status != .errorDeleting || !work.attempt.isRunning(timer: copy.id) else {
+            guard copy.status != .errorDeleting || !work.attempt.isRunning(timer: copy.id.text) else {
                 throw Fault.conflict("The backup could not be deleted: \(copy.failReason ?? "")")
             }
-            work.attempt.elapsed(since: copy.id)
+            work.attempt.elapsed(since: copy.id.text)
             try work.cloud.remove(copy)
         }
     }

@@ -20,7 +20,7 @@ extension Cloud {
         let reason = "the deletion of the \(View.name) \(view.id)"
         if view.condition != .deleting {
             try ignoring(400) {
-                if view is VolumeView { return try volumes.purge(volume: view.id) }
+                if let volume = view as? VolumeView { return try volumes.purge(volume: volume.id) }
                 try volumes.delete(View.self, view.id)
             }
             // A deletion that fails raises the signal too, which would repeat it without a pause.
@@ -32,13 +32,14 @@ extension Cloud {
     }
 
     private func wait(for reason: String, _ view: some VolumeData) -> Wait {
-        Wait(for: reason, until: view.isBusy ? Signal(.volume, view.id) : nil)
+        Wait(for: reason, until: view.isBusy ? Signal(.volume, view.id.text) : nil)
     }
 
     /// Of a volume, a snapshot or a backup.
     func isBusy(_ id: String) throws -> Bool {
-        try volumes.find(VolumeView.self, id)?.isBusy ?? volumes.find(SnapshotView.self, id)?.isBusy
-            ?? volumes.find(BackupView.self, id)?.isBusy ?? false
+        try volumes.find(VolumeView.self, VolumeID(id))?.isBusy
+            ?? volumes.find(SnapshotView.self, SnapshotID(id))?.isBusy
+            ?? volumes.find(BackupView.self, BackupID(id))?.isBusy ?? false
     }
 
     /// Whether an agent says that it is busy, or is silent although its server runs.
@@ -46,7 +47,7 @@ extension Cloud {
         if let status = try ignoring(409, 502, 503, body: { try Guest(instance, context, requestID).status() }) {
             return status.state == .busy
         }
-        guard let server = try compute.find(server: instance.serverID ?? "") else { return false }
+        guard let id = instance.serverID, let server = try compute.find(server: id) else { return false }
         return server.isBusy || server.state != .stopped && server.state != .error
     }
 }

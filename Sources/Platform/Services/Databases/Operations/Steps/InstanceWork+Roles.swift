@@ -1,11 +1,11 @@
-import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 
 extension InstanceStep {
     /// The end of a change of roles. Once the rows name a new primary, an operation only goes forward, and the monitor
     /// completes what it could not. So two members of a set are never writable at once.
-    static func roles(formerPrimary: String?) -> [InstanceStep] {
+    static func roles(formerPrimary: DatabaseInstanceID?) -> [InstanceStep] {
         let steps = [
             InstanceStep("promote", seconds: 300, { try $0.sendRoles(toReplicas: false) }),
             InstanceStep("await primary", seconds: 300, { try $0.confirmRoles(ofReplicas: false) }),
@@ -23,13 +23,15 @@ extension InstanceStep {
 }
 
 extension InstanceWork {
-    func hasReached(_ position: JSONValue, _ replica: Instance) throws -> Bool {
-        try guest(replica).send("has_reached", ["position": position], seconds: 20)["reached"] == true
+    func hasReached(_ position: Agent.Position, _ replica: Instance) throws -> Bool {
+        try guest(replica).send(Agent.hasReached, position).reached.value == true
     }
 
-    func makePrimary(_ id: String, except ejected: String? = nil, _ rows: SQLConnection) throws {
+    func makePrimary(_ id: DatabaseInstanceID, except ejected: DatabaseInstanceID? = nil, _ rows: SQLConnection) throws
+    {
         for var member in try header.members(in: rows) where member.id != ejected {
-            (member.replicaOf, member.needsRole) = (member.id == id ? nil : id, true)
+            member.replicaOf = member.id == id ? nil : id
+            member.needsRole = true
             try member.save(at: context.now, in: rows)
         }
     }
@@ -46,13 +48,13 @@ extension InstanceWork {
     func sendRoles(toReplicas: Bool) throws {
         try forEachUnsettled(replicas: toReplicas) { member in
             guard let primary = member.replicaOf else {
-                try guest(member).send("promote")
+                try guest(member).send(Agent.promote)
                 return
             }
             // While others are retried, a replica that has been told is left to connect.
             let timer = "\(member.id) follows"
             guard !attempt.isRunning(timer: timer) else { return }
-            try guest(member).send("follow", ["primary": instance(primary).address.stored])
+            try guest(member).send(Agent.follow, Agent.Primary(primary: instance(primary).address))
             attempt.elapsed(since: timer)
         }
     }

@@ -1,7 +1,6 @@
-import JSON
-import ServiceAPI
 import PlatformKit
 import SQL
+import ServiceAPI
 
 /// One attempt at a step: the instance, its guest and its resources, with every write fenced by the lease.
 struct InstanceWork {
@@ -46,9 +45,9 @@ struct InstanceWork {
     var cloud: Cloud { context.cloud(for: header.projectID, header.requestID) }
 
     /// The operation's instance, or another one, as it is now.
-    func instance(_ id: String? = nil) throws -> Instance { try context.instance(id ?? header.instanceID) }
+    func instance(_ id: DatabaseInstanceID? = nil) throws -> Instance { try context.instance(id ?? header.instanceID) }
 
-    func resources(_ id: String? = nil) throws -> Resources {
+    func resources(_ id: DatabaseInstanceID? = nil) throws -> Resources {
         Resources(cloud: cloud, fence: fence, instance: try instance(id))
     }
 
@@ -80,7 +79,8 @@ struct InstanceWork {
             try Resources(cloud: cloud, fence: fence, instance: instance).powerOn()
             throw waitForGuest(of: instance, "the guest to respond")
         }
-        let (timer, isReplica) = ("\(instance.id) failed", instance.replicaOf != nil)
+        let timer = "\(instance.id) failed"
+        let isReplica = instance.replicaOf != nil
         if status.state != .failed { attempt.reset(timer: timer) }
         switch status.state {
         case .running:
@@ -92,7 +92,7 @@ struct InstanceWork {
             if let prepare, status.state == .waiting {
                 try prepare(instance)
             } else {
-                try guest(instance).send("start")
+                try guest(instance).send(Agent.start)
             }
         case .failed:
             guard attempt.elapsed(since: timer) < Self.failureGrace else {
@@ -107,18 +107,21 @@ struct InstanceWork {
 
     /// Guests raise no signals. After the first moments the engine's sweep asks the guest, which writes nothing.
     private func waitForGuest(of instance: Instance, _ reason: String) -> Wait {
-        Wait(for: reason, until: attempt.waited < Self.briefWait ? nil : Signal(.guest, instance.id))
+        Wait(for: reason, until: attempt.waited < Self.briefWait ? nil : Signal(.guest, instance.id.text))
     }
 
-    private func record(_ status: Guest.Status, of instance: Instance) throws {
-        try fence.update(instance.id) { ($0.health, $0.probedAt) = (Health(status, at: context.now), context.now) }
+    private func record(_ status: Agent.Status, of instance: Instance) throws {
+        try fence.update(instance.id) {
+            $0.health = Health(status, at: context.now)
+            $0.probedAt = context.now
+        }
     }
 
     func stop() throws {
         let instance = try instance()
         let status = try guest(instance).status()
         guard status.state != .stopped, status.state != .waiting else { return try record(status, of: instance) }
-        if status.state != .busy { try guest(instance).send("stop") }
+        if status.state != .busy { try guest(instance).send(Agent.stop) }
         throw Wait(for: "the database to stop")
     }
 
@@ -130,7 +133,7 @@ struct InstanceWork {
         try resources().admitClients()
     }
 
-    func restore(_ access: Instance.Access) throws {
+    func restore(_ access: DatabaseAccess) throws {
         try fence.update(header.instanceID) { $0.access = access }
         try resources().applyAccess()
     }
@@ -142,8 +145,8 @@ struct InstanceWork {
         func snapshot() throws -> SnapshotView? { try cloud.volumes.find(SnapshotView.self, header.snapshotID) }
         if try snapshot() == nil {
             let guest = try guest(source)
-            try guest.send("quiesce", ["timeout_ms": Self.maxPauseMilliseconds.stored])
-            defer { _ = try? guest.send("resume", seconds: 20) }
+            try guest.send(Agent.quiesce, Agent.Pause(timeoutMs: Self.maxPauseMilliseconds))
+            defer { try? guest.send(Agent.resume) }
             try cloud.volumes.ensure(NewSnapshot(id: header.snapshotID, volumeID: source.volumeID, name: header.id))
             _ = try context.world.block(on: .volume, upTo: .milliseconds(Self.maxPauseMilliseconds)) {
                 try snapshot()?.status != .creating

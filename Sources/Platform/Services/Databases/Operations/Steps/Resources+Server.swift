@@ -1,34 +1,43 @@
-import JSON
 import PlatformKit
 import ServiceAPI
 
 extension Resources {
-    private var serverID: String { instance.serverID ?? "" }
+    private static let serverIsGone = Fault.conflict("The instance's server has been deleted.")
+
+    private var serverID: ServerID {
+        get throws {
+            guard let id = instance.serverID else { throw Self.serverIsGone }
+            return id
+        }
+    }
 
     private func server() throws -> ServerView {
-        guard let id = instance.serverID, let server = try cloud.compute.find(server: id) else {
-            throw Fault.conflict("The instance's server has been deleted.")
-        }
+        guard let server = try cloud.compute.find(server: serverID) else { throw Self.serverIsGone }
         return server
     }
 
     /// The server, once it has no task.
     private func settledServer() throws -> ServerView {
         let server = try server()
-        guard !server.isBusy else { throw Wait(for: "the server", until: Signal(.server, server.id)) }
+        guard !server.isBusy else { throw Wait(for: "the server", until: Signal(.server, server.id.text)) }
         return server
     }
 
-    private func act(_ name: String, _ arguments: JSONValue = .null) throws {
-        guard try ignoring(409, body: { try cloud.compute.act(on: serverID, name, arguments) }) != nil else {
+    private func act(_ action: BareServerAction) throws {
+        try act(action.rawValue) { try cloud.compute.act(on: $0, action) }
+    }
+
+    private func act(_ name: String, _ request: (ServerID) throws -> Void) throws {
+        let id = try serverID
+        guard try ignoring(409, body: { try request(id) }) != nil else {
             throw Wait(for: "the server to accept \(name)")
         }
     }
 
-    private func servers() throws -> [ServerView] { try cloud.compute.servers(tagged: instance.id) }
+    private func servers() throws -> [ServerView] { try cloud.compute.servers(tagged: instance.id.text) }
 
     /// Makes the instance's only server one of this image. `marker` tells it from those that were made before.
-    func ensureServer(image: String, marker: String) throws {
+    func ensureServer(image: ImageID, marker: String) throws {
         // A server is not given up for one that cannot be made.
         if try !hasServer(marked: marker) { _ = try DatastoreVersion.image(image, tags: [], cloud) }
         try deleteServers { !$0.tags.contains(marker) }
@@ -49,21 +58,25 @@ extension Resources {
     }
 
     private static func requireRunning(_ server: ServerView) throws {
-        guard !server.isBusy else { throw Wait(for: "the server", until: Signal(.server, server.id)) }
+        guard !server.isBusy else { throw Wait(for: "the server", until: Signal(.server, server.id.text)) }
         guard server.state != .error else {
             throw Fault.conflict("The server has failed: \(server.fault?.message ?? "")")
         }
     }
 
     /// The root disk is a volume of the image's size, so that a flavor's disk never stands in the way of a resize.
-    private func createServer(image id: String, marker: String) throws {
+    private func createServer(image id: ImageID, marker: String) throws {
         let image = try DatastoreVersion.image(id, tags: [], cloud)
         let size = max(1, image.minDisk, ((image.virtualSize ?? image.size ?? 0) - 1) >> 30 + 1)
-        let server = NewServer(
-            name: "database \(String(instance.name.unicodeScalars.prefix(200))) \(instance.id)",
-            flavorID: instance.flavor.id, zone: instance.zone, portID: try portID(),
-            disks: [NewServer.Disk(rootFrom: id, size: size), NewServer.Disk(volume: instance.volumeID)],
-            tags: [instance.id, marker])
+        var server = CreateServerRequest()
+        server.name = "database \(String(instance.name.unicodeScalars.prefix(200))) \(instance.id)"
+        server.flavorRef = instance.flavor.id.text
+        server.availabilityZone = instance.zone
+        server.networks = .first([CreateServerRequest.Network(port: try portID())])
+        server.blockDeviceMappingV2 = [
+            BlockDeviceMapping(rootFrom: id, size: size), BlockDeviceMapping(volume: instance.volumeID),
+        ]
+        server.tags = [instance.id.text, marker]
         try cloud.compute.create(server, in: ensureServerGroup()?.id)
     }
 
@@ -71,7 +84,7 @@ extension Resources {
         let chosen = try servers().filter(isChosen)
         for server in chosen { try cloud.compute.delete(server: server.id) }
         if let server = chosen.first {
-            throw Wait(for: "the deletion of the server", until: Signal(.server, server.id))
+            throw Wait(for: "the deletion of the server", until: Signal(.server, server.id.text))
         }
     }
 
@@ -82,7 +95,8 @@ extension Resources {
     }
 
     private func ensureServerGroup() throws -> ServerGroupView? {
-        guard let name = instance.serverGroup, let policy = instance.locality else { return nil }
+        guard let name = instance.serverGroup, let locality = instance.locality else { return nil }
+        let policy: ServerGroupPolicy = locality == .affinity ? .affinity : .antiAffinity
         return try serverGroup() ?? cloud.compute.createServerGroup(named: name, policy: policy)
     }
 
@@ -97,14 +111,16 @@ extension Resources {
     func powerOn() throws {
         let server = try server()
         try Self.requireRunning(server)
-        if server.state == .stopped { try act("os-start") }
+        if server.state == .stopped { try act(.start) }
     }
 
-    func reboot() throws { try act("reboot", ["type": "HARD"]) }
+    func reboot() throws { try act("reboot") { try cloud.compute.act(on: $0, RebootRequest(.hard)) } }
 
     func resize(to flavor: Flavor) throws {
         let server = try settledServer()
-        guard server.state == .resized else { return try act("resize", ["flavorRef": flavor.id.stored]) }
+        guard server.state == .resized else {
+            return try act("resize") { try cloud.compute.act(on: $0, ResizeServerRequest(flavor: flavor.id)) }
+        }
         // An earlier operation may have left its resize undecided.
         if server.flavor.originalName != flavor.name { try endResize(confirming: true) }
     }
@@ -117,8 +133,8 @@ extension Resources {
 
     func endResize(confirming: Bool) throws {
         guard try settledServer().state == .resized else { return }
-        try act(confirming ? "confirmResize" : "revertResize")
-        throw Wait(for: "the end of the resize", until: Signal(.server, serverID))
+        try act(confirming ? .confirmResize : .revertResize)
+        throw Wait(for: "the end of the resize", until: Signal(.server, try serverID.text))
     }
 
     // MARK: The data volume

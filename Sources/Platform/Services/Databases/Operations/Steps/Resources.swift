@@ -1,7 +1,6 @@
 import Addressing
-import JSON
-import ServiceAPI
 import PlatformKit
+import ServiceAPI
 
 /// What an instance has in the other services. Every call is safe to repeat, and throws `Wait` until it is done.
 ///
@@ -33,20 +32,25 @@ struct Resources {
 
     // MARK: The network
 
-    private func own<View: NetworkResource>(_ type: View.Type, of id: String? = nil) throws -> [View] {
-        try cloud.networks.list(type, [("project_id", project), ("description", id ?? instance.id)])
+    private func own<View: NetworkResource>(_ type: View.Type, of id: DatabaseInstanceID? = nil) throws -> [View] {
+        try cloud.networks.list(type) {
+            $0.projectID = project
+            $0.description = (id ?? instance.id).text
+        }
     }
 
     private func deleteOwn<View: NetworkResource>(_ type: View.Type) throws {
         for item in try own(type) { try cloud.networks.delete(type, item.id) }
     }
 
-    /// The fields must have the instance's id as their description.
-    private func ensure<Fields: NetworkFields>(_ fields: Fields) throws -> Fields.View {
-        try own(Fields.View.self).first ?? cloud.networks.create(fields)
+    /// The instance's resource of this type, which is created with these fields unless it exists.
+    private func ensure<View: NetworkResource>(_ fields: View) throws -> View {
+        var fields = fields
+        fields.common.description = instance.id.text
+        return try own(View.self).first ?? cloud.networks.create(fields)
     }
 
-    func portID() throws -> String {
+    func portID() throws -> PortID {
         guard let port = try own(PortView.self).first else {
             throw Fault.conflict("The instance's port has been deleted.")
         }
@@ -54,17 +58,19 @@ struct Resources {
     }
 
     func createPort() throws {
-        let (name, nic) = ("database-\(instance.id)", instance.nic)
-        var fields = PortFields(securityGroups: [
-            try ensure(SecurityGroupFields(name: name, description: instance.id)).id
-        ])
-        (fields.name, fields.description, fields.networkID) = (name, instance.id, nic.networkID)
+        let name = "database-\(instance.id)"
+        let nic = instance.nic
+        var fields = PortView()
+        fields.securityGroups = [try ensure(SecurityGroupView { $0.name = name }).id]
+        fields.name = name
+        fields.networkID = nic.networkID
         fields.portSecurityEnabled = true
         if nic.subnetID != nil || nic.ipAddress != nil {
-            fields.fixedIPs = [PortFields.FixedIP(subnetID: nic.subnetID, ipAddress: nic.ipAddress)]
+            let address = try nic.ipAddress.map { try IPAddress(requested: $0) }
+            fields.requestedIPs = [PortView.IPRequest(subnetID: nic.subnetID, ipAddress: address)]
         }
         let addresses = try ensure(fields).addresses
-        try fence.update(instance.id) { $0.addresses = JSONValue(strings: addresses) }
+        try fence.update(instance.id) { $0.addresses = addresses }
     }
 
     /// Applies the allowed ranges first, so that a new public address is never open to more than those.
@@ -72,9 +78,10 @@ struct Resources {
         try admitClients()
         var address: String?
         if instance.access.isPublic {
-            let network = try cloud.externalNetwork(behind: instance.nic.networkID)
-            address = try ensure(FloatingIPFields(networkID: network, portID: portID(), description: instance.id))
-                .address
+            var fields = FloatingIPView()
+            fields.floatingNetworkID = try cloud.externalNetwork(behind: instance.nic.networkID)
+            fields.portID = try portID()
+            address = try ensure(fields).address.description
         } else {
             try deleteOwn(FloatingIPView.self)
         }
@@ -90,8 +97,8 @@ struct Resources {
             }
             for member in members {
                 guard let group = try own(SecurityGroupView.self, of: member.id).first else { continue }
-                let allowed = member.access.allowedCIDRs.strings
-                let peers = members.filter { $0.id != member.id }.flatMap(\.addresses.strings).compactMap {
+                let allowed = member.access.allowedCIDRs
+                let peers = members.filter { $0.id != member.id }.flatMap(\.addresses).compactMap {
                     IPAddress($0)
                 }
                 let ranges =
@@ -107,8 +114,11 @@ struct Resources {
         let rules = group.securityGroupRules.filter { $0.direction == .ingress }
         // A rule's description is its range as it was given.
         for range in ranges.subtracting(rules.map(\.description)).sorted() {
-            var rule = IngressRuleFields(groupID: group.id, remotePrefix: range)
-            (rule.protocol, rule.portRangeMin, rule.portRangeMax, rule.description) = ("tcp", port, port, range)
+            var rule = SecurityGroupRuleView(ingressTo: group.id, remotePrefix: range)
+            rule.protocol = "tcp"
+            rule.portRangeMin = port
+            rule.portRangeMax = port
+            rule.description = range
             _ = try cloud.networks.create(rule)
         }
         for rule in rules where !ranges.contains(rule.description) {
@@ -121,15 +131,16 @@ struct Resources {
     func volume() throws -> VolumeView? { try cloud.volumes.find(VolumeView.self, instance.volumeID) }
 
     /// From one of the sources, or else blank.
-    func createVolume(snapshot: String?, backup: String?) throws {
+    func createVolume(snapshot: SnapshotID?, backup: BackupID?) throws {
         if let backup, try volume() == nil, try cloud.volumes.find(BackupView.self, backup)?.status == .restoring {
             // The end of a restore is signalled for its volume, so only the sweep finds this.
-            throw Wait(for: "another restore of the backup", until: Signal(.volume, backup))
+            throw Wait(for: "another restore of the backup", until: Signal(.volume, backup.text))
         }
         var request = NewVolume(
             id: instance.volumeID, name: "database-\(instance.id)", size: instance.size, volumeType: instance.volumeType
         )
-        (request.snapshotID, request.backupID) = (snapshot, backup)
+        request.snapshotID = snapshot
+        request.backupID = backup
         try cloud.requireAvailable(cloud.volumes.ensure(request))
     }
 
@@ -139,6 +150,6 @@ struct Resources {
         if volume?.status == .errorExtending { try cloud.volumes.reset(instance.volumeID, to: .available) }
         try cloud.requireAvailable(volume)
         try cloud.volumes.extend(instance.volumeID, to: size)
-        throw Wait(for: "the volume to grow", until: Signal(.volume, instance.volumeID))
+        throw Wait(for: "the volume to grow", until: Signal(.volume, instance.volumeID.text))
     }
 }

@@ -1,0 +1,54 @@
+package import Addressing
+package import PlatformKit
+
+/// A set of firewall rules for ports.
+package struct SecurityGroupView: NetworkResource {
+    package static let name = "security_group"
+
+    @Field(.assignedID) package var id: SecurityGroupID
+    @Field(.inline) package var common: StandardAttributes
+    @Field(.text) package var name = ""
+    @Field package var stateful = true
+    @Field(.readOnly) package var shared = false
+    @Field(.computed) package var securityGroupRules: [SecurityGroupRuleView] = []
+
+    package init() {}
+}
+
+/// Packets that a security group allows.
+package struct SecurityGroupRuleView: NetworkResource {
+    /// The IP version of the packets.
+    package enum Ethertype: String, NeutronChoice {
+        case ipv4 = "IPv4"
+        case ipv6 = "IPv6"
+    }
+
+    package static let name = "security_group_rule"
+
+    @Field(.assignedID) package var id: SecurityGroupRuleID
+    @Field(.inline) package var common: StandardAttributes
+    @Field(.canonicalID) package var securityGroupID: SecurityGroupID
+    @Field package var direction: TrafficDirection
+    @Field package var ethertype = Ethertype.ipv4
+    /// A name or a number.
+    @Field(.shortTextOrInteger) package var `protocol`: String?
+    @Field package var portRangeMin: Int?
+    @Field package var portRangeMax: Int?
+    @Field(["remote_ip_prefix", .emptyIsNil, .addressOrPrefix]) package var remotePrefix: String?
+    @Field(.readOnly) package var normalizedCIDR: IPPrefix?
+    @Field([.emptyIsNil, .text]) package var remoteGroupID: SecurityGroupID?
+    @Field(.canonicalID) package var remoteAddressGroupID: AddressGroupID?
+    /// Equal for rules that allow the same packets.
+    @Field(.hidden) package var signature = ""
+
+    package init() {}
+
+    /// The request for a rule that admits incoming packets.
+    package init(ingressTo groupID: SecurityGroupID, remotePrefix: String?) {
+        self.init()
+        securityGroupID = groupID
+        direction = .ingress
+        ethertype = remotePrefix?.contains(":") == true ? .ipv6 : .ipv4
+        self.remotePrefix = remotePrefix
+    }
+}

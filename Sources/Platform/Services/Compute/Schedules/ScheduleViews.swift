@@ -1,0 +1,56 @@
+import PlatformKit
+import SQL
+import ServiceAPI
+
+extension ScheduleView {
+    init(_ schedule: Schedule, at now: Int64, in rows: SQLConnection) throws {
+        let unfinished = try ScheduleRun.count(
+            where: "schedule_id = ? AND status IN ('waiting', 'running')", [schedule.id.sql], in: rows)
+        let failed = try schedule.runs(.failed, in: rows)
+        self.init()
+        id = schedule.id
+        name = schedule.name
+        projectID = schedule.projectID
+        kind = schedule.kind
+        resource = schedule.resource
+        names = schedule.names
+        tag = schedule.tag
+        target = schedule.target
+        keep.last = schedule.keep.last
+        keep.daily = schedule.keep.daily
+        keep.weekly = schedule.keep.weekly
+        keep.monthly = schedule.keep.monthly
+        times = schedule.timetable.times
+        days = schedule.timetable.days.map(\.rawValue)
+        timeZone = schedule.timetable.zone
+        nextRun = Moment(schedule.nextAt)
+        status = unfinished > 0 || schedule.nextAt <= now ? .running : failed.isEmpty ? .active : .failed
+        failures = failed.prefix(ScheduleRunView.maxShown).map { ScheduleRunView($0) }
+    }
+}
+
+extension ScheduleRunView {
+    static let maxShown = 200
+
+    init(_ run: ScheduleRun) {
+        self.init()
+        id = run.id
+        scheduleID = run.scheduleID
+        subjectID = run.subjectID
+        subjectName = run.subjectName
+        status = run.status
+        productID = run.productID
+        failReason = run.problem
+        createdAt = Moment(run.createdAt)
+    }
+}
+
+/// The payload of `schedule.run.*`.
+struct ScheduleRunEvent: Document {
+    var scheduleID = ScheduleID.blank
+    var displayName = ""
+    var tenantID = ""
+    var subjectID = ""
+    var subjectName = ""
+    var message: String?
+}
