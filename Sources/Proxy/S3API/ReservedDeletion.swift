@@ -57,7 +57,7 @@ final class ReservedDeletion {
         guard condition.allows(object, reply) else { return end(.refused(S3Error(.preconditionFailed))) }
         if !isUnversioned, target.versioning == .kept {
             guard object.currentVersion != nil || kept == reply.timestamp else { return keep() }
-            return mark(VersionID(held.timestamp), held)
+            return mark(target.newVersionID(at: held.timestamp), held)
         }
         guard !ObjectRemoval.isLocked(object, target, isBypassing, loop) else {
             return end(.refused(S3Error(.accessDenied)))
@@ -107,8 +107,10 @@ final class ReservedDeletion {
     /// Whoever was about to replace the object may have made a version of it already.
     private func removeCopy(of object: ObjectReply?) {
         guard let object, target.versioning == .kept else { return end(.removed(mark: nil)) }
-        ObjectChanges.delete(loop, target.version(VersionID(nullAt: object.dataTimestamp))) { [self] outcome in
-            if case .unavailable(let failure) = outcome { end(.unavailable(failure)) } else { end(.removed(mark: nil)) }
+        let id = VersionID(nullAt: object.dataTimestamp)
+        ObjectChanges.delete(loop, target.version(id)) { [self] outcome in
+            if case .unavailable(let failure) = outcome { return end(.unavailable(failure)) }
+            target.queueDeletion(of: id, loop) { [self] in end($0.map { .unavailable($0) } ?? .removed(mark: nil)) }
         }
     }
 

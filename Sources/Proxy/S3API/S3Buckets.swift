@@ -331,7 +331,12 @@ final class S3VersioningGet: GatewayRequest {
             case .success(let facts?):
                 var xml = XMLWriter("VersioningConfiguration")
                 if facts.hasVersions { xml.add("Status", facts.versioning == .kept ? "Enabled" : "Suspended") }
-                respond(xml.finish())
+                // By this another Ringfort recognizes a peer, and whether it replicates back.
+                let ids = [ReplicaOrigin.id(of: facts.hash)] + facts.peerIDs
+                var headers = headers()
+                headers.append("x-ringfort-buckets", bytes: Array(ids.joined(separator: " ").utf8))
+                headers.append("Content-Type", "application/xml")
+                respond(.ok, headers, body: xml.finish())
             }
         }
     }

@@ -131,7 +131,8 @@ extension ObjectRequest {
             let changed = { [self] (reply: ObjectReply) -> ObjectHead? in
                 let object = live(reply)
                 isMark = object?.contentType == DeletionMark.contentType
-                return isMark ? nil : object.flatMap(change)?.unmodified(since: reply.timestamp)
+                guard !isMark, let object, let new = change(object)?.unmodified(since: reply.timestamp) else { return nil }
+                return facts?.hasVersions == true ? new.datingChanges(from: object, at: loop.timestamps.next()) : new
             }
             ObjectChanges.update(loop, target, change: changed) { [self] outcome in
                 switch outcome {

@@ -211,8 +211,8 @@ extension GatewayRequest {
     }
 
     private func begin(_ entry: S3Operation.Entry, _ account: [UInt8]) {
-        if let facts, facts.versioning == .kept, call.replicaOrigin == nil,
-            let origin = head.value(of: "x-ringfort-origin")
+        if let facts, facts.hasVersions, call.replicaOrigin == nil, call.replica == nil,
+            let origin = head.value(of: "x-ringfort-origin"), facts.versioning == .kept || ReplicaOrigin.keepsID(origin)
         {
             return acceptReplicaOrigin(origin, in: facts) { [self] in begin(entry, account) }
         }

@@ -280,7 +280,7 @@ final class S3VersionList: GatewayRequest {
                     xml.add("VersionId", name(of: id, key))
                     xml.add("IsLatest", isLatest)
                     if isMark {
-                        xml.add("LastModified", SwiftTimestamp.s3(row.timestamp.ticks))
+                        xml.add("LastModified", SwiftTimestamp.s3((id?.timestamp ?? row.timestamp).ticks))
                     } else {
                         objects.add(row, to: &xml)
                     }

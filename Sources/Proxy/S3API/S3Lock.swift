@@ -22,7 +22,7 @@ extension ObjectHead {
 
 extension Retention {
     /// As headers say it.
-    fileprivate var fields: [MetadataItem] {
+    var fields: [MetadataItem] {
         [
             MetadataItem(name: Array("x-amz-object-lock-mode".utf8), value: Array(mode.rawValue.utf8)),
             MetadataItem(

@@ -35,7 +35,7 @@ class S3ObjectPut: ObjectPut {
     }
 
     /// Where the client names none, as with Amazon.
-    var defaultAlgorithm: ChecksumAlgorithm? { .crc64nvme }
+    var defaultAlgorithm: ChecksumAlgorithm? { call.replica?.description.ciphertext == nil ? .crc64nvme : nil }
 
     /// Pieces of the body may come before it is known whether there is a bucket for them.
     func preparedPayload() throws(S3Error) -> S3Payload {

@@ -41,6 +41,7 @@ struct S3Operation {
         "part", "policy",
         "policyStatus", "publicAccessBlock", "renameObject", "replication", "requestPayment", "restore", "retention",
         "select", "session", "tagging", "torrent", "uploadId", "uploads", "versioning", "versions", "website", "abac",
+        "ringfort-replica",
     ]
 
     /// The part that a request is about; `nil`: bucket or object as a whole.
@@ -171,6 +172,8 @@ struct S3Operation {
         case (.put, "retention"): S3Operation(S3RetentionPut.self, .open)
         case (.get, "legal-hold"): S3Operation(S3LegalHoldGet.self, .object(.read), "GetObjectLegalHold")
         case (.put, "legal-hold"): S3Operation(S3LegalHoldPut.self, .open)
+        case (.post, "ringfort-replica"): S3Operation(S3ReplicaChange.self, .open)
+        case (.delete, "ringfort-replica"): S3Operation(S3ReplicaChange.self, .object(.write), "DeleteObject")
         default: nil
         }
     }

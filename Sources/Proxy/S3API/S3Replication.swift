@@ -58,11 +58,11 @@ final class S3ReplicationPut: S3DocumentRequest {
         readBucket { [self] bucket in
             let known = ReplicationStarts(of: bucket)
             let added = rules.remoteDestinations.filter { known[$0] == nil }
-            check(added[...], account: bucket.account) { [self] in
+            check(added[...], from: bucket, ReplicationPeers(of: bucket)) { [self] peers in
                 let starts = known.updated(to: rules.remoteDestinations, now: loop.timestamps.next())
                 let item = ObjectHead.Header(name: S3Item.replicationStarts, value: starts.stored)
                 let stored = Array(rules.document.written().readableBytesView)
-                change(S3Item.replication, stored, beside: starts == known ? [] : [item]) { [self] in
+                change(S3Item.replication, stored, beside: starts == known ? [] : [item, peers.item(for: rules)]) { [self] in
                     guard !rules.remoteDestinations.isEmpty, loop.cluster.hasOtherProxies else {
                         return respond(.ok, headers())
                     }
@@ -75,20 +75,28 @@ final class S3ReplicationPut: S3DocumentRequest {
         }
     }
 
-    private func check(_ rest: ArraySlice<RemoteDestination>, account: [UInt8], then: @escaping () -> Void) {
-        guard let destination = rest.first else { return then() }
+    private func check(
+        _ rest: ArraySlice<RemoteDestination>, from source: TableHead, _ peers: ReplicationPeers,
+        then: @escaping (ReplicationPeers) -> Void
+    ) {
+        guard let destination = rest.first else { return then(peers) }
         let bucket: RemoteBucket
         do throws(ReplicationFailure) {
-            bucket = try RemoteBucket(loop, destination, for: account, in: loop.settings?.remotes ?? [:])
+            bucket = try RemoteBucket(loop, destination, for: source.account, in: loop.settings?.remotes ?? [:])
         } catch {
             return fail(S3Error(.invalidRequest, "Cannot replicate to \(destination): \(error)."))
         }
-        bucket.checkVersioning { [self] result in
+        let table = TableTarget(cluster: loop.cluster, account: source.account, container: source.container)
+        bucket.check(from: table.hash) { [self] result in
             guard !isGone else { return }
-            guard case .failure(let failure) = result else {
-                return check(rest.dropFirst(), account: account, then: then)
+            switch result {
+            case .success(let id):
+                var peers = peers
+                peers[destination] = id
+                check(rest.dropFirst(), from: source, peers, then: then)
+            case .failure(let failure):
+                fail(S3Error(.invalidRequest, "Cannot replicate to \(destination): \(failure.summary)."))
             }
-            fail(S3Error(.invalidRequest, "Cannot replicate to \(destination): \(failure.summary)."))
         }
     }
 }
@@ -114,6 +122,9 @@ extension GatewayRequest {
             guard isAllowed, s3.signed?.isPresigned != true, s3.home != nil else {
                 return fail(
                     S3Error(.accessDenied, "Only the bucket's owner, or a user with \(action), can write replicas."))
+            }
+            guard !ReplicaOrigin.keepsID(origin) else {
+                return ReplicaAdmission(request: self, bucket: bucket).run(origin: origin, then: then)
             }
             guard ReplicaOrigin.isValid(origin) else {
                 return fail(S3Error(.invalidArgument, "Invalid x-ringfort-origin."))

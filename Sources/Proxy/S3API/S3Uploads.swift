@@ -84,6 +84,7 @@ final class S3UploadCreate: ObjectRequest {
             guard let id = try? ByteText.hex(RandomBytes.make(16)) else { throw S3Error(.internalError) }
             var place = target.beside(UploadName.upload(target.object, id))
             place.encryption = try givenEncryption(head) ?? target.encryption
+            place.replica = target.replica
             let upload = ObjectUpload.make(loop, place, metadata, expectedLength: 0) { [self] outcome, _ in
                 self.upload = nil
                 switch outcome {
@@ -148,7 +149,11 @@ final class S3PartPut: S3ObjectPut {
             findUpload { [self] id, upload, target in
                 do throws(S3Error) {
                     var part = target.beside(try newPart(number, of: id, upload))
-                    encryption = try partEncryption(of: upload, given)
+                    if target.replica?.description.ciphertext != nil, Ciphertext(of: upload) != nil {
+                        part.replica = target.replica
+                    } else {
+                        encryption = try partEncryption(of: upload, given)
+                    }
                     part.encryption = encryption
                     let length = try takeBody(for: upload)
                     let metadata = ObjectMetadata(contentType: Array("binary/octet-stream".utf8))

@@ -70,7 +70,7 @@ package final class BucketComparison {
                     }
                     do throws(ReplicationFailure) {
                         let other = try RemoteBucket(loop, link.destination, for: account, in: remotes)
-                        BucketComparison(link, other, repairs: repairs).proceed { result in
+                        BucketComparison(link, other, repairs: repairs).start { result in
                             switch result {
                             case .success(let summary):
                                 summaries.append(summary)
@@ -86,6 +86,11 @@ package final class BucketComparison {
                 }
             }
         }
+    }
+
+    private func start(then: @escaping ReplicationCallback<Summary>) {
+        guard link.peer != nil else { return proceed(then: then) }
+        bucket.check(from: link.facts.hash) { [self] result in result.orFail(then) { _ in proceed(then: then) } }
     }
 
     private func proceed(then: @escaping ReplicationCallback<Summary>) {
@@ -104,9 +109,32 @@ package final class BucketComparison {
             let rows = local?.first?.key == key ? local?.popFirst() : nil
             let theirs = (remote?.first?.key == key ? remote?.popFirst()?.versions : nil) ?? []
             guard let scope = link.scope(of: key) else { continue }
+            if link.peer != nil {
+                let estimate = PeerComparison(
+                    estimating: PeerHistory(rows ?? KeyRows(key: key)), theirs, scope, isMutual: bucket.replicatesBack)
+                guard estimate.differences.isEmpty else { return examineAtPeer(key, scope, then: again) }
+                count(estimate)
+                continue
+            }
             let history = KeyHistory(rows ?? KeyRows(key: key), now: link.now)
             guard isClearlyEqual(history, theirs, scope) else { return examine(key, scope, then: again) }
             count(history, theirs, scope)
+        }
+    }
+
+    private func count(_ comparison: PeerComparison) {
+        summary.versions += comparison.versions
+        summary.onlyAtRemote += comparison.onlyAtRemote
+    }
+
+    private func examineAtPeer(_ key: [UInt8], _ scope: KeyHistory.Scope, then: @escaping ReplicationCallback<Void>) {
+        link.target(key).orFail(then) { target in
+            PeerComparison.examine(PeerKey(link: link, bucket: bucket, target: target, scope: scope)) { [self] result in
+                result.orFail(then) { comparison in
+                    count(comparison)
+                    report(key, comparison.differences, then: then)
+                }
+            }
         }
     }
 
@@ -208,16 +236,23 @@ package final class BucketComparison {
         if let replica, !replica.isCurrent(in: theirs) {
             differences.append((id: replica.id, difference: .replicaNotCurrent))
         }
-        let failed = differences.count { $0.difference == .failed || $0.difference == .replicaNotCurrent }
+        let reasons = Dictionary(history.receipts.map { ($0.id, $0.receipt.reason) }) { first, _ in first }
+        report(key, differences.map { ($0.id, $0.difference, reasons[$0.id, default: ""]) }, then: then)
+    }
+
+    private func report(
+        _ key: [UInt8], _ differences: [(id: VersionID, difference: ReplicationDifference, reason: String)],
+        then: @escaping ReplicationCallback<Void>
+    ) {
+        let failed = differences.count { !$0.difference.isRepairable }
         summary.differences += differences.count
         summary.failed += failed
-        for (id, difference) in differences.prefix(Self.maxFindings - summary.findings.count) {
-            let receipt = history.versions.first { $0.id == id }?.receipt
+        for (id, difference, reason) in differences.prefix(Self.maxFindings - summary.findings.count) {
             let version = id == KeyHistory.Version.impliedMarkerID ? [] : id.s3Text
             summary.findings.append(
                 Finding(
                     key: String(decoding: key, as: UTF8.self), version: String(decoding: version, as: UTF8.self),
-                    difference: difference, reason: receipt?.reason ?? ""))
+                    difference: difference, reason: reason))
         }
         guard repairs, differences.count > failed else { return then(.success(())) }
         summary.queuedKeys += 1

@@ -42,6 +42,11 @@ final class BucketScan {
 
     private func needsWork(_ rows: KeyRows) -> Bool {
         guard let scope = link.scope(of: rows.key) else { return false }
+        guard link.peer == nil else {
+            let history = PeerHistory(rows)
+            if let reason = history.versions.compactMap({ $0.receipt?.failure }).last { onFailure(rows.key, reason) }
+            return history.needsWork(scope)
+        }
         let history = KeyHistory(rows, now: link.now)
         if let reason = history.failure(in: scope) { onFailure(rows.key, reason) }
         return history.hasUnsettled || history.nextStep(scope) != nil

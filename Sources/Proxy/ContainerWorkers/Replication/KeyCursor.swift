@@ -11,6 +11,15 @@ struct KeyRows {
     /// With their names cut down to `VersionName`s.
     var receipts: [TableRow] = []
 
+    var receiptsByID: [VersionID: Receipt] {
+        var found: [VersionID: Receipt] = [:]
+        for row in receipts {
+            guard let id = VersionName.decode(row.name)?.id else { continue }
+            found[id] = Receipt(stored: (try? ObjectRowValue(decoding: row.value))?.contentType ?? [])
+        }
+        return found
+    }
+
     /// The version that the key points to; `nil` also for an object from before versioning.
     var currentID: VersionID? {
         let type = name.flatMap { try? ObjectRowValue(decoding: $0.value) }.map { StoredType($0.contentType) }

@@ -26,6 +26,10 @@ package enum ReplicationDifference: String, Sendable {
     case failed
     /// The current version here came from another site, and is not current at the remote. Replicas are never sent.
     case replicaNotCurrent = "replica not current"
+    /// A peer's current version is one that is not here. A repair never overwrites it.
+    case newerAtRemote = "newer at remote"
+
+    var isRepairable: Bool { ![.failed, .replicaNotCurrent, .newerAtRemote].contains(self) }
 }
 
 /// Compares receipts with what a remote has. `remote` is always newest first.

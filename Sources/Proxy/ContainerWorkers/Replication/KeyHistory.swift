@@ -113,7 +113,7 @@ extension KeyHistory {
     private static let settleSeconds: Int64 = 20
 
     /// A write from a clock that was more than an hour ahead is not waited for.
-    private static func isSettling(_ time: Timestamp, now: Timestamp) -> Bool {
+    static func isSettling(_ time: Timestamp, now: Timestamp) -> Bool {
         (-3600..<settleSeconds).contains(now.seconds - time.seconds)
     }
 
@@ -121,11 +121,7 @@ extension KeyHistory {
     ///   - nullID: of what is stored under the key itself. Rows do not have it, so without it it is estimated.
     ///   - removed: when a key that has no row ceased to point to a version.
     init(_ rows: KeyRows, nullID: VersionID? = nil, removed: Timestamp = .never, now: Timestamp) {
-        self.init(versions: [])
-        for row in rows.receipts {
-            guard let id = VersionName.decode(row.name)?.id else { continue }
-            orphans[id] = Receipt(stored: (try? ObjectRowValue(decoding: row.value))?.contentType ?? [])
-        }
+        self.init(versions: [], orphans: rows.receiptsByID)
         let current = rows.currentID
         var isBelowMarker = false
         for row in rows.versions {

@@ -3,7 +3,7 @@ import NIOCore
 import S3Protocol
 import StorageWire
 
-/// Brings one key up to date at one destination, by carrying out the steps of its `KeyHistory`.
+/// Brings one key up to date at a destination that is not a peer, by carrying out the steps of its `KeyHistory`.
 ///
 /// A receipt that says `sending` is stored before every request that makes a version. An attempt that finds one asks
 /// the remote first, so nothing is sent twice. Keeps itself until it is done. Bound to its event loop.
@@ -123,13 +123,8 @@ final class KeyReplication {
         }
     }
 
-    /// Deletes a version or an upload of our own. If the remote refuses, as for a locked version, it stays.
     private func discard(_ parameter: String, _ id: String, then: @escaping Done) {
-        guard !id.isEmpty else { return then(.success(())) }
-        bucket.send(RemoteBucket.Request(method: "DELETE", key: key, query: [(parameter, Array(id.utf8))])) { result in
-            if case .failure(let failure) = result, failure.kind != .refused { return then(.failure(failure)) }
-            then(.success(()))
-        }
+        bucket.discard(parameter, id, of: key, then: then)
     }
 
     // MARK: Versions
@@ -318,18 +313,9 @@ final class KeyReplication {
         discard("uploadId", upload ?? "") { [self] in $0.orFail(then) { finish(version, receipt, then: then) } }
     }
 
-    /// Sets the version's status and then stores its receipt, so that an interruption leaves no status behind.
     private func finish(_ version: KeyHistory.Version, _ receipt: Receipt, then: @escaping Done) {
-        guard !version.isMarker else { return store(receipt, of: version.id, then: then) }
-        let status = StatusUpdate(link: link, key: key, version: version, name: name(of: version), state: receipt.state)
-        status.run { [self] result in
-            result.orFail(then) {
-                store(receipt, of: version.id) { result in
-                    // Another destination may have finished at the same moment, without seeing this receipt.
-                    result.orFail(then) { status.others.isEmpty ? then(.success(())) : status.run(then: then) }
-                }
-            }
-        }
+        StatusUpdate(link: link, key: key, version: version, name: name(of: version), state: receipt.state)
+            .run(storing: { [self] in store(receipt, of: version.id, then: $0) }, then: then)
     }
 }
 

@@ -38,6 +38,14 @@ struct ReplicaHeaders {
         return MetadataItem(name: name, value: EncodedWords.encoded(item.value))
     }
 
+    /// Whether an item is among the standard headers and user metadata.
+    static func carries(_ item: ObjectHead.Header) -> Bool { header(item) != nil }
+
+    /// The metadata and the tags.
+    var attributes: [MetadataItem] {
+        metadata + (tags.isEmpty ? [] : [MetadataItem(name: Array("x-amz-tagging".utf8), value: tags)])
+    }
+
     var metadataDigest: String {
         var bytes: [UInt8] = []
         for part in metadata.flatMap({ [$0.name, $0.value] }) { bytes += part + [0] }
@@ -59,7 +67,7 @@ struct ReplicaHeaders {
         return rule
     }
 
-    /// Why a version can never be replicated.
+    /// Why a version can never be replicated to a remote that is not a peer.
     static func obstacle(in object: ObjectHead) -> String? {
         if case .customer? = object.bodyLock?.method { return "it is encrypted with the client's key (SSE-C)" }
         return object.link == nil ? nil : "it is a symlink"
@@ -67,15 +75,18 @@ struct ReplicaHeaders {
 
     /// The headers of `PutObject` or `CreateMultipartUpload`.
     func all(origin: String, replicaKeyID: [UInt8]?, encrypts: Bool) -> [MetadataItem] {
-        var headers = metadata + [MetadataItem(ReplicaOrigin.header, origin)]
+        var headers = attributes + [MetadataItem(ReplicaOrigin.header, origin)]
         let marker = MetadataItem(ReplicaOrigin.metadataHeader, origin)
         let user = (metadata + [marker]).filter { $0.name.starts(with: Self.userPrefix.utf8) }
         if user.reduce(0, { $0 + $1.name.count + $1.value.count }) <= Self.maxUserBytes { headers.append(marker) }
-        if !tags.isEmpty { headers.append(MetadataItem(name: Array("x-amz-tagging".utf8), value: tags)) }
-        guard encrypts, let encryption else { return headers }
+        return encrypts ? headers + encryptionHeaders(keyID: replicaKeyID) : headers
+    }
+
+    /// Asks the remote to encrypt a version that is encrypted here.
+    func encryptionHeaders(keyID: [UInt8]?) -> [MetadataItem] {
+        guard let encryption else { return [] }
         let name = "x-amz-server-side-encryption"
-        guard case .named = encryption, let replicaKeyID else { return headers + [MetadataItem(name, "AES256")] }
-        let key = MetadataItem(name: Array("\(name)-aws-kms-key-id".utf8), value: replicaKeyID)
-        return headers + [MetadataItem(name, "aws:kms"), key]
+        guard case .named = encryption, let keyID else { return [MetadataItem(name, "AES256")] }
+        return [MetadataItem(name, "aws:kms"), MetadataItem(name: Array("\(name)-aws-kms-key-id".utf8), value: keyID)]
     }
 }

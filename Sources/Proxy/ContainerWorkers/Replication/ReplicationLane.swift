@@ -36,10 +36,21 @@ final class ReplicationLane {
     private var running: [[UInt8]: ReplicationShare] = [:]
     private var nextCount = NIODeadline.distantPast
     private var lastWork: NIODeadline
+    private var followUntil = NIODeadline.distantPast
+    private var isFollowScheduled = false
+    private var isSweepDue = false
+    private var nextIdleCheck = NIODeadline.distantPast
+    /// Keys with a write under way, which are left alone until the next tick.
+    private var unsettled: Set<[UInt8]> = []
     private var timer: Scheduled<Void>?
     private var watchdog: Scheduled<Void>?
 
-    private static let maxRunningKeys = 8
+    /// While keys keep coming, the end of a peer's backlog is read this often, and this far back.
+    private static let followInterval = TimeAmount.milliseconds(50)
+    private static let followTicks = 2 * SwiftTimestamp.ticksPerSecond
+    private static let followDuration = TimeAmount.seconds(5)
+    /// A bucket that sends nothing must still learn that its destination has become a peer.
+    private static let idleCheckInterval = TimeAmount.minutes(10)
     private static let page = 256
     /// A scan fills the backlog up to this size, and a larger one is counted less often.
     private static let shortBacklog = 1000
@@ -51,6 +62,9 @@ final class ReplicationLane {
 
     private var loop: ProxyLoop { link.loop }
     private var now: NIODeadline { loop.eventLoop.now }
+    /// Of the `TransferSlots`. A lane takes up to half of them.
+    private var slotsPerKey: Int { link.peer == nil ? 4 : 1 }
+    private var hasRoom: Bool { running.count * slotsPerKey < TransferSlots.capacity / 2 }
 
     init(_ link: ReplicationLink, of worker: ReplicationWorker, holder: Int, slots: TransferSlots) {
         self.link = link
@@ -126,7 +140,7 @@ final class ReplicationLane {
             guard !isStopped else { return worker.dropStoppedLanes() }
             if case .failure(let failure) = result { fail(nil, failure) }
             worker.publish(self)
-            if backlog.count > 0 || shares.contains(where: \.isScanning) { lastWork = now }
+            if backlog.count > 0 || now < followUntil || shares.contains(where: \.isScanning) { lastWork = now }
             let interval = now < lastWork + .minutes(1) ? Self.busyInterval : Self.idleInterval
             timer = loop.eventLoop.assumeIsolated().scheduleTask(in: interval) { [self] in tick() }
         }
@@ -175,7 +189,8 @@ final class ReplicationLane {
             shares[...],
             { [self] share, next in
                 share.lease.maintain(
-                    hasWork: share.hasWork || running.values.contains { $0 === share }, problem: retries.problem,
+                    hasWork: share.hasWork || now < share.activeUntil || running.values.contains { $0 === share },
+                    problem: retries.problem,
                     failed: share.failedKeys, isScanning: share.isScanning
                 ) { [self] result in
                     // A shard without a majority must not stop the others.
@@ -188,8 +203,12 @@ final class ReplicationLane {
 
     private func sweep(then: @escaping ReplicationCallback<Void>) {
         if shares.contains(where: { $0.hasWork && $0.lease.isHeld }), connect() {
-            if marker == nil, pending.isEmpty { marker = [] }
+            isSweepDue = true
+            unsettled = []
             pump()
+        } else if now >= nextIdleCheck, !isWaiting, connect(), let bucket {
+            nextIdleCheck = now + Self.idleCheckInterval
+            identify(bucket) { _ in }
         }
         then(.success(()))
     }
@@ -240,19 +259,28 @@ final class ReplicationLane {
     // MARK: The sweep
 
     private func pump() {
-        while let bucket, bucket.isOpen(), !isWaiting, retries.allows(at: now), running.count < Self.maxRunningKeys {
+        while let bucket, bucket.isOpen(), !isWaiting, retries.allows(at: now), hasRoom {
             guard let batch = pending.first else { return readPage() }
             guard let share = share(of: batch.key), share.lease.isHeld, running[batch.key] == nil,
-                retries.allows(batch.key, at: now)
+                retries.allows(batch.key, at: now), !unsettled.contains(batch.key)
             else {
                 pending.removeFirst()
                 continue
             }
             if let delay = worker.control.timeToNextStep() { return pause(delay) }
-            guard now < checkedUntil else { return check(bucket) }
+            // What a repair sends depends on whether the remote replicates back by now.
+            let margin = batch.entries.contains(where: \.isRepair) ? Self.checkInterval - Self.busyInterval : .zero
+            guard now + margin < checkedUntil else { return check(bucket) }
             pending.removeFirst()
             running[batch.key] = share
-            slots.acquire { [self] in link.loop.turns.take { [self] in replicate(batch, to: bucket) } }
+            if link.peer != nil {
+                followUntil = now + Self.followDuration
+                share.activeUntil = followUntil
+            }
+            let count = slotsPerKey
+            slots.acquire(count) { [self] in
+                link.loop.turns.take { [self] in replicate(batch, to: bucket, slots: count) }
+            }
         }
     }
 
@@ -271,14 +299,41 @@ final class ReplicationLane {
     /// During an outage this is the only request, so nothing is read or written here in vain.
     private func check(_ bucket: RemoteBucket) {
         isWaiting = true
-        bucket.checkVersioning { [self] result in
+        identify(bucket) { [self] result in
             guard bucket === self.bucket else { return resume(.success(())) }
             resume(result.map { checkedUntil = now + Self.checkInterval })
         }
     }
 
+    /// Checks the remote, and follows it if it has become a peer or ceased to be one.
+    private func identify(_ bucket: RemoteBucket, then: @escaping ReplicationCallback<Void>) {
+        bucket.check(from: link.facts.hash) { [self] result in
+            result.orFail(then) { peer in
+                guard peer != link.peer, bucket.isOpen() else { return then(.success(())) }
+                link.record(peer: peer) { [self] in $0.orFail(then) { readRules(then: then) } }
+            }
+        }
+    }
+
+    /// Reads the newest entries again soon, so that a change need not wait for the next tick.
+    private func follow() {
+        guard now < followUntil, !isFollowScheduled else { return }
+        isFollowScheduled = true
+        loop.eventLoop.assumeIsolated().scheduleTask(in: Self.followInterval) { [self] in
+            isFollowScheduled = false
+            guard marker == nil, pending.isEmpty, !isSweepDue else { return pump() }
+            let since = Timestamp(ticks: max(link.now.ticks, Self.followTicks) - Self.followTicks)
+            marker = BacklogEntry(time: since, key: []).name(in: link.destination)
+            pump()
+        }
+    }
+
     private func readPage() {
-        guard let marker else { return }
+        if marker == nil, isSweepDue {
+            marker = []
+            isSweepDue = false
+        }
+        guard let marker else { return follow() }
         isWaiting = true
         let prefix = BacklogEntry.prefix(of: link.destination)
         link.list(ListTable(table: link.table.address(0), limit: Self.page, marker: marker, prefix: prefix)) {
@@ -296,11 +351,11 @@ final class ReplicationLane {
         }
     }
 
-    private func replicate(_ batch: Batch, to bucket: RemoteBucket) {
+    private func replicate(_ batch: Batch, to bucket: RemoteBucket, slots count: Int) {
         let done: ReplicationCallback<Void> = { [self] result in
             let wasOpen = bucket.isOpen()
             running[batch.key] = nil
-            slots.release()
+            slots.release(count)
             switch result {
             case .success:
                 retries.succeed(batch.key)
@@ -311,13 +366,20 @@ final class ReplicationLane {
         }
         guard bucket.isOpen() else { return done(.failure(RemoteBucket.closed)) }
         let link = link
-        KeyReplication.run(link, bucket, key: batch.key, isRepair: batch.entries.contains(where: \.isRepair)) {
-            [self] result in
+        let sent: ReplicationCallback<String?> = { [self] result in
             result.orFail(done) { reason in
                 running[batch.key]?.note(batch.key, failure: reason)
                 link.loop.forEach(
                     batch.entries[...], { link.remove($0.name(in: link.destination), then: $1) }, then: done)
             }
+        }
+        guard link.peer != nil else {
+            let isRepair = batch.entries.contains(where: \.isRepair)
+            return KeyReplication.run(link, bucket, key: batch.key, isRepair: isRepair, then: sent)
+        }
+        PeerReplication.run(link, bucket, key: batch.key, batch.entries) { [self] result in
+            if case .success(let outcome) = result, outcome.isUnsettled { unsettled.insert(batch.key) }
+            sent(result.map(\.failure))
         }
     }
 }

@@ -10,7 +10,9 @@ struct ReplicationLink {
     let destination: RemoteDestination
     let rules: ReplicationRules
     private let start: Timestamp
-    /// Changes with the rules.
+    /// The id of the destination, if it is a peer.
+    let peer: String?
+    /// Changes with the rules and the peer.
     let digest: String
 
     /// A backlog is counted up to this many entries.
@@ -31,7 +33,8 @@ struct ReplicationLink {
         self.destination = destination
         self.rules = rules
         start = ReplicationStarts(of: facts.head)[destination] ?? .never
-        digest = Receipt.digest(facts.head.item(S3Item.replication) ?? [])
+        peer = facts.peers[destination]
+        digest = Receipt.digest((facts.head.item(S3Item.replication) ?? []) + (peer.map { Array($0.utf8) } ?? []))
     }
 
     /// One link for each destination that has an enabled rule.
@@ -163,7 +166,29 @@ struct ReplicationLink {
         }
     }
 
+    /// Stores what a check has found the destination to be.
+    func record(peer id: String?, then: @escaping ReplicationCallback<Void>) {
+        var peers = facts.peers
+        peers[destination] = id
+        TableChanges.update(
+            loop, table, creates: false, policy: UpdateTable.anyPolicy, metadata: [peers.item(for: rules)]
+        ) { outcome in
+            guard case .unavailable(let failure) = outcome else { return then(.success(())) }
+            then(.failure(ReplicationFailure(failure)))
+        }
+    }
+
     func history(of key: [UInt8], then: @escaping ReplicationCallback<KeyHistory>) {
+        rows(of: key) { result in
+            result.orFail(then) { rows, nullID in
+                guard rows.name != nil else { return history(ofUnlisted: rows, then: then) }
+                then(.success(KeyHistory(rows, nullID: nullID, now: now)))
+            }
+        }
+    }
+
+    /// A key's rows, and the id of the `null` version that is stored under it.
+    func rows(of key: [UInt8], then: @escaping ReplicationCallback<(rows: KeyRows, nullID: VersionID?)>) {
         KeyCursor(self, key: key).next { result in
             result.orFail(then) { found in
                 let rows = found.first ?? KeyRows(key: key)
@@ -171,15 +196,14 @@ struct ReplicationLink {
                     let reason = "the key has more than \(KeyCursor.maxVersions) versions"
                     return then(.failure(ReplicationFailure(.refused, reason)))
                 }
-                guard rows.name != nil else { return history(ofUnlisted: rows, then: then) }
-                guard rows.currentID == nil else { return then(.success(KeyHistory(rows, now: now))) }
+                guard rows.name != nil, rows.currentID == nil else { return then(.success((rows, nil))) }
                 find(key) { result in
                     let id = result.map { object in
                         object.flatMap {
                             $0.head.currentVersion == nil ? VersionID(nullAt: $0.reply.dataTimestamp) : nil
                         }
                     }
-                    then(id.map { KeyHistory(rows, nullID: $0, now: now) })
+                    then(id.map { (rows, $0) })
                 }
             }
         }

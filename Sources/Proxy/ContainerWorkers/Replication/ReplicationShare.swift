@@ -8,6 +8,8 @@ final class ReplicationShare {
     private(set) var failedKeys = FailedKeys()
     /// Whether the backlog may have entries for these keys.
     var hasWork = false
+    /// Until then more entries are expected, so the lease is kept.
+    var activeUntil = NIODeadline.distantPast
     /// Whether the worker's current pass has found the shard on this node.
     var isFound = true
     private var scan: BucketScan?

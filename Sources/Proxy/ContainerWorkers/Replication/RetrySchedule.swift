@@ -55,16 +55,23 @@ struct RetrySchedule {
 
 /// Limits the keys that a node sends to one remote at once. Buckets get their turns in order. Bound to its event loop.
 final class TransferSlots {
-    private var free = 16
-    private var waiting = CircularBuffer<() -> Void>()
+    private var free = capacity
+    private var waiting = CircularBuffer<(count: Int, start: () -> Void)>()
 
-    func acquire(then: @escaping () -> Void) {
-        guard free > 0 else { return waiting.append(then) }
-        free -= 1
-        then()
+    static let capacity = 64
+
+    /// - Parameter count: at most `capacity`.
+    func acquire(_ count: Int, then: @escaping () -> Void) {
+        waiting.append((count, then))
+        release(0)
     }
 
-    func release() {
-        if let next = waiting.popFirst() { next() } else { free += 1 }
+    func release(_ count: Int) {
+        free += count
+        while let next = waiting.first, next.count <= free {
+            waiting.removeFirst()
+            free -= next.count
+            next.start()
+        }
     }
 }

@@ -26,7 +26,21 @@ struct StatusUpdate {
         return states.contains(.copied) ? .completed : nil
     }
 
-    func run(then: @escaping ReplicationCallback<Void>) {
+    /// Sets the status and then stores the receipt, so that an interruption leaves no status behind.
+    func run(
+        storing store: @escaping (@escaping ReplicationCallback<Void>) -> Void,
+        then: @escaping ReplicationCallback<Void>
+    ) {
+        guard !version.isMarker else { return store(then) }
+        run { result in
+            result.orFail(then) {
+                // Another destination may have finished at the same moment, without seeing this receipt.
+                store { $0.orFail(then) { others.isEmpty ? then(.success(())) : run(then: then) } }
+            }
+        }
+    }
+
+    private func run(then: @escaping ReplicationCallback<Void>) {
         var states = [state]
         link.loop.forEach(others[...]) { other, next in
             other.state(of: key, version.id) { result in next(result.map { states.append($0) }) }

@@ -2,7 +2,9 @@ import Access
 import NIOCore
 import StorageWire
 
-/// The decrypted bytes of a version, whether they are its own or those of parts or segments. Bound to its event loop.
+/// The bytes of a version, whether they are its own or those of parts or segments. Bound to its event loop.
+///
+/// They are decrypted, except with SSE-C.
 final class VersionBody {
     private let link: ReplicationLink
     private let object: ObjectHead
@@ -45,16 +47,36 @@ final class VersionBody {
 
     func stream(_ range: Range<Int64>) -> RemoteBucket.StreamOpener {
         { [self] onChunk, onEnd in
-            SegmentStream(
+            let stream = SegmentStream(
                 link.loop, SegmentList(segments), range: range, of: place.account,
                 find: { [self] in find($0, then: $1) },
                 onChunk: onChunk, onEnd: onEnd)
+            stream.keepsCiphertext = ciphertext != nil
+            return stream
+        }
+    }
+
+    /// `nil` without SSE-C.
+    var ciphertext: Ciphertext? { Ciphertext(of: object) }
+
+    /// Each part has a salt of its own, so it must be sent as exactly one part.
+    func ciphertext(ofPart index: Int, _ part: PartLayout.Part, then: @escaping ReplicationCallback<Ciphertext?>) {
+        guard ciphertext != nil else { return then(.success(nil)) }
+        guard part.md5 != nil, segments.indices.contains(index), case .object(let stored) = segments[index].content
+        else {
+            return then(.failure(ReplicationFailure(.permanent, "its SSE-C parts do not fit the limits of S3")))
+        }
+        link.find(stored.object) { result in
+            result.orFail(then) { found in
+                let ciphertext = found.flatMap { Ciphertext(of: $0.head) }
+                then(ciphertext == nil ? .failure(RemoteBucket.unreadableBody) : .success(ciphertext))
+            }
         }
     }
 
     /// The MD5 of a part, by which the remote rejects a damaged transfer.
     func md5(of part: PartLayout.Part, then: @escaping ReplicationCallback<[UInt8]>) {
-        if let md5 = part.md5 { return then(.success(md5)) }
+        if let md5 = part.md5, ciphertext == nil { return then(.success(md5)) }
         let digest = BodyDigest()
         var reading: (any BodyStream)?
         let end = { [link] (isWhole: Bool) in

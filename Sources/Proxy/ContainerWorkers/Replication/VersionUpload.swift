@@ -14,10 +14,10 @@ final class VersionUpload {
         /// Fails if the remote has not made a version, except where MinIO never does: it keeps no versions of a key
         /// that ends with a slash, and makes no delete marker for a key that it does not have.
         static func of(
-            _ response: HTTPClientResponse, key: [UInt8], etag: [UInt8]?, isMarker: Bool = false
+            _ response: HTTPClientResponse, key: [UInt8], etag: [UInt8]?, isMarker: Bool = false, isNull: Bool = false
         ) -> Result<Copy, ReplicationFailure> {
             let id = response.header("x-amz-version-id") ?? ""
-            if id.isEmpty || id == Receipt.unversioned {
+            if id.isEmpty || id == Receipt.unversioned && !isNull {
                 guard key.last == UInt8(ascii: "/") || isMarker && id.isEmpty else { return .failure(.notVersioned) }
                 return .success(Copy(id: Receipt.unversioned, etag: RemoteVersion.etag(etag)))
             }
@@ -34,6 +34,8 @@ final class VersionUpload {
     private let body: VersionBody
     private let layout: PartLayout
     private let headers: [MetadataItem]
+    /// For a peer.
+    private let replica: ReplicaDescription?
     private let record: Recorder
     private let completion: ReplicationCallback<Copy>
     /// Of the parts that the remote has, by their number.
@@ -42,7 +44,8 @@ final class VersionUpload {
     private static let maxUploadIDLength = 1024
 
     init(
-        _ bucket: RemoteBucket, key: [UInt8], _ body: VersionBody, headers: [MetadataItem], record: @escaping Recorder,
+        _ bucket: RemoteBucket, key: [UInt8], _ body: VersionBody, headers: [MetadataItem],
+        replica: ReplicaDescription? = nil, record: @escaping Recorder,
         completion: @escaping ReplicationCallback<Copy>
     ) {
         self.bucket = bucket
@@ -50,6 +53,7 @@ final class VersionUpload {
         self.body = body
         layout = body.layout
         self.headers = headers
+        self.replica = replica
         self.record = record
         self.completion = completion
     }
@@ -57,12 +61,32 @@ final class VersionUpload {
     /// - Parameter upload: the multipart upload of an earlier attempt, or empty.
     func start(resuming upload: String) {
         if layout.isMultipart { return upload.isEmpty ? create() : listParts(of: Array(upload.utf8), after: 0) }
-        put(layout.parts[0], RemoteBucket.Request(method: "PUT", key: key, headers: headers, makesVersion: true)) {
-            [self] in completion(Copy.of($0, key: key, etag: $0.bytes(of: "ETag")))
+        put(0, RemoteBucket.Request(method: "PUT", key: key, headers: headers, makesVersion: replica == nil)) {
+            [self] in completion(copy(in: $0, etag: $0.bytes(of: "ETag")))
         }
     }
 
-    private func put(
+    private func copy(in response: HTTPClientResponse, etag: [UInt8]?) -> Result<Copy, ReplicationFailure> {
+        Copy.of(response, key: key, etag: etag, isNull: replica?.id.isNull ?? false)
+    }
+
+    private func replicaHeaders(_ ciphertext: Ciphertext?) -> [MetadataItem] {
+        var replica = replica
+        replica?.ciphertext = ciphertext
+        return replica?.headers ?? []
+    }
+
+    private func put(_ index: Int, _ request: RemoteBucket.Request, then: @escaping (HTTPClientResponse) -> Void) {
+        body.ciphertext(ofPart: index, layout.parts[index]) { [self] result in
+            result.orFail(completion) { ciphertext in
+                var request = request
+                request.headers += replicaHeaders(ciphertext)
+                stream(layout.parts[index], request, then: then)
+            }
+        }
+    }
+
+    private func stream(
         _ part: PartLayout.Part, _ request: RemoteBucket.Request, then: @escaping (HTTPClientResponse) -> Void
     ) {
         body.md5(of: part) { [self] result in
@@ -76,6 +100,7 @@ final class VersionUpload {
     }
 
     private func create() {
+        let headers = headers + replicaHeaders(body.ciphertext)
         bucket.fetch(RemoteBucket.Request(method: "POST", key: key, query: [("uploads", [])], headers: headers)) {
             [self] result in
             result.orFail(completion) { document, _ in
@@ -116,7 +141,7 @@ final class VersionUpload {
             return complete(upload)
         }
         let query = [(name: "partNumber", value: Array("\(number)".utf8)), (name: "uploadId", value: upload)]
-        put(layout.parts[number - 1], RemoteBucket.Request(method: "PUT", key: key, query: query)) { [self] response in
+        put(number - 1, RemoteBucket.Request(method: "PUT", key: key, query: query)) { [self] response in
             guard let etag = response.bytes(of: "ETag") else { return completion(.failure(.invalidResponse)) }
             etags[number] = etag
             sendPart(number + 1, of: upload)
@@ -133,11 +158,11 @@ final class VersionUpload {
         }
         let request = RemoteBucket.Request(
             method: "POST", key: key, query: [("uploadId", upload)],
-            headers: headers.filter { $0.name.elementsEqual(ReplicaOrigin.header.utf8) },
+            headers: replica?.headers ?? headers.filter { $0.name.elementsEqual(ReplicaOrigin.header.utf8) },
             body: .document(Array(xml.finish().readableBytesView)), makesVersion: true)
         bucket.fetch(request) { [self] result in
             completion(
-                result.flatMap { document, response in Copy.of(response, key: key, etag: document.value(of: "ETag")) })
+                result.flatMap { document, response in copy(in: response, etag: document.value(of: "ETag")) })
         }
     }
 }

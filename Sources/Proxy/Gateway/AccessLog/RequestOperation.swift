@@ -87,6 +87,8 @@ struct RequestOperation: Hashable {
         case (.put, "uploadId"): isVariant ? "UploadPartCopy" : "UploadPart"
         case (.get, "uploadId"): "ListParts"
         case (.post, "uploadId"): "CompleteMultipartUpload"
+        case (.post, "ringfort-replica"): "ReplicateAttributes"
+        case (.delete, "ringfort-replica"): "ReplicateDelete"
         case (.delete, "uploadId"): "AbortMultipartUpload"
         default: operation(on: Self.objectSubresources)
         }

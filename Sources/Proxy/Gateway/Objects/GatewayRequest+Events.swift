@@ -10,6 +10,7 @@ extension GatewayRequest {
         var target = facts.target(object, in: loop.cluster)
         target?.isSuspended = call.replacesNullVersion && facts.hasVersions && facts.versioning == .off
         target?.replicaOrigin = call.replicaOrigin
+        target?.replica = call.replica
         target?.events = facts.events(
             by: EventSource.Origin(
                 principal: call.principal ?? identity?.user ?? Array("Anonymous".utf8),

@@ -52,6 +52,7 @@ class APICall {
 
     /// Set if the request comes from another site's replication; see `ReplicaOrigin`.
     var replicaOrigin: [UInt8]?
+    var replica: IncomingReplica?
 
     /// How links and large objects are read.
     func readOptions(of request: GatewayRequest) -> ReadOptions { ReadOptions() }

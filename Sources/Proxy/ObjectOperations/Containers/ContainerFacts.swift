@@ -33,6 +33,8 @@ package final class ContainerFacts: Sendable {
     var notifications: NotificationRules? { notificationsItem?.value }
     /// To which other buckets new objects are copied.
     var replication: ReplicationRules? { replicationItem?.value }
+    let peers: ReplicationPeers
+    private let isSecondSite: Bool
     /// Whether versions may be there, if none are kept any more.
     let hasVersions: Bool
     /// Whether others than the owner pay for what they ask.
@@ -65,6 +67,8 @@ package final class ContainerFacts: Sendable {
         logging = head.logging
         notificationsItem = ParsedOnce(S3Item.notifications, of: head) { $0.notifications }
         replicationItem = ParsedOnce(S3Item.replication, of: head) { $0.replication }
+        peers = ReplicationPeers(of: head)
+        isSecondSite = peers.precede(hash)
         hasVersions = head.value(of: "X-Versions-Enabled") != nil
         isRequesterPays = head.item(S3Item.payer) != nil
         let readACL = head.value(of: "X-Container-Read").map { ContainerACL(stored: $0, for: .read) }
@@ -91,6 +95,7 @@ extension ContainerFacts {
         target?.versioning = versioning
         target?.layoutVersion = head.sharding?.layoutVersion ?? 0
         target?.lock = lock
+        target?.isSecondSite = isSecondSite
         target?.encryption = encryption
         return target
     }

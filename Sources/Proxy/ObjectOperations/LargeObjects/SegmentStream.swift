@@ -63,6 +63,8 @@ package final class SegmentStream: BodyStream {
     private var transfer: (any BodyStream)?
     /// See `ObjectRead.pull`.
     var outlet: (any CachedBytesOutlet)?
+    /// Whether segments are passed on as they are stored.
+    var keepsCiphertext = false
     private var isPaused = true
     private var isFilling = false
     private var isSending = false
@@ -248,8 +250,10 @@ package final class SegmentStream: BodyStream {
                 // A key that the client sends may be for some segments only.
                 let own = found.object.bodyLock.map { if case .customer = $0.method { true } else { false } } ?? false
                 do throws(EncryptionProblem) {
-                    found.reply = try found.read.unlock(
-                        found.reply, of: found.object, with: own ? key : nil, loop.objectKeys)
+                    if !keepsCiphertext {
+                        found.reply = try found.read.unlock(
+                            found.reply, of: found.object, with: own ? key : nil, loop.objectKeys)
+                    }
                     piece.state = .stored(found)
                 } catch {
                     piece.isUnavailable = error == .unavailable

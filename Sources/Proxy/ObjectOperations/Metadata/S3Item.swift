@@ -36,6 +36,12 @@ enum S3Item {
     static let replicationStarts = Array("s3-replication-starts".utf8)
     /// Of a version that another site has replicated here: which version it is a copy of.
     static let replicaOrigin = Array("s3-replica-origin".utf8)
+    /// Of a bucket: see `ReplicationPeers`.
+    static let replicationPeers = Array("s3-replication-peers".utf8)
+    /// Of a version: see `ChangeTimes`.
+    static let changeTimes = Array("s3-changes".utf8)
+    /// Of a version: see `ObjectHead.recordedPointer`.
+    static let pointer = Array("s3-pointer".utf8)
     /// Of a bucket: who pays for requests, where that is not its owner.
     static let payer = Array("s3-payer".utf8)
     /// When which inventory was written last.

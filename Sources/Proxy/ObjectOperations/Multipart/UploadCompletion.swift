@@ -111,7 +111,7 @@ extension UploadCompletion {
             self.choice = choice
             self.name = name
             self.condition = condition
-            version = VersionID(loop.timestamps.next())
+            version = target.newVersionID(at: loop.timestamps.next())
         }
 
         private var place: ObjectTarget { target.beside(UploadName.upload(target.object, id)) }
@@ -140,7 +140,7 @@ extension UploadCompletion {
 
         /// Notes with the upload that it is being completed, once it is this one's turn.
         func begin(looks: Int = 0, then: @escaping (Outcome) -> Void) {
-            version = VersionID(loop.timestamps.next())
+            version = target.newVersionID(at: loop.timestamps.next())
             note(by: name, looks: looks, then: then) { [name] upload in
                 upload.item(attemptItem) == name || upload.item(choiceItem) == nil
             }

@@ -33,8 +33,13 @@ final class EventSource: Sendable {
     private let rules: NotificationRules?
     private let replication: ReplicationRules?
     private let origin: Origin
+    private let peers: ReplicationPeers?
 
-    init(_ rules: NotificationRules?, _ origin: Origin, _ replication: ReplicationRules? = nil) {
+    init(
+        _ rules: NotificationRules?, _ origin: Origin, _ replication: ReplicationRules? = nil,
+        peers: ReplicationPeers? = nil
+    ) {
+        self.peers = peers
         self.rules = rules
         self.replication = replication
         self.origin = origin
@@ -48,6 +53,12 @@ final class EventSource: Sendable {
     /// The buckets at remotes that an object of this name may go to.
     func remoteDestinations(of key: [UInt8]) -> [RemoteDestination] {
         replication.map { Set($0.remoteRules(for: key).compactMap(\.remoteDestination)).sorted() } ?? []
+    }
+
+    /// The peers that hear of a deleted version, also while their rule is paused. Each site has its own lifecycle rules.
+    func deletionDestinations(of key: [UInt8]) -> [RemoteDestination] {
+        guard let replication, !origin.isLifecycle else { return [] }
+        return replication.remoteDestinations.filter { peers?[$0] != nil && replication.firstRule(for: key, to: $0) != nil }
     }
 
     /// What has to be written down for an event: for those who want to hear of it, and to have it copied to other buckets.
@@ -174,7 +185,7 @@ extension ContainerFacts {
     /// `nil` where nobody wants to hear of anything.
     func events(by origin: @autoclosure () -> EventSource.Origin) -> EventSource? {
         guard notifications != nil || replication != nil else { return nil }
-        return EventSource(notifications, origin(), replication)
+        return EventSource(notifications, origin(), replication, peers: peers)
     }
 
     /// The places of an object that the store itself writes or removes, and who hears of that.

@@ -74,7 +74,10 @@ enum ObjectRemoval {
         then: @escaping (StorageFailure?) -> Void
     ) {
         guard found.isThere else { return then(nil) }
-        target.tell(.deletion, about: EventSource.Subject(version: version), at: time, loop, then: then)
+        target.tell(.deletion, about: EventSource.Subject(version: version), at: time, loop) { failure in
+            guard failure == nil, let version else { return then(failure) }
+            target.queueDeletion(of: version, loop, then: then)
+        }
     }
 
     /// What is there of an object.
@@ -174,7 +177,9 @@ enum ObjectRemoval {
                     remove(loop, place, found) { outcome in
                         NameRemoval.run(loop, target, ifLeadsTo: id) { failure, current in
                             if let failure { return completion(.unavailable(failure), current) }
-                            target.queueForRemotes(loop) { completion($0.map { .unavailable($0) } ?? outcome, current) }
+                            target.queueForRemotes(loop, deleted: id) {
+                                completion($0.map { .unavailable($0) } ?? outcome, current)
+                            }
                         }
                     }
                 }
@@ -186,7 +191,7 @@ enum ObjectRemoval {
     private static func mark(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ found: Found, completion: @escaping (Outcome) -> Void
     ) {
-        let id = VersionID(loop.timestamps.next(after: found.timestamp))
+        let id = target.newVersionID(at: loop.timestamps.next(after: found.timestamp))
         DeletionMark.write(loop, target.version(id)) { failure in
             if let failure { return completion(.unavailable(failure)) }
             NameRemoval.run(loop, target, ifLeadsTo: nil) { failure, _ in

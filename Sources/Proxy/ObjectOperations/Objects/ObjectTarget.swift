@@ -39,6 +39,10 @@ package struct ObjectTarget {
     var events: EventSource?
     /// Set if another site's replication writes it; see `ReplicaOrigin`.
     var replicaOrigin: [UInt8]?
+    /// Set if that site also says which version it is.
+    var replica: IncomingReplica?
+    /// See `newVersionID`.
+    var isSecondSite = false
     /// What it is called when the object is made.
     var creation = NotificationRules.Event.put
 

@@ -5,16 +5,20 @@ import StorageWire
 ///
 ///     ␀␀q offsite/photos ␀ 00000029462847362847 cats/tom.jpg
 ///
-/// It does not say what has changed: the worker compares the key's versions with its receipts.
+/// Except for a deletion, it does not say what has changed: the worker compares the key's versions with its receipts.
 struct BacklogEntry: Equatable {
     var time: Timestamp
     var key: [UInt8]
     /// Whether the receipts are to be checked against the remote first.
     var isRepair = false
+    /// A version that a client deletes by its id. Only for a peer.
+    var deleted: VersionID?
 
     private static let digits = 20
     private static let changeType = Array("application/x-replication-change".utf8)
     private static let repairType = Array("application/x-replication-repair".utf8)
+    /// The id follows.
+    private static let deletionType = Array("application/x-replication-change;deleted=".utf8)
     /// Each attempt has another name, and so most likely other devices.
     private static let maxAttempts = 3
 
@@ -32,13 +36,16 @@ struct BacklogEntry: Equatable {
     /// - Parameter object: the key that has changed.
     static func add(
         _ loop: ProxyLoop, for object: ObjectTarget, to destination: RemoteDestination, isRepair: Bool = false,
-        attempts: Int = maxAttempts, then: @escaping (StorageFailure?) -> Void
+        deleted: VersionID? = nil, attempts: Int = maxAttempts, then: @escaping (StorageFailure?) -> Void
     ) {
         let name = BacklogEntry(time: loop.timestamps.next(), key: object.object).name(in: destination)
-        let metadata = ObjectMetadata(contentType: isRepair ? repairType : changeType)
+        let type = deleted.map { deletionType + $0.text } ?? (isRepair ? repairType : changeType)
+        let metadata = ObjectMetadata(contentType: type)
         EmptyObject.write(loop, object.beside(name), metadata) { failure in
             guard failure != nil, attempts > 1 else { return then(failure) }
-            add(loop, for: object, to: destination, isRepair: isRepair, attempts: attempts - 1, then: then)
+            add(
+                loop, for: object, to: destination, isRepair: isRepair, deleted: deleted, attempts: attempts - 1,
+                then: then)
         }
     }
 }
@@ -47,21 +54,46 @@ extension BacklogEntry {
     init?(_ row: TableRow, in destination: RemoteDestination) {
         let rest = row.name.dropFirst(Self.prefix(of: destination).count)
         guard rest.count > Self.digits, let number = rest.prefix(Self.digits).decimal else { return nil }
+        let type = (try? ObjectRowValue(decoding: row.value))?.contentType ?? []
         self.init(
             time: Timestamp(rawValue: number), key: Array(rest.dropFirst(Self.digits)),
-            isRepair: (try? ObjectRowValue(decoding: row.value))?.contentType == Self.repairType)
+            isRepair: type == Self.repairType)
+        if type.starts(with: Self.deletionType) {
+            deleted = VersionID(parsing: type.dropFirst(Self.deletionType.count))
+        }
     }
 }
 
 extension ObjectTarget {
     /// Adds the key to the backlog of each remote destination. Call it after a change and before the response.
     func queueForRemotes(_ loop: ProxyLoop, then: @escaping (StorageFailure?) -> Void) {
-        guard replicaOrigin == nil, let destinations = events?.remoteDestinations(of: object), !destinations.isEmpty
-        else { return then(nil) }
+        queue(loop, for: events?.remoteDestinations(of: object) ?? [], deleted: nil, then: then)
+    }
+
+    /// The same after the deletion of a version.
+    func queueForRemotes(_ loop: ProxyLoop, deleted id: VersionID, then: @escaping (StorageFailure?) -> Void) {
+        guard let events else { return then(nil) }
+        let peers = events.deletionDestinations(of: object)
+        queue(loop, for: events.remoteDestinations(of: object).filter { !peers.contains($0) }, deleted: nil) {
+            failure in
+            if let failure { then(failure) } else { queue(loop, for: peers, deleted: id, then: then) }
+        }
+    }
+
+    /// For peers only. No scan can find a deletion, so it is also queued beforehand, in case of a crash.
+    func queueDeletion(of id: VersionID, _ loop: ProxyLoop, then: @escaping (StorageFailure?) -> Void) {
+        queue(loop, for: events?.deletionDestinations(of: object) ?? [], deleted: id, then: then)
+    }
+
+    private func queue(
+        _ loop: ProxyLoop, for destinations: [RemoteDestination], deleted: VersionID?,
+        then: @escaping (StorageFailure?) -> Void
+    ) {
+        guard replicaOrigin == nil, !destinations.isEmpty else { return then(nil) }
         var left = destinations.count
         var firstFailure: StorageFailure?
         for destination in destinations {
-            BacklogEntry.add(loop, for: self, to: destination) { failure in
+            BacklogEntry.add(loop, for: self, to: destination, deleted: deleted) { failure in
                 firstFailure = firstFailure ?? failure
                 left -= 1
                 if left == 0 { then(firstFailure) }

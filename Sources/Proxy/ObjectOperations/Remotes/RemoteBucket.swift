@@ -1,6 +1,7 @@
 import Access
 import HTTPClient
 import NIOCore
+import Ring
 import S3Protocol
 import StorageWire
 
@@ -31,6 +32,8 @@ final class RemoteBucket {
     let remote: Remote
     /// Asked before each request.
     var isOpen: () -> Bool = { true }
+    /// Whether the bucket is a peer that replicates to ours, as of the last `check`.
+    private(set) var replicatesBack = false
     private let loop: ProxyLoop
     private let name: String
     private let signer: RequestSigner
@@ -57,14 +60,31 @@ final class RemoteBucket {
         name = destination.bucket
     }
 
-    /// Succeeds if the bucket exists, accepts the credentials and keeps versions.
-    func checkVersioning(then: @escaping ReplicationCallback<Void>) {
-        fetch(Request(method: "GET", query: [("versioning", [])], timeout: Self.checkTimeout)) { result in
-            result.orFail(then) { document, _ in
-                guard document.has("VersioningConfiguration") else { return then(.failure(.invalidResponse)) }
+    /// Succeeds if the bucket exists, accepts the credentials, keeps versions and is not `source` itself.
+    ///
+    /// Yields its id if it is a peer; see `ReplicationPeers`.
+    func check(from source: PathHash, then: @escaping ReplicationCallback<String?>) {
+        fetch(Request(method: "GET", query: [("versioning", [])], timeout: Self.checkTimeout)) { [self] result in
+            result.orFail(then) { document, response in
+                let own = ReplicaOrigin.id(of: source)
+                let ids = response.header("x-ringfort-buckets")?.split(separator: " ").map(String.init) ?? []
+                guard document.has("VersioningConfiguration"),
+                    ids.allSatisfy({ $0.utf8.count == own.utf8.count && $0.allSatisfy(\.isHexDigit) })
+                else { return then(.failure(.invalidResponse)) }
+                guard ids.first != own else { return then(.failure(.sameBucket)) }
+                replicatesBack = ids.contains(own)
                 let isEnabled = document.child("Status")?.trimmedText.equals("Enabled") ?? false
-                then(isEnabled ? .success(()) : .failure(.notVersioned))
+                then(isEnabled ? .success(ids.first) : .failure(.notVersioned))
             }
+        }
+    }
+
+    /// Deletes a version or an upload of our own. If the remote refuses, as for a locked version, it stays.
+    func discard(_ parameter: String, _ id: String, of key: [UInt8], then: @escaping ReplicationCallback<Void>) {
+        guard !id.isEmpty else { return then(.success(())) }
+        send(Request(method: "DELETE", key: key, query: [(parameter, Array(id.utf8))])) { result in
+            if case .failure(let failure) = result, failure.kind != .refused { return then(.failure(failure)) }
+            then(.success(()))
         }
     }
 

@@ -13,9 +13,24 @@ enum ReplicaOrigin {
     private static let maxLength = 128
 
     /// - Parameter bucket: its hash, which differs between clusters.
+    static func id(of bucket: PathHash) -> String {
+        String(decoding: ByteText.hex(Array(BodyDigest.md5(Array(bucket.hex.utf8)).prefix(8))), as: UTF8.self)
+    }
+
     static func text(bucket: PathHash, version: VersionID) -> String {
-        let id = ByteText.hex(Array(BodyDigest.md5(Array(bucket.hex.utf8)).prefix(8)))
-        return String(decoding: id + [UInt8(ascii: "/")] + version.text, as: UTF8.self)
+        "\(id(of: bucket))/\(String(decoding: version.text, as: UTF8.self))"
+    }
+
+    /// Whether it comes with a `ReplicaDescription`.
+    static func keepsID(_ origin: [UInt8]) -> Bool {
+        origin.reversed().starts(with: ReplicaDescription.suffix.utf8.reversed())
+    }
+
+    static func parse(_ origin: [UInt8]) -> (bucket: String, version: VersionID)? {
+        let text = keepsID(origin) ? Array(origin.dropLast(ReplicaDescription.suffix.utf8.count)) : origin
+        let parts = text.split(separator: UInt8(ascii: "/"))
+        guard isValid(text), parts.count == 2, let version = VersionID(parsing: parts[1]) else { return nil }
+        return (String(decoding: parts[0], as: UTF8.self), version)
     }
 
     static func isValid(_ origin: [UInt8]) -> Bool {

@@ -79,6 +79,7 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
     var refusesKey: Bool { status == 400 && Self.keyCodes.contains(code) }
 
     static let invalidResponse = ReplicationFailure(.unavailable, "the remote's response is not valid S3")
+    static let sameBucket = ReplicationFailure(.unavailable, "the destination is this bucket itself")
     static let notVersioned = ReplicationFailure(.unavailable, "versioning is not enabled on the remote bucket")
 
     package var description: String { detail.isEmpty ? summary : "\(summary) (\(detail))" }

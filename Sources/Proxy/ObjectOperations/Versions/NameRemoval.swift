@@ -13,6 +13,7 @@ final class NameRemoval {
     /// When what has become a version was written.
     private var kept = Timestamp.never
     private var attempts = 0
+    private var matchesNull = false
     private var reservation: ObjectReservation?
     private var held: ObjectReservation.Held?
 
@@ -27,11 +28,14 @@ final class NameRemoval {
     }
 
     /// - Parameter version: the name stays if it leads to anything else; `nil`: it goes in any case.
+    /// - Parameter orHolds: whether `version` may also be the `NullVersion` that is stored under the name.
     static func run(
-        _ loop: ProxyLoop, _ target: ObjectTarget, ifLeadsTo version: VersionID?,
+        _ loop: ProxyLoop, _ target: ObjectTarget, ifLeadsTo version: VersionID?, orHolds: Bool = false,
         completion: @escaping (StorageFailure?, VersionID?) -> Void
     ) {
-        NameRemoval(loop, target, version, completion: completion).look()
+        let removal = NameRemoval(loop, target, version, completion: completion)
+        removal.matchesNull = orHolds
+        removal.look()
     }
 
     private func look() {
@@ -63,7 +67,8 @@ final class NameRemoval {
 
     private func decide(_ reply: ObjectReply?, _ object: ObjectHead?) {
         let current = object?.currentVersion
-        if let version, current != version { return end(nil, current) }
+        let null = matchesNull && current == nil ? reply.map { VersionID(nullAt: $0.dataTimestamp) } : nil
+        if let version, current ?? null != version { return end(nil, current) }
         if let reply, object != nil, current == nil, kept != reply.timestamp { return keep() }
         func removed(_ outcome: ObjectChanges.Outcome) {
             switch outcome {

@@ -39,7 +39,7 @@ extension ObjectUpload {
         } else if let events = target.events, events.isCopied(target.object) {
             metadata.items.append(MetadataItem(name: S3Item.replication, value: Array("PENDING".utf8)))
         }
-        guard let method = target.encryption, !isPointer else {
+        guard let method = target.encryption, !isPointer, target.replica?.description.ciphertext == nil else {
             return plain(
                 loop, target, metadata, condition, shared, expectedLength, accepts: accepts, amend: amend,
                 completion: completion)
@@ -111,6 +111,10 @@ extension ObjectUpload {
         _ shared: VersionID?, _ expectedLength: Int64, accepts: @escaping ([UInt8], Int64) -> Bool,
         amend: @escaping (ObjectMetadata) -> ObjectMetadata, completion: @escaping (Outcome, VersionID?) -> Void
     ) -> ObjectUpload {
+        if let replica = target.replica {
+            return ReplicaWrite(loop: loop, target: target, replica: replica).upload(
+                expectedLength: expectedLength, accepts: accepts, metadata: { amend(metadata) }, completion: completion)
+        }
         guard target.versioning == .kept else {
             let completion = target.isSuspended ? replacingNull(loop, target, completion) : completion
             let upload = ObjectUpload(
@@ -123,7 +127,7 @@ extension ObjectUpload {
             if target.object.first != 0 { upload.unversionedSince = loop.eventLoop.now }
             return upload
         }
-        let id = shared ?? VersionID(loop.timestamps.next())
+        let id = shared ?? target.newVersionID(at: loop.timestamps.next())
         let place = target.version(id)
         var lasting = metadata
         lasting.deleteAt = nil

@@ -36,7 +36,8 @@ final class ObjectPost: ObjectRequest {
                 guard !isLocked else { return nil }
                 var metadata = object.metadata.posted(given)
                 if version != nil { metadata.items.removeAll { $0.name != ObjectMetadata.versionID } }
-                return object.with(metadata)
+                guard version == nil, facts?.hasVersions == true else { return object.with(metadata) }
+                return object.with(metadata).changed(.metadata, at: loop.timestamps.next())
             },
             completion: { [self] outcome in
                 switch outcome {

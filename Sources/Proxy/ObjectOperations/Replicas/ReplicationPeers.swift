@@ -1,0 +1,60 @@
+import Ring
+import S3Protocol
+import StorageWire
+
+/// The destinations of a bucket that keep version ids, and the id of the bucket at each. They are called peers.
+///
+///     offsite/photos=9f86d081884c7d65
+struct ReplicationPeers: Equatable, Sendable {
+    private var ids: [String: String] = [:]
+
+    init(of bucket: TableHead) {
+        for word in bucket.item(S3Item.replicationPeers)?.split(separator: 32) ?? [] {
+            let pair = String(decoding: word, as: UTF8.self).split(separator: "=")
+            if pair.count == 2 { ids[String(pair[0])] = String(pair[1]) }
+        }
+    }
+
+    subscript(destination: RemoteDestination) -> String? {
+        get { ids[destination.description] }
+        set { ids[destination.description] = newValue }
+    }
+
+    /// The bucket's metadata item, without destinations that its rules no longer name.
+    func item(for rules: ReplicationRules) -> ObjectHead.Header {
+        let words = rules.remoteDestinations.compactMap { name in self[name].map { "\(name)=\($0)" } }
+        return ObjectHead.Header(name: S3Item.replicationPeers, value: Array(words.joined(separator: " ").utf8))
+    }
+
+    /// True at one of two buckets that are each other's peer; see `ObjectTarget.newVersionID`.
+    func precede(_ bucket: PathHash) -> Bool { ids.values.contains { $0 < ReplicaOrigin.id(of: bucket) } }
+}
+
+extension ContainerFacts {
+    /// The ids of the peers that the rules name.
+    var peerIDs: [String] { (replication?.remoteDestinations ?? []).compactMap { peers[$0] } }
+
+    /// Whether this bucket replicates a key, with its deletes, to the bucket with that id. A paused rule counts.
+    func sharesDeletes(of key: [UInt8], with peer: String) -> Bool {
+        guard let replication else { return false }
+        return replication.remoteDestinations.contains {
+            peers[$0] == peer && replication.firstRule(for: key, to: $0)?.copiesMarks == true
+        }
+    }
+}
+
+extension ReplicationRules {
+    /// The rule that decides on a key: an enabled one, or else a paused one.
+    func firstRule(for key: [UInt8], to destination: RemoteDestination) -> Rule? {
+        remoteRules(for: key).first { $0.remoteDestination == destination }
+            ?? pausedRules(for: key, to: destination).first
+    }
+}
+
+extension ObjectTarget {
+    /// Two sites number their nodes alike. So one of them sets the bit of the tie-break that no clock sets.
+    func newVersionID(at time: Timestamp) -> VersionID {
+        let marked = VersionID(Timestamp(rawValue: time.rawValue | 1 << (Timestamp.tieBreakBits - 1)))
+        return isSecondSite && !marked.isNull ? marked : VersionID(time)
+    }
+}

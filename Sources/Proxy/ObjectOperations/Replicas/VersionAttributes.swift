@@ -1,0 +1,126 @@
+import S3Protocol
+import StorageWire
+
+/// What a key points to.
+enum KeyPointer: Equatable, Sendable {
+    case nothing
+    case version(VersionID)
+
+    init?(parsing text: [UInt8]) {
+        guard let pointer = text.equals("none") ? .nothing : VersionID(parsing: text).map(Self.version) else {
+            return nil
+        }
+        self = pointer
+    }
+
+    var id: VersionID? { if case .version(let id) = self { id } else { nil } }
+    var text: [UInt8] { id?.text ?? Array("none".utf8) }
+}
+
+/// When each changeable attribute of a version was last changed, so that two sites agree on the last change.
+///
+///     tags=29462847362847 hold=29462851937465
+struct ChangeTimes: Equatable, Sendable {
+    enum Attribute: String, CaseIterable {
+        case tags, metadata, retention, hold, pointer
+    }
+
+    private var times: [Attribute: Timestamp] = [:]
+
+    init(stored: [UInt8]?) {
+        for word in stored?.split(separator: 32) ?? [] {
+            let pair = word.split(separator: UInt8(ascii: "="))
+            guard pair.count == 2, let attribute = Attribute(rawValue: String(decoding: pair[0], as: UTF8.self)),
+                let time = pair[1].decimal
+            else { continue }
+            times[attribute] = Timestamp(rawValue: time)
+        }
+    }
+
+    subscript(attribute: Attribute) -> Timestamp {
+        get { times[attribute] ?? .never }
+        set { times[attribute] = newValue == .never ? nil : newValue }
+    }
+
+    var latest: Timestamp { times.values.max() ?? .never }
+
+    /// `nil` if nothing has changed.
+    var stored: [UInt8]? {
+        let words = Attribute.allCases.compactMap { name in times[name].map { "\(name.rawValue)=\($0.rawValue)" } }
+        return words.isEmpty ? nil : Array(words.joined(separator: " ").utf8)
+    }
+}
+
+/// The attributes of a version that can change after it is written, and how those of two sites merge. No I/O.
+extension ObjectHead {
+    var isMarker: Bool { contentType == DeletionMark.contentType }
+    var isReplica: Bool { item(S3Item.replicaOrigin) != nil }
+    var changeTimes: ChangeTimes { ChangeTimes(stored: item(S3Item.changeTimes)) }
+
+    /// What the key points to while this is its newest version, if that has ever been anything else.
+    var recordedPointer: KeyPointer? { item(S3Item.pointer).flatMap { KeyPointer(parsing: $0) } }
+
+    /// Dates a change. It comes after the one that it replaces, whatever the other site's clock said.
+    func changed(_ attribute: ChangeTimes.Attribute, at time: Timestamp) -> ObjectHead {
+        var times = changeTimes
+        times[attribute] = max(time, times[attribute].next)
+        return with(S3Item.changeTimes, times.stored)
+    }
+
+    /// Dates the tags and locks that differ from those of `old`.
+    func datingChanges(from old: ObjectHead, at time: Timestamp) -> ObjectHead {
+        let items: [(ChangeTimes.Attribute, [UInt8])] = [
+            (.tags, S3Item.tags), (.retention, S3Item.retention), (.hold, S3Item.legalHold),
+        ]
+        return items.filter { item($0.1) != old.item($0.1) }.reduce(self) { $0.changed($1.0, at: time) }
+    }
+
+    /// Takes over the `allowed` attributes that the other site has changed later. A retention only ever grows.
+    ///
+    /// - Parameter winsTies: whether `other` is the original of this replica. Earlier releases do not date changes.
+    func merging(_ other: ObjectHead, allowed: Set<ChangeTimes.Attribute>, winsTies: Bool, now: Int64) -> ObjectHead {
+        var merged = self
+        var times = changeTimes
+        let theirs = other.changeTimes
+        func take(_ name: [UInt8]) {
+            if item(name) != other.item(name) { merged = merged.with(name, other.item(name)) }
+        }
+        for attribute in ChangeTimes.Attribute.allCases where allowed.contains(attribute) {
+            let isLater = theirs[attribute] > times[attribute]
+            let winsTie = winsTies && theirs[attribute] == times[attribute]
+            switch attribute {
+            case .tags: if isLater || winsTie { take(S3Item.tags) }
+            case .hold: if isLater || winsTie && other.isHeld { take(S3Item.legalHold) }
+            case .pointer: if isLater { take(S3Item.pointer) }
+            case .retention:
+                if other.isRetained(atLeastAs: self, now: now), !isRetained(atLeastAs: other, now: now) {
+                    take(S3Item.retention)
+                }
+            case .metadata:
+                if isLater || winsTie && ReplicaHeaders(self).metadataDigest != ReplicaHeaders(other).metadataDigest {
+                    merged = merged.withMetadata(of: other)
+                }
+            }
+            if isLater { times[attribute] = theirs[attribute] }
+        }
+        return times == changeTimes ? merged : merged.with(S3Item.changeTimes, times.stored)
+    }
+
+    /// Whether nobody can delete this while the retention of `other` would forbid it.
+    func isRetained(atLeastAs other: ObjectHead, now: Int64) -> Bool {
+        guard let wanted = other.retention, wanted.until > now else { return true }
+        guard let retention else { return false }
+        return retention.until >= wanted.until && (retention.mode == wanted.mode || retention.mode == .compliance)
+    }
+
+    private func withMetadata(of other: ObjectHead) -> ObjectHead {
+        let theirs = StoredType(other.contentType)
+        var type = StoredType(contentType)
+        type.visible = theirs.visible
+        type.modified = theirs.modified
+        var head = self
+        head.contentType = type.bytes
+        head.headers = headers.filter { !ReplicaHeaders.carries($0) } + other.headers.filter(ReplicaHeaders.carries)
+        return head
+    }
+}
