@@ -46,6 +46,11 @@ struct RemoteCommand: ParsableCommand {
         @Flag(
             inversion: .prefixedNo, help: "Send SSE-S3 and SSE-KMS objects without asking the remote to encrypt them.")
         var allowUnencrypted: Bool?
+        @Option(
+            help: ArgumentHelp(
+                "Bytes a second that each node may send, such as 10MiB; 0 is no limit.", valueName: "size"),
+            transform: OptionValues.size)
+        var rateLimit: Int64?
         @Flag(help: "Change the remote of this name, for example its key. Options that you leave out stay.")
         var replace = false
 
@@ -63,7 +68,8 @@ struct RemoteCommand: ParsableCommand {
             let accounts = allAccounts ? nil : account.isEmpty ? old?.accounts : try account.map(storageAccount)
             var remote = try Remote(
                 name: name, url: url, region: region ?? old?.region ?? "us-east-1", accounts: accounts,
-                allowsUnencrypted: allowUnencrypted ?? old?.allowsUnencrypted ?? false)
+                allowsUnencrypted: allowUnencrypted ?? old?.allowsUnencrypted ?? false,
+                rateLimit: rateLimit == 0 ? nil : rateLimit.map { Int($0) } ?? old?.rateLimit)
             let secret = try CommandEnvironment.contents(ofFile: secretKeyFile == "-" ? "/dev/stdin" : secretKeyFile)
             let keys = ObjectKeys(clusterKey: try ClusterDirectory(options.data).open().accessKey)
             try remote.setCredentials(accessKey: accessKey, secretKey: secret, keys: keys)
@@ -119,9 +125,10 @@ struct RemoteCommand: ParsableCommand {
             print("NAME".padded(16), "URL".padded(36), "REGION".padded(14), "ACCOUNTS")
             for remote in remotes {
                 let accounts = remote.accounts?.joined(separator: ", ") ?? "all"
+                let limit = remote.rateLimit.map { "  (up to \(Terminal.size(Int64($0)))/s)" } ?? ""
                 print(
                     remote.name.padded(16), remote.url.padded(36), remote.region.padded(14),
-                    accounts + (remote.allowsUnencrypted ? "  (allows unencrypted copies)" : ""))
+                    accounts + limit + (remote.allowsUnencrypted ? "  (allows unencrypted copies)" : ""))
             }
         }
 
@@ -131,6 +138,7 @@ struct RemoteCommand: ParsableCommand {
                 JSONMember("region", .string(remote.region)), JSONMember("all_accounts", .bool(remote.accounts == nil)),
                 JSONMember("accounts", .array((remote.accounts ?? []).map { .string($0) })),
                 JSONMember("allow_unencrypted", .bool(remote.allowsUnencrypted)),
+                JSONMember("rate_limit", remote.rateLimit.map { .integer($0) } ?? .null),
             ])
         }
     }

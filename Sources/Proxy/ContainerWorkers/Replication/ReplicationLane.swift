@@ -63,7 +63,11 @@ final class ReplicationLane {
     private var loop: ProxyLoop { link.loop }
     private var now: NIODeadline { loop.eventLoop.now }
     /// Of the `TransferSlots`. A lane takes up to half of them.
-    private var slotsPerKey: Int { link.peer == nil ? 4 : 1 }
+    private var slotsPerKey: Int {
+        // Under a rate limit fewer keys run, so that none crawls into a timeout.
+        let streams = (bucket?.remote.rateLimit ?? .max) / Remote.rateLimits.lowerBound
+        return max(link.peer == nil ? 4 : 1, TransferSlots.capacity / streams)
+    }
     private var hasRoom: Bool { running.count * slotsPerKey < TransferSlots.capacity / 2 }
 
     init(_ link: ReplicationLink, of worker: ReplicationWorker, holder: Int, slots: TransferSlots) {
@@ -244,6 +248,7 @@ final class ReplicationLane {
             if retries.allows(at: now) { fail(nil, error) }
             return false
         }
+        bucket?.pace = slots.pace
         bucket?.isOpen = { [weak self] in self.map { !$0.isStopped && $0.holdsLeases } ?? false }
         (retries, checkedUntil) = (RetrySchedule(), .distantPast)
         return true

@@ -55,6 +55,7 @@ struct RetrySchedule {
 
 /// Limits the keys that a node sends to one remote at once. Buckets get their turns in order. Bound to its event loop.
 final class TransferSlots {
+    let pace = TransferPace()
     private var free = capacity
     private var waiting = CircularBuffer<(count: Int, start: () -> Void)>()
 

@@ -12,15 +12,18 @@ package struct Remote: Equatable, Sendable {
     package let accounts: [String]?
     /// Whether encrypted objects are sent without asking the remote to encrypt them.
     package let allowsUnencrypted: Bool
+    /// The bytes a second that each node may send to it; `nil` for no limit.
+    package let rateLimit: Int?
     let server: StoreURL
     private var sealedCredentials: [UInt8]
 
     package static let settingPrefix = "remote."
+    static let rateLimits = (64 << 10)...(1 << 40)
     private static let maxCredentialLength = 256
 
     /// Errors never repeat the URL or the credentials.
     package init(
-        name: String, url: String, region: String, accounts: [String]?, allowsUnencrypted: Bool
+        name: String, url: String, region: String, accounts: [String]?, allowsUnencrypted: Bool, rateLimit: Int? = nil
     ) throws(SettingError) {
         guard RemoteDestination.isRemoteName(name.utf8) else {
             throw SettingError("the name of a remote has up to 63 lower-case letters, digits and hyphens")
@@ -31,7 +34,11 @@ package struct Remote: Equatable, Sendable {
         guard (1...63).contains(region.utf8.count),
             region.utf8.allSatisfy({ ASCII.isLetter($0) || ASCII.isDigit($0) || "-_".utf8.contains($0) })
         else { throw SettingError("a region has up to 63 letters, digits, hyphens and underscores") }
+        guard rateLimit.map(Self.rateLimits.contains) ?? true else {
+            throw SettingError("a rate limit is from 64KiB to 1TiB a second, or 0 for none")
+        }
         self.name = name
+        self.rateLimit = rateLimit
         self.region = region
         self.accounts = accounts
         self.allowsUnencrypted = allowsUnencrypted
@@ -77,6 +84,7 @@ package struct Remote: Equatable, Sendable {
             JSONMember("url", .string(url)), JSONMember("region", .string(region)),
             JSONMember("accounts", accounts.map { .array($0.map { .string($0) }) } ?? .null),
             JSONMember("allow_unencrypted", .bool(allowsUnencrypted)),
+            JSONMember("rate_limit", rateLimit.map { .integer($0) } ?? .null),
             JSONMember("credentials", .string(String(decoding: ByteText.base64(sealedCredentials), as: UTF8.self))),
         ]).text
     }
@@ -93,7 +101,7 @@ package struct Remote: Equatable, Sendable {
             var remote = try Remote(
                 name: String(setting.dropFirst(settingPrefix.count)), url: url, region: region,
                 accounts: accounts.array?.compactMap(\.string),
-                allowsUnencrypted: json["allow_unencrypted"] == .bool(true))
+                allowsUnencrypted: json["allow_unencrypted"] == .bool(true), rateLimit: json["rate_limit"]?.integer)
             remote.sealedCredentials = sealed
             remotes[remote.name] = remote
         }

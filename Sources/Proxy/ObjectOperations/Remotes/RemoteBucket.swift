@@ -32,6 +32,8 @@ final class RemoteBucket {
     let remote: Remote
     /// Asked before each request.
     var isOpen: () -> Bool = { true }
+    /// Shared by all buckets that this node sends to the remote.
+    var pace = TransferPace()
     /// Whether the bucket is a peer that replicates to ours, as of the last `check`.
     private(set) var replicatesBack = false
     private let loop: ProxyLoop
@@ -128,7 +130,11 @@ final class RemoteBucket {
             isBodyBroken = !isWhole
             outbound.finish(isWhole: isWhole)
         }
-        stream = open({ outbound.write($0) }, end)
+        if let rate = remote.rateLimit {
+            stream = PacedStream(open, pace, rate: rate, on: loop.eventLoop, onChunk: outbound.write, onEnd: end)
+        } else {
+            stream = open(outbound.write, end)
+        }
         outbound.onPause = { $0 ? stream?.pause() : stream?.resume() }
         stream?.open { $0 ? stream?.resume() : end(false) }
     }
