@@ -1,13 +1,14 @@
 import ArgumentParser
 import JSON
+import Launch
 import ObjectClient
 
 /// `ringfort bucket`
 struct BucketCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "bucket", abstract: "Create, delete, configure and rewind buckets.",
+        commandName: "bucket", abstract: "Create, delete, configure, rewind and import buckets.",
         discussion: "`ringfort ls` lists them.",
-        subcommands: [Create.self, Delete.self, Show.self, Change.self, Rewind.self])
+        subcommands: [Create.self, Delete.self, Show.self, Change.self, Rewind.self, Import.self])
 
     struct Create: EndpointCommand {
         static let configuration = CommandConfiguration(
@@ -89,6 +90,42 @@ struct BucketCommand: ParsableCommand {
 
         func run(_ client: S3Client) throws {
             try plan.run(client, json: access.json) { try .rewind(name, to: to, $0) }
+        }
+    }
+
+    struct Import: EndpointCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Copy a bucket from another S3 store, with all its versions.",
+            discussion: """
+                Versions and delete markers keep their order, times, tags and locks, and get new ids. The bucket here \
+                needs versioning. Run it again to copy what is new or was missed.
+
+                Example: ringfort bucket import photos --from-profile minio
+                """)
+
+        @Argument(help: "The bucket here.", completion: .buckets, transform: bucket(named:)) var name: S3Location
+        @Option(help: ArgumentHelp("The AWS profile with the other store's endpoint_url and keys.", valueName: "name"))
+        var fromProfile: String
+        @Option(
+            help: ArgumentHelp("The bucket there. (default: the same name)", valueName: "name"),
+            transform: bucket(named:))
+        var fromBucket: S3Location?
+        @OptionGroup var access: EndpointOptions
+
+        func run(_ client: S3Client) throws {
+            let source = S3Client(try S3Endpoint(.profile(fromProfile)))
+            let report = try BucketImport(fromBucket ?? name, at: source, into: name, at: client).run {
+                ProgressLog().step($0.escapedForTerminal)
+            }
+            let counts = [
+                ("imported", report.imported), ("present", report.present), ("failed", report.failed),
+                ("bytes", Int(report.bytes)),
+            ]
+            access.show(
+                .object(counts.map { JSONMember($0.0, .integer($0.1)) }),
+                or: "Imported \(report.imported) version(s), \(readableSize(report.bytes)); "
+                    + "\(report.present) already here, \(report.failed) failed.")
+            if report.failed > 0 { throw ExitCode.failure }
         }
     }
 

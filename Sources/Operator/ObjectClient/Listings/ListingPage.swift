@@ -31,7 +31,7 @@ struct ListingPage {
             return ObjectEntry(location: bucket.appending(try key("Prefix", in: row)), kind: .folder)
         }
         guard row.has("Contents") || row.has("Version") || row.has("DeleteMarker") else { return nil }
-        guard let modified = row.value(of: "LastModified").flatMap(ObjectTime.init(listed:)) else {
+        guard let time = row.value(of: "LastModified"), let modified = ObjectTime(listed: time) else {
             throw S3Failure.malformed("it lists an object without a time")
         }
         var entry = ObjectEntry(location: bucket.appending(try key("Key", in: row)), modified: modified)
@@ -43,6 +43,7 @@ struct ListingPage {
         }
         if !row.has("Contents") {
             entry.versionID = try row.required("VersionId")
+            entry.milliseconds = modified.milliseconds(listed: time)
             entry.isLatest = try row.required("IsLatest") == "true"
         }
         return entry

@@ -17,6 +17,8 @@ package struct ObjectEntry: Sendable {
     /// `nil` stands for whichever version is current.
     package var versionID: String?
     package var isLatest = true
+    /// The listed time of a version, since 1970.
+    var milliseconds: Int64 = 0
 
     /// 1 PiB, far above S3's limit, so that offsets cannot overflow.
     private static let maxSize: Int64 = 1 << 50

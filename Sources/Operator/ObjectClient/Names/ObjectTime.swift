@@ -30,8 +30,17 @@ package struct ObjectTime: Comparable, Sendable, CustomStringConvertible {
     /// Rounds a listing's time up, so that a version never counts as older than it is.
     init?(listed text: [UInt8]) {
         guard let whole = Moment.seconds(text) else { return nil }
-        let fraction = text.drop { $0 != UInt8(ascii: ".") }.dropFirst().prefix { $0 &- 48 < 10 }
-        seconds = whole + (fraction.contains { $0 != UInt8(ascii: "0") } ? 1 : 0)
+        seconds = whole + (Self.fraction(of: text).contains { $0 != 0 } ? 1 : 0)
+    }
+
+    /// The time before it was rounded up.
+    func milliseconds(listed text: [UInt8]) -> Int64 {
+        let digits = Self.fraction(of: text)
+        return (digits + [0, 0, 0]).prefix(3).reduce(seconds - (digits.contains { $0 != 0 } ? 1 : 0)) { $0 * 10 + $1 }
+    }
+
+    private static func fraction(of text: [UInt8]) -> [Int64] {
+        text.drop { $0 != UInt8(ascii: ".") }.dropFirst().prefix { $0 &- 48 < 10 }.map { Int64($0 - 48) }
     }
 
     package var description: String {

@@ -60,7 +60,13 @@ struct ContentCheck {
 extension ObjectHead {
     /// A value with a suffix such as `-3` is the checksum of that many parts' checksums.
     var checksum: (value: Checksum, partCount: Int?)? {
-        let stored = ChecksumAlgorithm.allCases.first { response.bytes(of: $0.header.description) != nil }
+        checksum(ChecksumAlgorithm.allCases.first { response.bytes(of: $0.header.description) != nil })
+    }
+
+    /// The same of the ETag alone.
+    var etagDigest: (value: Checksum, partCount: Int?)? { checksum(nil) }
+
+    private func checksum(_ stored: ChecksumAlgorithm?) -> (value: Checksum, partCount: Int?)? {
         let text = stored.flatMap { response.header($0.header.description) } ?? plainETag
         guard let fields = text?.utf8.split(separator: UInt8(ascii: "-"), maxSplits: 1), let digits = fields.first,
             let value = stored == nil ? ByteText.bytes(hex: digits) : ByteText.bytes(base64: digits),
@@ -101,7 +107,7 @@ extension S3Client {
         return isDynamic || part.header("x-amz-mp-parts-count") != nil
     }
 
-    fileprivate func head(_ object: ObjectEntry, part number: Int) throws -> HTTPClientResponse? {
+    func head(_ object: ObjectEntry, part number: Int) throws -> HTTPClientResponse? {
         var request = S3Request("HEAD", object)
         request.query["partNumber"] = String(number)
         request.headers = object.condition("If-Match")

@@ -53,9 +53,9 @@ struct MultipartUpload: Sendable {
         }
     }
 
-    func complete(_ parts: [StoredPart]) throws {
-        let request = S3Request("POST", target, query: ["uploadId": id]).with(document: "CompleteMultipartUpload") {
-            xml in
+    func complete(_ parts: [StoredPart], headers: [HTTPField] = []) throws {
+        let request = S3Request("POST", target, query: ["uploadId": id], headers: headers)
+        let filled = request.with(document: "CompleteMultipartUpload") { xml in
             for (index, part) in parts.enumerated() {
                 xml.add("Part") { element in
                     element.add("PartNumber", index + 1)
@@ -64,12 +64,12 @@ struct MultipartUpload: Sendable {
                 }
             }
         }
-        _ = try client.document("CompleteMultipartUploadResult", request)
+        _ = try client.document("CompleteMultipartUploadResult", filled)
     }
 
     /// For uploads that cannot be resumed: a failure leaves no parts behind.
-    func completeOrAbort(_ sendParts: () throws -> [StoredPart]) throws {
-        do { try complete(sendParts()) } catch {
+    func completeOrAbort(headers: [HTTPField] = [], _ sendParts: () throws -> [StoredPart]) throws {
+        do { try complete(sendParts(), headers: headers) } catch {
             abort()
             throw error
         }
