@@ -93,6 +93,11 @@ bench-builds: release build-program
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/S3Peers/builds.py $(ARGS)
 
+# The lag of replication between two sites, and how fast a backlog drains. `make bench-replication ARGS="--rate 200"`.
+bench-replication: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Replication/bench.py $(ARGS)
+
 # A large image against the same bytes as objects. `make bench-images ARGS="--gibibytes 2"`.
 bench-images: release
 	scripts/install-dependencies test

@@ -1,6 +1,8 @@
 """A store that replicates buckets to another site, and the tests that any such site must pass."""
 
 import hashlib
+import http.client
+import http.server
 import json
 import os
 import random
@@ -29,9 +31,9 @@ def client(port, access_key, secret):
 class Site(Store):
     """A Ringfort that notices new replication rules at once."""
 
-    def __init__(self, add_cleanup):
+    def __init__(self, add_cleanup, *options, every=1):
         super().__init__()
-        self.arguments += ["--replicate-every", "1"]
+        self.arguments += [*options, *(("--replicate-every", str(every)) if every else ())]
         add_cleanup(self.remove)
         self.start()
         facts = self.credentials()
@@ -87,6 +89,13 @@ def contents(bucket, etags=True):
     return keys
 
 
+def listing(bucket):
+    """Every version and delete marker, with what must be the same at two sites."""
+    pages = bucket.client.get_paginator("list_object_versions").paginate(Bucket=bucket.name)
+    rows = [row for page in pages for row in page.get("Versions", []) + page.get("DeleteMarkers", [])]
+    return [tuple(row.get(name) for name in ("Key", "VersionId", "IsLatest", "LastModified", "ETag")) for row in rows]
+
+
 def served(found):
     """What a remote must have of `contents` after interrupted writes.
 
@@ -112,6 +121,67 @@ def metric(site, name, remote):
     return next((float(line.removeprefix(prefix)) for line in lines if line.startswith(prefix)), None)
 
 
+class Relay(http.server.ThreadingHTTPServer):
+    """Passes requests on.
+
+    `fault(method, path)` can return a status to respond with, "lose" to drop the response, or a function to call before
+    the response is dropped. Without `keeps_ids`, the Ringfort behind it looks like an earlier release.
+    """
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        protocol_version = "HTTP/1.1"
+        disable_nagle_algorithm = True
+
+        def relay(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            fault = self.server.fault(self.command, self.path)
+            status, headers, text = fault, [], b""
+            if not isinstance(fault, int):
+                connection = http.client.HTTPConnection("127.0.0.1", self.server.target, timeout=30)
+                connection.request(self.command, self.path, body, dict(self.headers))
+                response = connection.getresponse()
+                status, headers, text = response.status, response.getheaders(), response.read()
+                connection.close()
+                self.server.passed.append((self.command, self.path))
+            if callable(fault):
+                fault()
+            if fault == "lose" or callable(fault):
+                self.close_connection = True
+                return
+            self.send_response_only(status)
+            for name, value in headers:
+                if name.lower() not in ("content-length", "transfer-encoding", *self.server.hidden):
+                    self.send_header(name, value)
+            self.send_header("Content-Length", str(len(text)))
+            self.end_headers()
+            self.wfile.write(text)
+
+        do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = relay
+
+    request_queue_size = 128
+
+    def __init__(self, target, keeps_ids=True):
+        self.hidden = () if keeps_ids else ("x-ringfort-buckets",)
+        super().__init__(("127.0.0.1", 0), self.Handler)
+        self.target, self.passed, self.fault = target, [], lambda method, path: None
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def handle_error(self, request, client_address):
+        """The store may close a connection at any time."""
+
+
+def undo_pointer(site, bucket, key, previous=None):
+    """Leaves a key as a crash in its last write would: the version is stored, but the key does not point to it."""
+    swift, path = site.client(), f"/{bucket}/{key}?version-id="
+    response = swift("PUT", path + previous, b"") if previous else swift("DELETE", path + "null")
+    assert response.status < 300, response
+
+
+def current(bucket):
+    keys = [row["Key"] for row in bucket.list_objects_v2().get("Contents", [])]
+    return {key: bucket.get_object(Key=key)["Body"].read() for key in keys}
+
+
 class RemoteTestCase(unittest.TestCase):
     """`self.bucket` is at `self.here`, and `self.copy` at `self.there`, which is the remote `other`."""
 
@@ -129,6 +199,16 @@ class RemoteTestCase(unittest.TestCase):
 
     def replicate(self, remote="other", **more):
         replicate(self.bucket, rule(remote, self.name, **more))
+
+    def relay(self, keeps_ids=True, back=False):
+        """Replicates through a relay: the bucket to its copy, or back."""
+        site, other, bucket = (self.there, self.here, self.copy) if back else (self.here, self.there, self.bucket)
+        relay = Relay(other.port, keeps_ids)
+        self.addCleanup(relay.server_close)
+        self.addCleanup(relay.shutdown)
+        add_remote(site, self.name, other, port=relay.server_port)
+        replicate(bucket, rule(self.name, self.name))
+        return relay
 
     def put(self, key, body=b"x", **options):
         return self.bucket.put_object(Key=key, Body=body, **options)["VersionId"]
@@ -167,6 +247,26 @@ class RemoteTestCase(unittest.TestCase):
         self.assertEqual(contents(self.copy, etags), contents(self.bucket, etags))
         summary = self.verify()
         self.assertEqual((summary["findings"], summary["only_at_remote"]), ([], 0))
+
+
+class TwoWayTestCase(RemoteTestCase):
+    """The bucket and its copy replicate to each other, over links that can be cut."""
+
+    def connect(self):
+        self.links = [self.relay(), self.relay(back=True)]
+
+    def cut(self, *links):
+        """Cuts these links, and restores the others."""
+        for link in self.links:
+            link.fault = lambda method, path, status=503 if link in links else None: status
+
+    def converge(self):
+        self.cut()
+        # A change that is merged at one site is queued there once more.
+        for site in (self.here, self.there, self.here):
+            self.drain(site)
+        self.assertEqual(listing(self.copy), listing(self.bucket))
+        self.assertEqual(self.verify()["findings"], [])
 
 
 class AnyRemoteTests:
@@ -214,7 +314,7 @@ class AnyRemoteTests:
         self.assert_equal_buckets()
 
     def test_a_repair_restores_the_order_and_keeps_foreign_objects(self):
-        self.replicate()
+        self.relay(keeps_ids=False)
         for body in (b"1", b"2", b"3"):
             self.put("o", body)
         for key in ("hidden", "lost", "whole"):

@@ -3,7 +3,6 @@
 import datetime
 import functools
 import http.client
-import http.server
 import json
 import os
 import threading
@@ -20,10 +19,12 @@ from remotes import (
     bodies,
     client,
     contents,
+    current,
     metric,
     replicate,
     rule,
     served,
+    undo_pointer,
     versioned,
 )
 from ringfort import ringfort
@@ -32,78 +33,13 @@ from test_s3_encryption import customer
 from test_s3_uploads import PART, Upload
 
 
-class Relay(http.server.ThreadingHTTPServer):
-    """Passes requests on.
-
-    `fault(method, path)` can return a status to respond with, "lose" to drop the response, or a function to call before
-    the response is dropped.
-    """
-
-    class Handler(http.server.BaseHTTPRequestHandler):
-        protocol_version = "HTTP/1.1"
-
-        def relay(self):
-            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-            fault = self.server.fault(self.command, self.path)
-            status, headers, text = fault, [], b""
-            if not isinstance(fault, int):
-                connection = http.client.HTTPConnection("127.0.0.1", self.server.target, timeout=30)
-                connection.request(self.command, self.path, body, dict(self.headers))
-                response = connection.getresponse()
-                status, headers, text = response.status, response.getheaders(), response.read()
-                connection.close()
-                self.server.passed.append((self.command, self.path))
-            if callable(fault):
-                fault()
-            if fault == "lose" or callable(fault):
-                self.close_connection = True
-                return
-            self.send_response_only(status)
-            for name, value in headers:
-                if name.lower() not in ("content-length", "transfer-encoding"):
-                    self.send_header(name, value)
-            self.send_header("Content-Length", str(len(text)))
-            self.end_headers()
-            self.wfile.write(text)
-
-        do_GET = do_HEAD = do_PUT = do_POST = do_DELETE = relay
-
-    def __init__(self, target):
-        super().__init__(("127.0.0.1", 0), self.Handler)
-        self.target, self.passed, self.fault = target, [], lambda method, path: None
-        threading.Thread(target=self.serve_forever, daemon=True).start()
-
-    def handle_error(self, request, client_address):
-        """The store may close a connection at any time."""
-
-
-def undo_pointer(site, bucket, key, previous=None):
-    """Leaves a key as a crash in its last write would: the version is stored, but the key does not point to it."""
-    swift, path = site.client(), f"/{bucket}/{key}?version-id="
-    response = swift("PUT", path + previous, b"") if previous else swift("DELETE", path + "null")
-    assert response.status < 300, response
-
-
-def current(bucket):
-    keys = [row["Key"] for row in bucket.list_objects_v2().get("Contents", [])]
-    return {key: bucket.get_object(Key=key)["Body"].read() for key in keys}
-
-
 class FaultTests(KilledTests, RemoteTestCase):
-    def relay(self):
-        relay = Relay(self.there.port)
-        self.addCleanup(relay.server_close)
-        self.addCleanup(relay.shutdown)
-        add_remote(self.here, self.name, self.there, port=relay.server_port)
-        self.replicate(self.name)
-        return relay
-
     def findings(self):
         found = json.loads(ringfort("doctor", "--json", "--data", self.here.data, check=False).stdout)["findings"]
         return {finding["check"]: finding["message"] for finding in found if self.name in finding["message"]}
 
     def test_lost_responses_make_no_duplicates(self):
-        relay, seen = self.relay(), set()
+        relay, seen = self.relay(keeps_ids=False), set()
 
         def lose_first(method, path):
             if method not in ("GET", "HEAD") and (method, path) not in seen and not path.endswith("?uploads="):
@@ -128,7 +64,7 @@ class FaultTests(KilledTests, RemoteTestCase):
         self.assertEqual(self.copy.list_multipart_uploads().get("Uploads", []), [])
 
     def test_writes_that_are_interrupted_here(self):
-        self.replicate()
+        self.relay(keeps_ids=False)
         first = self.put("overwritten", b"1")
         self.put("deleted", b"1")
         self.bucket.delete_object(Key="deleted")
@@ -158,7 +94,7 @@ class FaultTests(KilledTests, RemoteTestCase):
         self.assertEqual(self.verify()["findings"], [])
 
     def test_writes_that_are_interrupted_at_the_remote(self):
-        relay = self.relay()
+        relay = self.relay(keeps_ids=False)
         self.put("overwritten", b"1")
         self.drain()
         previous = {"overwritten": self.copy.head_object(Key="overwritten")["VersionId"], "new": None, "parts": None}
@@ -180,7 +116,7 @@ class FaultTests(KilledTests, RemoteTestCase):
         self.assert_equal_buckets()
 
     def test_tags_that_change_back_after_a_lost_response(self):
-        relay = self.relay()
+        relay = self.relay(keeps_ids=False)
         self.put("o", Tagging="k=old")
         self.drain()
         relay.fault = lambda method, path: "lose" if "tagging" in path else None
@@ -216,7 +152,7 @@ class FaultTests(KilledTests, RemoteTestCase):
         eventually(lambda: metric(self.here, "backlog", self.name) == 0, "the metric follows")
 
     def test_a_key_that_is_given_up_is_reported_until_it_is_gone(self):
-        self.relay()
+        self.relay(keeps_ids=False)
         version = self.put("customer", **customer())
         self.put("plain")
 
@@ -238,7 +174,7 @@ class FaultTests(KilledTests, RemoteTestCase):
         lock = {"ObjectLockConfiguration": {"ObjectLockEnabled": "Enabled"}}
         until = datetime.datetime.now(datetime.UTC).replace(microsecond=0) + datetime.timedelta(days=1)
         self.bucket.put_object_lock_configuration(**lock)
-        self.relay()
+        self.relay(keeps_ids=False)
         self.put("refused", ObjectLockLegalHoldStatus="ON")
         eventually(lambda: "replication-incomplete" in self.findings(), "doctor has it", pause=0.5)
         self.assertEqual(bodies(self.copy, "refused"), [b"x"])
@@ -355,9 +291,8 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.assertEqual(self.verify()["findings"], [])
 
     def test_verify_reports_a_replica_that_its_site_has_lost(self):
-        add_remote(self.there, "home", self.here)
-        self.replicate()
-        replicate(self.copy, rule("home", self.name))
+        self.relay(keeps_ids=False)
+        self.relay(keeps_ids=False, back=True)
         version = self.copy.put_object(Key="o", Body=b"1")["VersionId"]
         self.drain(self.there)
         self.assertEqual(self.verify()["findings"], [])
@@ -393,7 +328,7 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.assertTrue(writer("markers", "s3:ReplicateDelete").delete_object(**named)["DeleteMarker"])
 
     def test_a_resent_dynamic_object_keeps_its_full_copy(self):
-        self.replicate()
+        self.relay(keeps_ids=False)
         swift, segments = self.here.client(), f"{self.name}_segments"
         swift("PUT", f"/{segments}")
         swift("PUT", f"/{segments}/s1", b"full")
@@ -440,7 +375,7 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.assertEqual(self.reports(), [])
 
     def test_each_kind_of_encryption(self):
-        self.replicate()
+        self.relay(keeps_ids=False)
         large = os.urandom(1 << 20)
         self.put("s3", large, ServerSideEncryption="AES256")
         upload = Upload(self.bucket, "kms", ServerSideEncryption="aws:kms", SSEKMSKeyId="ours")
@@ -451,7 +386,7 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.assertEqual(
             [self.copy.head_object(Key=key)["ServerSideEncryption"] for key in ("s3", "kms")], ["AES256"] * 2
         )
-        keyed = rule("other", self.name)
+        keyed = rule(self.name, self.name)
         keyed["Destination"]["EncryptionConfiguration"] = {"ReplicaKmsKeyID": "theirs"}
         replicate(self.bucket, keyed)
         time.sleep(2)

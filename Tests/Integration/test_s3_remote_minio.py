@@ -1,12 +1,19 @@
-"""Replication to a real MinIO."""
+"""Replication to a real MinIO, and an import from it."""
 
+import datetime
+import json
+import os
 import pathlib
 import shutil
 import tempfile
 import unittest
+from unittest import mock
 
 import minio
-from remotes import AnyRemoteTests, KilledTests, RemoteTestCase, add_remote, bodies, client
+from remotes import AnyRemoteTests, KilledTests, RemoteTestCase, add_remote, bodies, client, contents
+from ringfort import ringfort
+from s3 import Bucket
+from test_s3_uploads import PART, Upload
 
 
 class MinIO(minio.Server):
@@ -32,6 +39,50 @@ class MinIOTests(AnyRemoteTests, KilledTests, RemoteTestCase):
         self.assertEqual((bodies(self.copy, "encrypted"), self.status("encrypted")), ([], "PENDING"))
         add_remote(self.here, "plain", self.there, "--replace", "--allow-unencrypted")
         self.assert_equal_buckets()
+
+    def test_a_bucket_is_imported_with_its_history(self):
+        old = Bucket(self.there.s3, "old-bucket")
+        old.create_bucket(ObjectLockEnabledForBucket=True)
+        for body in (b"1", b"", None, b"3", b"4"):
+            old.delete_object(Key="o") if body is None else old.put_object(Key="o", Body=body, Tagging="k=a%20b")
+        old.put_object(Key="gone ü+", Body=os.urandom(9 << 20), Metadata={"a": "1"}, ContentType="text/plain")
+        old.delete_object(Key="gone ü+")
+        upload = Upload(old, "parts")
+        upload.send(1, os.urandom(PART + 1))
+        upload.send(2, b"end")
+        upload.complete()
+        until = datetime.datetime.now(datetime.UTC).replace(microsecond=0) + datetime.timedelta(days=1)
+        lock = {"ObjectLockMode": "COMPLIANCE", "ObjectLockRetainUntilDate": until, "ObjectLockLegalHoldStatus": "ON"}
+        old.put_object(Key="locked", Body=b"x", **lock)
+        profile = self.here.scratch / "aws-config"
+        profile.write_text(
+            f"[profile old]\nendpoint_url = http://127.0.0.1:{self.there.port}\n"
+            f"aws_access_key_id = {self.there.access_key}\naws_secret_access_key = {self.there.secret}\n"
+        )
+        self.enterContext(mock.patch.dict(os.environ, AWS_CONFIG_FILE=str(profile), AWS_SHARED_CREDENTIALS_FILE=os.devnull))
+
+        def run(name=self.name):
+            source = ("--from-profile", "old", "--from-bucket", old.name)
+            return ringfort("bucket", "import", name, *source, "--json", "--data", self.here.data, check=False)
+
+        def times(bucket):
+            listing = bucket.list_object_versions()
+            return [row["LastModified"].timestamp() for row in listing["Versions"] + listing["DeleteMarkers"]]
+
+        self.here.s3.create_bucket(Bucket="unversioned")
+        self.assertIn("needs versioning", run("unversioned").stderr)
+        first = run()
+        self.assertIn("without its lock", first.stderr)
+        self.assertEqual((first.returncode, json.loads(first.stdout)["imported"]), (1, 8), first.stderr)
+        self.bucket.put_object_lock_configuration(ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
+        old.put_object(Key="o", Body=b"5")
+        self.assertEqual(json.loads(run().stdout), {"imported": 1, "present": 9, "failed": 0, "bytes": 1})
+        self.assertEqual(contents(self.bucket), contents(old))
+        for here, there in zip(times(self.bucket), times(old), strict=True):
+            self.assertAlmostEqual(here, there, delta=1)
+        found = self.bucket.head_object(Key="locked")
+        self.assertEqual({name: found[name] for name in lock}, lock)
+        self.assertIsNone(self.status("o"))
 
     def test_what_minio_makes_no_version_for(self):
         self.replicate()

@@ -1,9 +1,11 @@
 """Replication to a second Ringfort, and the commands that go with it."""
 
 import json
+import os
 import pathlib
 import subprocess
 import sys
+import time
 
 import botocore.exceptions
 
@@ -21,11 +23,13 @@ class RemoteTests(RemoteTestCase):
     def test_a_destination_is_checked(self):
         add_remote(self.here, "theirs", self.there, "--account", "somebody")
         add_remote(self.here, "wrong-key", self.there, secret="not the secret")
+        add_remote(self.here, "itself", self.here)
         self.there.s3.create_bucket(Bucket="unversioned")
         for remote, bucket, words in (
             ("unknown", self.name, "no remote unknown that this account may use"),
             ("theirs", self.name, "no remote theirs that this account may use"),
             ("wrong-key", self.name, "403 SignatureDoesNotMatch"),
+            ("itself", self.name, "the destination is this bucket itself"),
             ("other", "missing", "404 NoSuchBucket"),
             ("other", "unversioned", "versioning is not enabled"),
             ("other", "a/../b", "InvalidArgument"),
@@ -33,6 +37,23 @@ class RemoteTests(RemoteTestCase):
             self.assertIn(words, self.refusal(rule(remote, bucket)))
         with self.assertRaisesRegex(botocore.exceptions.ClientError, "ReplicationConfigurationNotFoundError"):
             self.bucket.get_bucket_replication()
+
+    def test_transfers_share_the_rate_limit(self):
+        for bad in ("1", "fast", "9999TiB"):
+            self.assertNotEqual(add_remote(self.here, "slow", self.there, "--rate-limit", bad, check=False).returncode, 0)
+        add_remote(self.here, "slow", self.there, "--rate-limit", "1MiB")
+        add_remote(self.here, "slow", self.there, "--replace")
+        self.replicate("slow")
+        self.drain()
+        began = time.monotonic()
+        for number, size in enumerate((3 << 20, 2 << 20, 1000, 0)):
+            self.put(f"o{number}", os.urandom(size))
+        self.drain(seconds=20)
+        self.assertGreater(time.monotonic() - began, 4.9)
+        self.assert_equal_buckets()
+        add_remote(self.here, "slow", self.there, "--replace", "--rate-limit", "0")
+        remotes = ringfort_json("remote", "list", "--data", self.here.data)["remotes"]
+        self.assertEqual({remote["rate_limit"] for remote in remotes}, {None})
 
     def test_the_commands_keep_credentials_secret(self):
         data = ("--data", self.here.data)

@@ -1,0 +1,115 @@
+"""The lag of replication between two stores on this machine, and how fast a backlog drains: `make bench-replication`.
+
+The lag runs from a write's acknowledgement to the moment when the other site points the key at the replica. That site
+records the moment itself, so that no polling disturbs it. The backlog is compared with the same uploads made directly
+into a versioned bucket there.
+"""
+
+import argparse
+import json
+import os
+import pathlib
+import statistics
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from datetime import datetime
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
+
+from remotes import Site, add_remote, replicate, rule, versioned
+from ringfort import Client, ringfort
+
+CLIENTS = 32
+MAX_LAG_SECONDS = 1.0
+MIN_DRAIN_SHARE = 0.5
+TIMEOUT_SECONDS = 600
+
+
+def upload(clients: list[Client], bucket: str, count: int, size: int, rate: float | None = None) -> dict[str, float]:
+    """Returns when each write was acknowledged."""
+    body, began = os.urandom(size), time.time()
+    acknowledged = {}
+
+    def work(first: int) -> None:
+        for number in range(first, count, CLIENTS):
+            if rate:
+                time.sleep(max(0, began + number / rate - time.time()))
+            status = clients[first]("PUT", f"/{bucket}/{number:08}", body).status
+            if status != 201:
+                sys.exit(f"an upload failed with {status}")
+            acknowledged[f"{number:08}"] = time.time()
+
+    with ThreadPoolExecutor(CLIENTS) as pool:
+        list(pool.map(work, range(CLIENTS)))
+    return acknowledged
+
+
+def arrivals(client: Client, bucket: str, count: int) -> dict[str, float]:
+    """Waits for so many keys. A Swift listing has the time at which each was written at this site."""
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while int(client("HEAD", f"/{bucket}").headers["X-Container-Object-Count"]) < count:
+        if time.monotonic() > deadline:
+            sys.exit("the backlog does not drain")
+        time.sleep(0.2)
+    found: dict[str, float] = {}
+    while rows := json.loads(client("GET", f"/{bucket}?format=json&marker={max(found, default='')}").body):
+        found |= {row["name"]: datetime.fromisoformat(row["last_modified"] + "Z").timestamp() for row in rows}
+    return found
+
+
+def per_second(times: dict[str, float]) -> float:
+    return (len(times) - 1) / (max(times.values()) - min(times.values()))
+
+
+def connect(here: Site, there: Site, bucket: str) -> None:
+    """The worker notices a new rule within 10 seconds, and then scans the bucket."""
+    versioned(there.s3, bucket)
+    replicate(versioned(here.s3, bucket), rule("other", bucket))
+    time.sleep(13)
+
+
+def measure_lag(here: Site, there: Site, rate: int, seconds: int) -> bool:
+    clients = [here.client() for _ in range(CLIENTS)]
+    connect(here, there, "lag")
+    written = upload(clients, "lag", rate * seconds, 4096, rate)
+    lags = [arrived - written[key] for key, arrived in arrivals(there.client(), "lag", len(written)).items()]
+    median, slow = statistics.median(lags), statistics.quantiles(lags, n=100)[-1]
+    print(f"4 KiB at {per_second(written):.0f} writes/s: lag {median:.3f} s (p50), {slow:.3f} s (p99)")
+    return slow <= MAX_LAG_SECONDS and per_second(written) >= 0.95 * rate
+
+
+def measure_drain(here: Site, there: Site, count: int, size: int) -> bool:
+    bucket = f"backlog-{size}"
+    versioned(there.s3, f"direct-{size}")
+    direct = per_second(upload([there.client() for _ in range(CLIENTS)], f"direct-{size}", count, size))
+    connect(here, there, bucket)
+    ringfort("workers", "pause", "bucket-replication", "--data", here.data)
+    upload([here.client() for _ in range(CLIENTS)], bucket, count, size)
+    ringfort("workers", "resume", "bucket-replication", "--data", here.data)
+    drained = per_second(arrivals(there.client(), bucket, count))
+    print(f"{size >> 10} KiB: the backlog drains at {drained:.0f}/s, {drained / direct:.0%} of {direct:.0f} uploads/s")
+    return drained >= MIN_DRAIN_SHARE * direct
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--rate", type=int, default=500, help="writes a second while the lag is measured")
+    parser.add_argument("--seconds", type=int, default=30)
+    parser.add_argument("--backlog", type=int, default=10_000, help="objects of 4 KiB; a twentieth as many of 1 MiB")
+    options = parser.parse_args()
+    with ExitStack() as stack:
+        here, there = (Site(stack.callback, every=None) for _ in range(2))
+        add_remote(here, "other", there)
+        met = [
+            measure_lag(here, there, options.rate, options.seconds),
+            measure_drain(here, there, options.backlog, 4096),
+            measure_drain(here, there, max(2, options.backlog // 20), 1 << 20),
+        ]
+    if not all(met):
+        sys.exit(f"Missed a target: {MAX_LAG_SECONDS:.0f} s at p99, or {MIN_DRAIN_SHARE:.0%} of direct uploads.")
+
+
+if __name__ == "__main__":
+    main()
