@@ -1,6 +1,7 @@
 # The benchmarks, on the release build. See benchmarks/README.md.
 .PHONY: bench-network bench-compute bench-failover bench-databases bench-metering bench-orchestration bench
 .PHONY: bench-cluster bench-listings bench-s3 bench-compression bench-s3-peers bench-builds bench-images bench-volumes
+.PHONY: bench-replication
 .PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-s3-daily bench-commands
 
 # New ports on a real OVN, against ovn-nbctl and at two sizes; then load balancers. As root. `make bench-network ARGS="--ports 2000"`.

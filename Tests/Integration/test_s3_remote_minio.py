@@ -59,7 +59,9 @@ class MinIOTests(AnyRemoteTests, KilledTests, RemoteTestCase):
             f"[profile old]\nendpoint_url = http://127.0.0.1:{self.there.port}\n"
             f"aws_access_key_id = {self.there.access_key}\naws_secret_access_key = {self.there.secret}\n"
         )
-        self.enterContext(mock.patch.dict(os.environ, AWS_CONFIG_FILE=str(profile), AWS_SHARED_CREDENTIALS_FILE=os.devnull))
+        self.enterContext(
+            mock.patch.dict(os.environ, AWS_CONFIG_FILE=str(profile), AWS_SHARED_CREDENTIALS_FILE=os.devnull)
+        )
 
         def run(name=self.name):
             source = ("--from-profile", "old", "--from-bucket", old.name)

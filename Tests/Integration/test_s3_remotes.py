@@ -40,7 +40,9 @@ class RemoteTests(RemoteTestCase):
 
     def test_transfers_share_the_rate_limit(self):
         for bad in ("1", "fast", "9999TiB"):
-            self.assertNotEqual(add_remote(self.here, "slow", self.there, "--rate-limit", bad, check=False).returncode, 0)
+            self.assertNotEqual(
+                add_remote(self.here, "slow", self.there, "--rate-limit", bad, check=False).returncode, 0
+            )
         add_remote(self.here, "slow", self.there, "--rate-limit", "1MiB")
         add_remote(self.here, "slow", self.there, "--replace")
         self.replicate("slow")

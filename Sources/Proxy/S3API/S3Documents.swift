@@ -131,8 +131,11 @@ extension ObjectRequest {
             let changed = { [self] (reply: ObjectReply) -> ObjectHead? in
                 let object = live(reply)
                 isMark = object?.contentType == DeletionMark.contentType
-                guard !isMark, let object, let new = change(object)?.unmodified(since: reply.timestamp) else { return nil }
-                return facts?.hasVersions == true ? new.datingChanges(from: object, at: loop.timestamps.next()) : new
+                let new = isMark ? nil : object.flatMap(change)?.unmodified(since: reply.timestamp)
+                guard facts?.hasVersions == true,
+                    let attribute = ChangeTimes.Attribute(subresource: S3Operation.part(s3.parameters))
+                else { return new }
+                return new?.changed(attribute, at: loop.timestamps.next())
             }
             ObjectChanges.update(loop, target, change: changed) { [self] outcome in
                 switch outcome {

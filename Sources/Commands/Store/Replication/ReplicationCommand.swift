@@ -116,7 +116,7 @@ struct ReplicationCommand: ParsableCommand {
             for finding in summary.findings {
                 let reason = finding.reason.isEmpty ? "" : ": \(finding.reason)"
                 print(
-                    "\(finding.difference.rawValue.padded(13)) \(finding.key.debugDescription) \(finding.version)\(reason)"
+                    "\(finding.difference.rawValue.padded(15)) \(finding.key.debugDescription) \(finding.version)\(reason)"
                 )
             }
             let unlisted = summary.differences - summary.findings.count

@@ -210,7 +210,9 @@ final class ReplicationLane {
             isSweepDue = true
             unsettled = []
             pump()
-        } else if now >= nextIdleCheck, !isWaiting, connect(), let bucket {
+        } else if worker.remotes[link.destination.remote]?.allows(link.facts.head.account) == true, connect(),
+            let bucket, now >= nextIdleCheck
+        {
             nextIdleCheck = now + Self.idleCheckInterval
             identify(bucket) { _ in }
         }
@@ -251,6 +253,7 @@ final class ReplicationLane {
         bucket?.pace = slots.pace
         bucket?.isOpen = { [weak self] in self.map { !$0.isStopped && $0.holdsLeases } ?? false }
         (retries, checkedUntil) = (RetrySchedule(), .distantPast)
+        nextIdleCheck = .distantPast
         return true
     }
 

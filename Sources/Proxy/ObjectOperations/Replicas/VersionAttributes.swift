@@ -23,6 +23,16 @@ enum KeyPointer: Equatable, Sendable {
 struct ChangeTimes: Equatable, Sendable {
     enum Attribute: String, CaseIterable {
         case tags, metadata, retention, hold, pointer
+
+        /// What a request to an S3 subresource changes.
+        init?(subresource: StaticString?) {
+            switch subresource?.description {
+            case "tagging": self = .tags
+            case "retention": self = .retention
+            case "legal-hold": self = .hold
+            default: return nil
+            }
+        }
     }
 
     private var times: [Attribute: Timestamp] = [:]
@@ -67,14 +77,6 @@ extension ObjectHead {
         return with(S3Item.changeTimes, times.stored)
     }
 
-    /// Dates the tags and locks that differ from those of `old`.
-    func datingChanges(from old: ObjectHead, at time: Timestamp) -> ObjectHead {
-        let items: [(ChangeTimes.Attribute, [UInt8])] = [
-            (.tags, S3Item.tags), (.retention, S3Item.retention), (.hold, S3Item.legalHold),
-        ]
-        return items.filter { item($0.1) != old.item($0.1) }.reduce(self) { $0.changed($1.0, at: time) }
-    }
-
     /// Takes over the `allowed` attributes that the other site has changed later. A retention only ever grows.
     ///
     /// - Parameter winsTies: whether `other` is the original of this replica. Earlier releases do not date changes.
@@ -103,6 +105,8 @@ extension ObjectHead {
             }
             if isLater { times[attribute] = theirs[attribute] }
         }
+        // What is locked does not expire.
+        if merged.isLocked(bypassing: false, now: now) { merged.deleteAt = 0 }
         return times == changeTimes ? merged : merged.with(S3Item.changeTimes, times.stored)
     }
 

@@ -105,15 +105,15 @@ final class PeerReplication {
                 peer.history { [self] result in then(result.map { history = $0 }) }
             }
         }
-        // Its sender has had no response, and completes it with the next attempt.
-        if state.isBehind, version.head.isReplica { return then(.success(())) }
         // Without a tombstone, the key may as well have expired long ago.
         let isCertain = state.pointerTime != .never || link.now.seconds - changed.seconds < Self.tombstoneSeconds
-        if state.isBehind, isCertain, peer.bucket.replicatesBack {
+        if state.isBehind, isCertain, peer.bucket.replicatesBack || version.head.isReplica {
             return KeyState.move(
                 link.loop, peer.target, to: { $0.newest?.id == version.id && $0.isBehind ? $0.expected : nil },
                 then: reread)
         }
+        // If it was interrupted, its sender has had no response, and completes it with the next attempt.
+        if state.isBehind, version.head.isReplica { return then(.success(())) }
         let recorded = version.head.with(S3Item.pointer, state.pointer.text).changed(.pointer, at: changed)
         version.update(link.loop, to: recorded, then: reread)
     }
