@@ -258,7 +258,8 @@ class TwoWayTestCase(RemoteTestCase):
     def cut(self, *links):
         """Cuts these links, and restores the others."""
         for link in self.links:
-            link.fault = lambda method, path, status=503 if link in links else None: status
+            status = 503 if link in links else None
+            link.fault = lambda method, path, status=status: status
 
     def converge(self):
         self.cut()

@@ -365,11 +365,11 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.replicate()
         first, second = self.put("o", b"1"), self.put("o", b"2")
         marker = self.bucket.delete_object(Key="o")["VersionId"]
-        for version, current in ((marker, b"2"), (second, b"1"), (first, b"1")):
+        for version, body in ((marker, b"2"), (second, b"1"), (first, b"1")):
             self.drain()
             self.bucket.delete_object(Key="o", VersionId=version)
             self.drain()
-            self.assertEqual(self.copy.get_object(Key="o")["Body"].read(), current)
+            self.assertEqual(self.copy.get_object(Key="o")["Body"].read(), body)
         self.assertEqual(sorted(bodies(self.copy, "o")), [b"1", b"2"])
         self.bucket.delete_bucket()
         self.assertEqual(self.reports(), [])

@@ -327,10 +327,3 @@ extension KeyHistory.Version {
         return intent
     }
 }
-
-extension ObjectHead {
-    /// Whether what is stored under a key is still its `null` version with this id.
-    func isNullVersion(_ id: VersionID, _ reply: ObjectReply) -> Bool {
-        currentVersion == nil && VersionID(nullAt: reply.dataTimestamp) == id
-    }
-}

@@ -67,3 +67,10 @@ struct StoredVersion {
 extension Result where Success == Void, Failure == StorageFailure {
     init(unless failure: StorageFailure?) { self = failure.map { .failure($0) } ?? .success(()) }
 }
+
+extension ObjectHead {
+    /// Whether what is stored under a key is still its `null` version with this id.
+    func isNullVersion(_ id: VersionID, _ reply: ObjectReply) -> Bool {
+        currentVersion == nil && VersionID(nullAt: reply.dataTimestamp) == id
+    }
+}
