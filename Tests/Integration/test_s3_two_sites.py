@@ -12,7 +12,7 @@ import botocore.awsrequest
 import botocore.credentials
 
 from remotes import Site, TwoWayTestCase, bodies, contents, current, listing, replicate, rule, undo_pointer, versioned
-from ringfort import call
+from ringfort import call, ringfort
 from test_join import eventually
 from test_s3_encryption import customer
 from test_s3_uploads import PART, Upload
@@ -105,6 +105,49 @@ class TwoSiteTests(TwoWayTestCase):
             self.assertEqual(bucket.get_object_legal_hold(Key="o")["LegalHold"], {"Status": "OFF"})
         self.assertEqual(bodies(self.copy, "held"), [b"x"])
 
+    def test_an_original_gets_neither_a_lifted_nor_a_default_retention(self):
+        default = {"Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 2}}}
+        self.bucket.put_object_lock_configuration(ObjectLockConfiguration=LOCK)
+        self.copy.put_object_lock_configuration(ObjectLockConfiguration=LOCK | default)
+        self.connect()
+        self.put("plain")
+        self.put("lifted", ObjectLockMode="GOVERNANCE", ObjectLockRetainUntilDate=TOMORROW)
+        self.drain()
+        self.bucket.put_object_retention(Key="lifted", Retention={}, BypassGovernanceRetention=True)
+        for key in ("plain", "lifted"):
+            self.bucket.put_object_tagging(Key=key, Tagging=tags("new"))
+        self.converge()
+        for bucket, modes in ((self.bucket, [None, None]), (self.copy, ["COMPLIANCE", "GOVERNANCE"])):
+            self.assertEqual([bucket.head_object(Key=key).get("ObjectLockMode") for key in ("plain", "lifted")], modes)
+
+    def test_deletions_wait_for_a_paused_rule(self):
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Suspended"})
+        for key in ("s3", "swift"):
+            self.bucket.put_object(Key=key, Body=b"null")
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        self.connect()
+        everything = rule(self.name, self.name, ExistingObjectReplication={"Status": "Enabled"})
+        replicate(self.bucket, everything)
+        eventually(lambda: len(listing(self.copy)) == 2, "existing objects are sent")
+        replicate(self.bucket, everything | {"Status": "Disabled"}, rule(self.name, self.name, Filter={"Prefix": "x"}))
+        time.sleep(3)
+        self.bucket.delete_object(Key="s3", VersionId="null")
+        self.here.client()("DELETE", f"/{self.name}/swift?version-id=null")
+        self.await_problem("disabled rule")
+        replicate(self.bucket, everything)
+        self.converge()
+        self.assertEqual(listing(self.copy), [])
+
+    def test_a_one_way_copy_follows_a_restore_below_a_deleted_version(self):
+        self.replicate()
+        first, _, third = (self.put("o", body) for body in (b"1", b"2", b"3"))
+        self.drain()
+        self.bucket.delete_object(Key="o", VersionId=third)
+        self.drain()
+        undo_pointer(self.here, self.name, "o", first)
+        self.drain()
+        self.assertEqual((current(self.copy), len(listing(self.copy))), ({"o": b"1"}, 3))
+
     def test_a_repair_fills_a_rebuilt_site(self):
         self.connect()
         self.put("o", b"ours")
@@ -129,7 +172,13 @@ class TwoSiteTests(TwoWayTestCase):
 
     def test_a_remote_is_upgraded(self):
         link = self.relay(keeps_ids=False)
-        link.fault = lambda method, path: 503 if method == "PUT" and any("PUT" in one for one in link.passed) else None
+
+        def lose_one_write(method, path):
+            if any("PUT" in request for request in link.passed):
+                return 503
+            return "lose" if method == "PUT" else None
+
+        link.fault = lose_one_write
         first, second = self.put("o", b"1"), self.put("o", b"2")
         key = customer()
         self.put("customer", **key)
@@ -143,6 +192,11 @@ class TwoSiteTests(TwoWayTestCase):
         (old,) = [row[1] for row in listing(self.copy) if row[0] == "o" and row[1] != second]
         self.assertEqual(self.copy.get_object_tagging(Key="o", VersionId=old)["TagSet"], tags("new")["TagSet"])
         self.assertEqual(self.verify()["findings"], [])
+        self.relay(back=True)
+        self.drain(self.there)
+        self.copy.delete_object(Key="o", VersionId=old)
+        self.drain(self.there)
+        self.assertEqual(bodies(self.bucket, "o"), [b"2", b"1"])
 
     def send(self, keys, method, version, query="", body=b"", sender="a", **more):
         """Makes a request as another site would, and returns its status."""
@@ -163,6 +217,33 @@ class TwoSiteTests(TwoWayTestCase):
         iam.put_user_policy(UserName=name, PolicyName="p", PolicyDocument=document)
         key = iam.create_access_key(UserName=name)["AccessKey"]
         return functools.partial(self.send, (key["AccessKeyId"], key["SecretAccessKey"]))
+
+    def test_a_deleted_version_that_is_sent_again_stays_deleted(self):
+        self.connect()
+        version = self.copy.put_object(Key="o", Body=b"x")["VersionId"]
+        self.converge()
+        self.cut(self.links[0])
+        self.bucket.delete_object(Key="o", VersionId=version)
+        peer = self.copy.get_bucket_versioning()["ResponseMetadata"]["HTTPHeaders"]["x-ringfort-buckets"].split()[0]
+        keys = (self.here.access_key, self.here.secret)
+        self.assertEqual(self.send(keys, "PUT", version, body=b"x", sender=peer), 412)
+        # A one-way repair passes the tombstone, as any transfer does once that is purged.
+        self.replicate(self.name, DeleteMarkerReplication={"Status": "Disabled"})
+        self.assertEqual(self.send(keys, "PUT", version, body=b"x", sender=peer, flags="repair"), 200)
+        self.replicate(self.name)
+        time.sleep(3)
+        self.converge()
+        self.assertEqual(listing(self.bucket), [])
+
+    def test_an_early_date_does_not_hasten_lifecycle_rules(self):
+        ringfort("settings", "set", "s3.lifecycle-day", 1, "--data", self.here.data)
+        expiry = {"Status": "Enabled", "Filter": {}, "NoncurrentVersionExpiration": {"NoncurrentDays": 5}}
+        self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [expiry]})
+        began = time.monotonic()
+        for version in (1_000_000_000, 1_000_000_001):
+            self.assertEqual(self.send((self.here.access_key, self.here.secret), "PUT", version, sender="import"), 200)
+        eventually(lambda: len(listing(self.bucket)) == 1, "the old version expires", 60)
+        self.assertGreater(time.monotonic() - began, 4)
 
     def test_ids_need_the_right_and_leave_locks_alone(self):
         default = {"Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 2}}}
@@ -188,6 +269,10 @@ class TwoSiteTests(TwoWayTestCase):
         later = soon * 100_000 << 14
         self.assertEqual(replicator("POST", old, named, legal_hold="OFF", changes=f"hold={later}"), 204)
         self.assertEqual(replicator("DELETE", old, named), 403)
+        reader = self.user("reader", "ReplicateObject", "ReplicateDelete")
+        changes = f"pointer={later} metadata={later}"
+        self.assertEqual(reader("POST", old, named, pointer="none", modified="1", changes=changes), 204)
+        self.assertEqual(current(self.bucket), {"o": b"kept"})
         self.assertEqual(owner("PUT", old, body=b"other"), 412)
         for retention in (f"COMPLIANCE {soon}", f"GOVERNANCE {soon * 2}"):
             self.assertEqual(owner("POST", old, named, retention=retention, changes=f"retention={later}"), 204)
@@ -206,10 +291,13 @@ class FastClockTests(TwoWayTestCase):
 
     def test_a_write_replaces_what_its_site_has_seen(self):
         self.connect()
+        old = self.put("deleted")
         for key in ("o", "deleted"):
             self.copy.put_object(Key=key, Body=b"first")
         self.converge()
         self.put("o", b"last")
         self.bucket.delete_object(Key="deleted")
+        self.converge()
+        self.bucket.delete_object(Key="deleted", VersionId=old)
         self.converge()
         self.assertEqual([current(self.bucket), current(self.copy)], [{"o": b"last"}] * 2)

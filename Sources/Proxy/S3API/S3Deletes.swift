@@ -124,7 +124,7 @@ struct S3Deletion {
     private func settle(_ outcome: ObjectRemoval.Outcome, _ done: Done) {
         if case .refused = outcome { return end(outcome) }
         guard hasVersions else { return end(outcome, done) }
-        Self.settle(loop, target, rounds: loop.limits.maximumWriteRounds) { failure in
+        Self.settle(loop, target, undeletes: done.isMark, rounds: loop.limits.maximumWriteRounds) { failure in
             end(failure.map { .unavailable($0) } ?? outcome, done)
         }
     }
@@ -141,16 +141,18 @@ struct S3Deletion {
     ///
     /// Others may write the object, or delete that version, at the same time: so it is looked at again until it is as it should be.
     private static func settle(
-        _ loop: ProxyLoop, _ target: ObjectTarget, rounds: Int, then: @escaping (StorageFailure?) -> Void
+        _ loop: ProxyLoop, _ target: ObjectTarget, undeletes: Bool, rounds: Int,
+        then: @escaping (StorageFailure?) -> Void
     ) {
         guard rounds > 0 else { return then(StorageFailure(.busy, "the object changes all the time")) }
         func again(_ failure: StorageFailure?) {
-            if let failure { then(failure) } else { settle(loop, target, rounds: rounds - 1, then: then) }
+            if let failure { return then(failure) }
+            settle(loop, target, undeletes: undeletes, rounds: rounds - 1, then: then)
         }
         ObjectRemoval.find(loop, target) { found in
             switch found {
             case .unavailable(let failure): then(failure)
-            case .missing: restore(loop, target, then: then, again: again)
+            case .missing: restore(loop, target, undeletes: undeletes, then: then, again: again)
             case .found(_, let object):
                 guard let current = object.currentVersion else { return then(nil) }
                 ObjectRemoval.find(loop, target.version(current)) { found in
@@ -165,7 +167,7 @@ struct S3Deletion {
     }
 
     private static func restore(
-        _ loop: ProxyLoop, _ target: ObjectTarget, then: @escaping (StorageFailure?) -> Void,
+        _ loop: ProxyLoop, _ target: ObjectTarget, undeletes: Bool, then: @escaping (StorageFailure?) -> Void,
         again: @escaping (StorageFailure?) -> Void
     ) {
         newest(loop, target) { result in
@@ -175,6 +177,8 @@ struct S3Deletion {
             else { return then(nil) }
             ObjectRemoval.find(loop, target.version(id)) { found in
                 guard case .found(let reply, let object) = found else { return again(nil) }
+                // Its delete marker has a lower id if it came from a site whose clock is ahead.
+                guard undeletes || object.recordedPointer != .nothing else { return then(nil) }
                 var version = CurrentVersion(id, object)
                 version.modified = object.modified(reply.timestamp)
                 let isFree = { (reply: ObjectReply?) in reply.flatMap { ObjectHead(live: $0, loop) } == nil }

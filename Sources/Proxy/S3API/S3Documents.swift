@@ -132,10 +132,10 @@ extension ObjectRequest {
                 let object = live(reply)
                 isMark = object?.contentType == DeletionMark.contentType
                 let new = isMark ? nil : object.flatMap(change)?.unmodified(since: reply.timestamp)
-                guard facts?.hasVersions == true,
+                guard facts?.hasVersions == true, let object,
                     let attribute = ChangeTimes.Attribute(subresource: S3Operation.part(s3.parameters))
                 else { return new }
-                return new?.changed(attribute, at: loop.timestamps.next())
+                return new?.changed(attribute, from: object, at: loop.timestamps.next())
             }
             ObjectChanges.update(loop, target, change: changed) { [self] outcome in
                 switch outcome {

@@ -7,10 +7,13 @@ struct ReplicaAdmission {
     let request: GatewayRequest
     let bucket: ContainerFacts
 
+    private typealias Right = (action: String, attributes: [ChangeTimes.Attribute])
+
     /// Beside the right to replicate, each attribute needs the right that any client would need to change it.
-    private static let actions: [(attribute: ChangeTimes.Attribute, name: String)] = [
-        (.tags, "s3:PutObjectVersionTagging"), (.retention, "s3:PutObjectRetention"), (.hold, "s3:PutObjectLegalHold"),
-        (.pointer, "s3:ReplicateDelete"),
+    private static let rights: [Right] = [
+        ("s3:PutObject", [.metadata, .pointer]), ("s3:DeleteObject", [.pointer]), ("s3:ReplicateDelete", [.pointer]),
+        ("s3:PutObjectVersionTagging", [.tags]), ("s3:PutObjectRetention", [.retention]),
+        ("s3:PutObjectLegalHold", [.hold]),
     ]
 
     /// Responds instead if the request is not valid.
@@ -21,8 +24,14 @@ struct ReplicaAdmission {
             let hold = description.legalHold.map {
                 [MetadataItem(name: Array("x-amz-object-lock-legal-hold".utf8), value: $0)]
             }
-            request.s3.fields = (description.retention?.fields ?? []) + (hold ?? [])
-            consult(Self.actions[...], allowed: [.metadata]) { allowed in
+            // Conditions see the lock as if S3's own headers had it.
+            var fields = (description.retention?.fields ?? []) + (hold ?? [])
+            request.head.forEachField { name, value in
+                guard !name.hasPrefixIgnoringCase("x-amz-object-lock-") else { return }
+                fields.append(MetadataItem(name: name.map(ASCII.lower), value: Array(value)))
+            }
+            request.s3.fields = fields
+            consult(Self.rights[...], allowed: Set(ChangeTimes.Attribute.allCases)) { allowed in
                 request.s3.fields = nil
                 request.call.replicaOrigin = description.isImport ? nil : description.origin
                 request.call.replica = IncomingReplica(
@@ -52,13 +61,14 @@ struct ReplicaAdmission {
     }
 
     private func consult(
-        _ actions: ArraySlice<(attribute: ChangeTimes.Attribute, name: String)>, allowed: Set<ChangeTimes.Attribute>,
+        _ rights: ArraySlice<Right>, allowed: Set<ChangeTimes.Attribute>,
         then: @escaping (Set<ChangeTimes.Attribute>) -> Void
     ) {
-        guard let action = actions.first else { return then(allowed) }
-        request.consultPolicy(action.name, bucket, key: request.s3.address.key) { verdict in
+        guard let right = rights.first else { return then(allowed) }
+        request.consultPolicy(right.action, bucket, key: request.s3.address.key) { verdict in
             let isAllowed = verdict == .allowed || verdict == .silent && request.owns(bucket.head.account)
-            consult(actions.dropFirst(), allowed: isAllowed ? allowed.union([action.attribute]) : allowed, then: then)
+            consult(
+                rights.dropFirst(), allowed: isAllowed ? allowed : allowed.subtracting(right.attributes), then: then)
         }
     }
 }

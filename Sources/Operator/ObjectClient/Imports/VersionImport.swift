@@ -53,6 +53,8 @@ struct VersionImport {
 
     private static func lock(of head: ObjectHead) throws -> [HTTPField] {
         var fields: [HTTPField] = []
+        // Dated before any change that a client makes here.
+        var changes = ["retention=1"]
         if let mode = head.response.header("x-amz-object-lock-mode"), !mode.isEmpty {
             guard
                 let until = head.response.bytes(of: "x-amz-object-lock-retain-until-date").flatMap(
@@ -61,10 +63,10 @@ struct VersionImport {
             fields.append(HTTPField("x-ringfort-retention", "\(mode) \(until.seconds)"))
         }
         if head.response.header("x-amz-object-lock-legal-hold") == "ON" {
-            // Dated before any change that a client makes here.
-            fields += [HTTPField("x-ringfort-legal-hold", "ON"), HTTPField("x-ringfort-changes", "hold=1")]
+            fields.append(HTTPField("x-ringfort-legal-hold", "ON"))
+            changes.append("hold=1")
         }
-        return fields
+        return fields.isEmpty ? [] : fields + [HTTPField("x-ringfort-changes", changes.joined(separator: " "))]
     }
 
     private func attributes(of head: ObjectHead) throws -> [HTTPField] {

@@ -303,7 +303,7 @@ package final class LifecycleWorker: @unchecked Sendable {
     /// The versions of one object, the newest first.
     private struct Versions {
         var object: [UInt8] = []
-        var rows: [(id: VersionID, size: Int64, isMark: Bool, movedTo: UInt8?)] = []
+        var rows: [(id: VersionID, size: Int64, isMark: Bool, movedTo: UInt8?, changed: Timestamp)] = []
 
         func item(_ place: Int) -> LifecycleRules.Item {
             LifecycleRules.Item(key: object, size: rows[place].size, modified: rows[place].id.timestamp.seconds)
@@ -323,7 +323,7 @@ package final class LifecycleWorker: @unchecked Sendable {
                     whole.append(versions)
                     versions = Versions(object: object)
                 }
-                versions.rows.append((id, LifecycleRules.Item(row).size, row.isDeletionMark, row.movedTo))
+                versions.rows.append((id, LifecycleRules.Item(row).size, row.isDeletionMark, row.movedTo, row.timestamp))
             }
             if page.next == nil { whole.append(versions) }
             addCurrent(to: whole, turn) { [self] whole in
@@ -350,7 +350,8 @@ package final class LifecycleWorker: @unchecked Sendable {
                 if case .found(let reply, let object) = found, object.currentVersion == nil,
                     reply.dataTimestamp > newest.id.timestamp
                 {
-                    objects[index].rows.insert((VersionID(nullAt: reply.dataTimestamp), object.size, false, nil), at: 0)
+                    let id = VersionID(nullAt: reply.dataTimestamp)
+                    objects[index].rows.insert((id, object.size, false, nil, id.timestamp), at: 0)
                 }
                 next()
             }
@@ -362,23 +363,26 @@ package final class LifecycleWorker: @unchecked Sendable {
     private struct OldVersion {
         var object: [UInt8]
         var id: VersionID
-        /// By its tags, once they are known.
-        var isDue: (TagSet) -> Bool
+        /// The version that has replaced it, and the time of its row.
+        var successor: (id: VersionID, changed: Timestamp)?
+        /// By its tags and the time when it was replaced, once they are known.
+        var isDue: (TagSet, Timestamp) -> Bool
     }
 
     private func old(of versions: Versions, _ turn: Turn) -> [OldVersion] {
         guard let newest = versions.rows.first else { return [] }
         if versions.rows.count == 1 {
             guard newest.isMark, turn.rules.removesMark(versions.item(0), now: turn.now) else { return [] }
-            return [OldVersion(object: versions.object, id: newest.id) { _ in true }]
+            return [OldVersion(object: versions.object, id: newest.id) { _, _ in true }]
         }
         return zip(versions.rows, versions.rows.dropFirst()).enumerated().compactMap { newer, pair in
             let (next, row) = pair
-            let isDue = { (tags: TagSet?) in
+            let isDue = { (tags: TagSet?, replaced: Timestamp) in
                 turn.rules.removesVersion(
-                    versions.item(newer + 1), since: next.id.timestamp.seconds, newer: newer, tags: tags, now: turn.now)
+                    versions.item(newer + 1), since: replaced.seconds, newer: newer, tags: tags, now: turn.now)
             }
-            return isDue(nil) ? OldVersion(object: versions.object, id: row.id) { isDue($0) } : nil
+            guard isDue(nil, next.id.timestamp) else { return nil }
+            return OldVersion(object: versions.object, id: row.id, successor: (next.id, next.changed), isDue: isDue)
         }
     }
 
@@ -395,13 +399,29 @@ package final class LifecycleWorker: @unchecked Sendable {
         }
     }
 
+    /// A replica or an import has an older id than its arrival, and must not shorten the days of what it replaces.
     private func expire(_ version: OldVersion, _ turn: Turn, then: @escaping () -> Void) {
         guard let target = turn.target(version.object, in: loop.cluster) else { return then() }
+        guard let (id, changed) = version.successor, changed.seconds > id.timestamp.seconds else {
+            return expire(version, at: target, replaced: version.successor?.id.timestamp ?? .never, turn, then: then)
+        }
+        ObjectRemoval.find(loop, target.version(id)) { [self] found in
+            var replaced = changed
+            if case .found(let reply, let object) = found {
+                replaced = id.isNull && !object.isReplica ? id.timestamp : reply.dataTimestamp
+            }
+            expire(version, at: target, replaced: replaced, turn, then: then)
+        }
+    }
+
+    private func expire(
+        _ version: OldVersion, at target: ObjectTarget, replaced: Timestamp, _ turn: Turn, then: @escaping () -> Void
+    ) {
         ObjectRemoval.find(loop, target) { [self] current in
             // A name that leads to it makes it the current one after all.
             if case .found(_, let object) = current, object.currentVersion == version.id { return then() }
             ObjectRemoval.find(loop, target.version(version.id)) { [self] found in
-                guard case .found(_, let object) = found, let tags = object.tagSet, version.isDue(tags) else {
+                guard case .found(_, let object) = found, let tags = object.tagSet, version.isDue(tags, replaced) else {
                     return then()
                 }
                 ReplicationLink.isAwaited(loop, turn.facts, version.object, version.id, object) { [self] isAwaited in

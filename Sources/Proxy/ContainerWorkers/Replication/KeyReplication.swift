@@ -43,6 +43,15 @@ final class KeyReplication {
         }
     }
 
+    /// Only finds out what has become of interrupted attempts, for a destination that has become a peer since.
+    static func reconcile(_ peer: PeerKey, then: @escaping ReplicationCallback<Void>) {
+        peer.link.history(of: peer.key) { result in
+            result.orFail(then) {
+                KeyReplication(peer.link, peer.bucket, key: peer.key, peer.scope, $0).reconcile(then: then)
+            }
+        }
+    }
+
     private func run(isRepair: Bool, then: @escaping Done) {
         // A lock that the remote has refused is tried once more each time.
         for index in history.versions.indices where history.versions[index].receipt?.lacksLock == true {

@@ -56,7 +56,13 @@ enum ObjectRemoval {
             // The name leads to a version, which somebody else means.
             case .found(_, let object) where object.currentVersion != nil: completion(.missing())
             case .found(_, let object) where isLocked(object, target, bypassing, loop): completion(.refused(locked))
-            case .found, .missing, .unavailable: run(loop, place, completion: completion)
+            case .found(let reply, _):
+                run(loop, place) { outcome in
+                    target.forDeletion.queueDeletion(of: VersionID(nullAt: reply.dataTimestamp), loop) {
+                        completion($0.map { .unavailable($0) } ?? outcome)
+                    }
+                }
+            case .missing, .unavailable: run(loop, place, completion: completion)
             }
         }
     }
@@ -73,10 +79,10 @@ enum ObjectRemoval {
         _ loop: ProxyLoop, _ target: ObjectTarget, _ found: Found, version: VersionID? = nil, at time: Timestamp? = nil,
         then: @escaping (StorageFailure?) -> Void
     ) {
-        guard found.isThere else { return then(nil) }
+        guard target.events != nil, case .found(let reply, _) = found else { return then(nil) }
         target.tell(.deletion, about: EventSource.Subject(version: version), at: time, loop) { failure in
-            guard failure == nil, let version else { return then(failure) }
-            target.queueDeletion(of: version, loop, then: then)
+            guard failure == nil else { return then(failure) }
+            target.queueDeletion(of: version ?? VersionID(nullAt: reply.dataTimestamp), loop, then: then)
         }
     }
 

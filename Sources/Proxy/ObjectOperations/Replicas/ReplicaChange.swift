@@ -38,12 +38,17 @@ struct ReplicaChange {
                     let merged = version.head.merging(
                         theirs, allowed: hasMarker ? replica.allowed.intersection([.pointer]) : replica.allowed,
                         winsTies: version.head.isReplica && !description.flags.contains(.replica), now: now)
-                    let lacksHold = theirs.isHeld && !merged.isHeld && !replica.allowed.contains(.hold)
-                    let isLocked = merged.isRetained(atLeastAs: theirs, now: now) && !lacksHold
-                    store(merged, over: version) { then($0.map { (isLocked ? .stored : .unlocked, merged) }) }
+                    store(merged, over: version) { then($0.map { (state(of: merged, theirs, now: now), merged) }) }
                 }
             }
         }
+    }
+
+    private func state(of merged: ObjectHead, _ theirs: ObjectHead, now: Int64) -> ReplicaState {
+        let lacksHold = theirs.isHeld && !merged.isHeld && !replica.allowed.contains(.hold)
+        if lacksHold || merged.lacksRetention(of: theirs, now: now) { return .unlocked }
+        let dated: [ChangeTimes.Attribute] = [.tags, .metadata, .pointer] + (merged.isHeld ? [.hold] : [])
+        return dated.contains { theirs.changeTimes[$0] > merged.changeTimes[$0] } ? .outdated : .stored
     }
 
     /// The pointer moves first. Otherwise the worker could take the old one for a change that was made here.
@@ -66,8 +71,15 @@ struct ReplicaChange {
     }
 
     private func pointer(_ state: KeyState, _ merged: ObjectHead, _ version: StoredVersion) -> KeyPointer? {
-        guard state.newest?.id == version.id else { return nil }
         let time = merged.changeTimes[.pointer]
+        guard state.newest?.id == version.id else {
+            // A one-way copy keeps newer versions that the sender has deleted, and does not point to them.
+            guard !replica.sharesDeletes, state.newest?.origin?.bucket == description.sender,
+                let current = state.pointer.id, current.timestamp <= version.id.timestamp,
+                time > version.head.changeTimes[.pointer]
+            else { return nil }
+            return merged.recordedPointer
+        }
         guard time > version.head.changeTimes[.pointer] else {
             let isInterrupted = state.isBehind && (version.head.isReplica || description.isImport)
             return isInterrupted || replica.restoresDeleted && replica.allowed.contains(.pointer) ? state.expected : nil

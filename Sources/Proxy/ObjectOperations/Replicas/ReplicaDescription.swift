@@ -27,13 +27,14 @@ struct ReplicaDescription: Equatable, Sendable {
     static let subresource = "ringfort-replica"
     /// Ends the origin. Earlier releases refuse an origin with a space, and so make no version with another id.
     static let suffix = " 2"
+    private static let importer = "import"
     /// As for signatures. A version from further in the future would hide every write until then.
     private static let maxLeadSeconds: Int64 = 15 * 60
 
     var origin: [UInt8] { Array("\(sender)/".utf8) + id.text + Array(Self.suffix.utf8) }
 
     /// An imported version is the bucket's own, and is replicated like any other.
-    var isImport: Bool { sender == "import" }
+    var isImport: Bool { sender == Self.importer }
 
     func isFromFuture(now: Int64) -> Bool {
         max(id.timestamp, modified ?? .never, changes.latest).seconds > now + Self.maxLeadSeconds
@@ -68,7 +69,9 @@ extension ReplicaDescription {
             guard let value = parse(text) else { throw S3Error(.invalidArgument, "Invalid \(name).") }
             return value
         }
-        guard let source = ReplicaOrigin.parse(origin), source.version.timestamp > .never else {
+        guard let source = ReplicaOrigin.parse(origin), source.version.timestamp > .never,
+            source.bucket != Self.importer || !source.version.isNull
+        else {
             throw S3Error(.invalidArgument, "Invalid x-ringfort-origin.")
         }
         self.init(sender: source.bucket, id: source.version)
@@ -119,6 +122,8 @@ enum ReplicaState: String {
     case stored
     /// Stored, but without the sender's retention or legal hold.
     case unlocked
+    /// Stored, but the credential may not make one of the changes.
+    case outdated
     case missing
     /// Deleted by its id, and not to be sent again.
     case deleted

@@ -23,6 +23,8 @@ enum KeyPointer: Equatable, Sendable {
 struct ChangeTimes: Equatable, Sendable {
     enum Attribute: String, CaseIterable {
         case tags, metadata, retention, hold, pointer
+        /// The retention was shortened or removed at this site.
+        case bypass
 
         /// What a request to an S3 subresource changes.
         init?(subresource: StaticString?) {
@@ -77,6 +79,13 @@ extension ObjectHead {
         return with(S3Item.changeTimes, times.stored)
     }
 
+    /// The same for a client's request, which may have bypassed governance.
+    func changed(_ attribute: ChangeTimes.Attribute, from old: ObjectHead, at time: Timestamp) -> ObjectHead {
+        guard attribute == .retention else { return changed(attribute, at: time) }
+        let later = max(time, changeTimes.latest.next)
+        return changed(isRetained(atLeastAs: old, now: time.seconds) ? .retention : .bypass, at: later)
+    }
+
     /// Takes over the `allowed` attributes that the other site has changed later. A retention only ever grows.
     ///
     /// - Parameter winsTies: whether `other` is the original of this replica. Earlier releases do not date changes.
@@ -94,10 +103,10 @@ extension ObjectHead {
             case .tags: if isLater || winsTie { take(S3Item.tags) }
             case .hold: if isLater || winsTie && other.isHeld { take(S3Item.legalHold) }
             case .pointer: if isLater { take(S3Item.pointer) }
+            case .bypass: continue
             case .retention:
-                if other.isRetained(atLeastAs: self, now: now), !isRetained(atLeastAs: other, now: now) {
-                    take(S3Item.retention)
-                }
+                guard lacksRetention(of: other, now: now), other.isRetained(atLeastAs: self, now: now) else { continue }
+                take(S3Item.retention)
             case .metadata:
                 if isLater || winsTie && ReplicaHeaders(self).metadataDigest != ReplicaHeaders(other).metadataDigest {
                     merged = merged.withMetadata(of: other)
@@ -108,6 +117,14 @@ extension ObjectHead {
         // What is locked does not expire.
         if merged.isLocked(bypassing: false, now: now) { merged.deleteAt = 0 }
         return times == changeTimes ? merged : merged.with(S3Item.changeTimes, times.stored)
+    }
+
+    /// Whether `other` has a retention that this should have too. An original does not get back one that a client
+    /// has lifted since, nor the default of the other bucket.
+    func lacksRetention(of other: ObjectHead, now: Int64) -> Bool {
+        guard !isRetained(atLeastAs: other, now: now) else { return false }
+        let bypass = changeTimes[.bypass]
+        return other.changeTimes[.retention] > bypass || isReplica && bypass <= other.changeTimes[.bypass]
     }
 
     /// Whether nobody can delete this while the retention of `other` would forbid it.

@@ -36,7 +36,7 @@ struct PeerComparison {
         if version.receipt?.state == .failed { return .failed }
         guard let copy else { return .missing }
         guard let receipt = version.receipt, receipt.state == .copied else { return nil }
-        if receipt.lacksLock { return .lockMissing }
+        if receipt.lacksLock { return receipt.reason == Receipt.changeDenied ? .outdated : .lockMissing }
         return receipt.changed != version.changed || receipt.etag != copy.etag ? .outdated : nil
     }
 

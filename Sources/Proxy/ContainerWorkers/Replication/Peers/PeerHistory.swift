@@ -61,6 +61,11 @@ struct PeerHistory {
             && KeyHistory.isSettling(version.reply.dataTimestamp, now: now)
     }
 
+    /// Whether an attempt with plain S3 may have made a copy that has another id. Only those note the expected ETag.
+    var isInDoubt: Bool {
+        (versions.compactMap(\.receipt) + orphans.values).contains { $0.state == .sending && !$0.etag.isEmpty }
+    }
+
     func needsWork(_ scope: KeyHistory.Scope) -> Bool {
         !pointsToNewest || !orphans.isEmpty || versions.contains { isDue($0, scope) }
     }
@@ -80,6 +85,7 @@ extension Receipt {
 
     /// The `reason` of a version that is skipped because a client has deleted its copy.
     static let deletedThere = "it was deleted at the remote"
+    static let changeDenied = "the remote's key may not make one of the changes to its copy"
 }
 
 /// What a peer is to get of a version.

@@ -38,7 +38,10 @@ struct PeerKey {
         then: @escaping ReplicationCallback<(state: ReplicaState, etag: String)>
     ) {
         guard !object.isMarker else { return send("DELETE", nil, description.headers, then: then) }
-        send("POST", description.id, description.headers + ReplicaHeaders(object).attributes, then: then)
+        // With the request for encryption, which a policy may require of every write.
+        let headers = ReplicaHeaders(object)
+        let encryption = headers.encryptionHeaders(keyID: link.matchingRules(key).first?.replicaKeyID)
+        send("POST", description.id, description.headers + headers.attributes + encryption, then: then)
     }
 
     func delete(_ description: ReplicaDescription, then: @escaping ReplicationCallback<Void>) {

@@ -15,7 +15,9 @@ final class PeerReplication {
 
     private let peer: PeerKey
     private let isRepair: Bool
-    private let deleted: [VersionID]
+    /// With the time of the last entry for each.
+    private let deleted: [VersionID: Timestamp]
+    private var deniedDeletion: String?
     private var history: PeerHistory
     private var newest: StoredVersion?
     private var stored: [VersionID: Receipt] = [:]
@@ -32,15 +34,23 @@ final class PeerReplication {
         self.peer = peer
         self.history = history
         isRepair = entries.contains(where: \.isRepair)
-        // Oldest first, so that no version shows again when its delete marker goes.
-        deleted = Set(entries.compactMap(\.deleted)).sorted { $0.timestamp < $1.timestamp }
+        deleted = Dictionary(
+            entries.compactMap { entry in entry.deleted.map { ($0, entry.time) } }, uniquingKeysWith: max)
     }
 
     static func run(
         _ link: ReplicationLink, _ bucket: RemoteBucket, key: [UInt8], _ entries: [BacklogEntry],
         then: @escaping ReplicationCallback<Outcome>
     ) {
-        guard let scope = link.scope(of: key) else { return then(.success(Outcome())) }
+        guard let scope = link.scope(of: key) else {
+            // A scan finds everything else once the rule is enabled again.
+            let waits =
+                link.rules.firstRule(for: key, to: link.destination) != nil && entries.contains { $0.deleted != nil }
+            return then(
+                waits
+                    ? .failure(ReplicationFailure(.refused, "a deletion waits for a disabled rule"))
+                    : .success(Outcome()))
+        }
         link.target(key).orFail(then) { target in
             let peer = PeerKey(link: link, bucket: bucket, target: target, scope: scope)
             peer.history { result in result.orFail(then) { PeerReplication(peer, $0, entries).run(then: then) } }
@@ -48,11 +58,13 @@ final class PeerReplication {
     }
 
     private func run(then: @escaping ReplicationCallback<Outcome>) {
-        let phases: [(@escaping Done) -> Void] = [checkPointer, sendVersions, sendDeletions, forgetOrphans]
+        let phases: [(@escaping Done) -> Void] = [
+            resolveDoubts, checkPointer, sendVersions, sendDeletions, forgetOrphans,
+        ]
         link.loop.forEach(phases[...], { $0($1) }) { [self] result in
             withdrawIfDeleted { [self] isDeleted in
                 let failure = history.versions.compactMap { (stored[$0.id] ?? $0.receipt)?.failure }.last
-                let outcome = Outcome(failure: failure, isUnsettled: isUnsettled)
+                let outcome = Outcome(failure: failure ?? deniedDeletion, isUnsettled: isUnsettled)
                 guard case .success = result, isUnsettled, !isDeleted else { return then(result.map { outcome }) }
                 link.queue(peer.key) { then($0.map { outcome }) }
             }
@@ -71,6 +83,16 @@ final class PeerReplication {
                 then(true)
             }
         }
+    }
+
+    private func resolveDoubts(then: @escaping Done) {
+        guard history.isInDoubt else { return then(.success(())) }
+        KeyReplication.reconcile(peer) { [self] in $0.orFail(then) { readAgain(then: then) } }
+    }
+
+    private func readAgain(then: @escaping Done) {
+        newest = nil
+        peer.history { [self] result in then(result.map { history = $0 }) }
     }
 
     // MARK: The pointer
@@ -100,10 +122,7 @@ final class PeerReplication {
             return then(.success(()))
         }
         let reread: StorageCallback<Void> = { [self] result in
-            newest = nil
-            result.mapError(ReplicationFailure.init).orFail(then) {
-                peer.history { [self] result in then(result.map { history = $0 }) }
-            }
+            result.mapError(ReplicationFailure.init).orFail(then) { readAgain(then: then) }
         }
         // Without a tombstone, the key may as well have expired long ago.
         let isCertain = state.pointerTime != .never || link.now.seconds - changed.seconds < Self.tombstoneSeconds
@@ -204,14 +223,32 @@ final class PeerReplication {
 
     // MARK: Deletions
 
-    /// An entry is written before its deletion and another after it, so one for a version that is still here is void.
+    /// Oldest first, so that no version shows again when its delete marker goes.
     private func sendDeletions(then: @escaping Done) {
-        link.loop.forEach(deleted[...]) { [self] id, next in
-            peer.find(id) { [self] result in
-                result.orFail(next) { $0 == nil ? sendDeletion(of: id, then: next) : next(.success(())) }
+        link.loop.forEach(deleted.sorted { $0.key.timestamp < $1.key.timestamp }[...]) { [self] entry, next in
+            peer.find(entry.key) { [self] result in
+                result.orFail(next) { found in
+                    guard let found else { return sendDeletion(of: entry.key, then: next) }
+                    deleteIfReturned(found, after: entry.value, then: next)
+                }
             }
         } then: {
             then($0)
+        }
+    }
+
+    /// An entry is written before its deletion and another after it, so one for a version that is still here is void.
+    /// But a peer that was down for longer than a tombstone lasts may have sent the version again.
+    private func deleteIfReturned(_ version: StoredVersion, after deletion: Timestamp, then: @escaping Done) {
+        guard version.reply.dataTimestamp > deletion, let sender = version.origin?.bucket,
+            link.facts.sharesDeletes(of: peer.key, with: sender)
+        else { return then(.success(())) }
+        let request = IncomingReplica(
+            ReplicaDescription(sender: sender, id: version.id), allowed: [], sharesDeletes: true)
+        ReplicaChange(link.loop, peer.target, request).delete { [self] result in
+            result.mapError(ReplicationFailure.init).orFail(then) {
+                $0 == .deleted ? sendDeletion(of: version.id, then: then) : then(.success(()))
+            }
         }
     }
 
@@ -219,17 +256,21 @@ final class PeerReplication {
         KeyState.read(link.loop, peer.target) { [self] result in
             result.mapError(ReplicationFailure.init).orFail(then) { state in
                 let receipt = history.orphans[id] ?? history.versions.last { $0.id == id }?.receipt
-                var description = peer.description(of: receipt?.copyID ?? id)
+                // Not the original of an earlier release's replica: that release deletes surplus copies itself.
+                var description = peer.description(of: receipt?.state == .copied ? receipt?.copyID ?? id : id)
                 // The request that deleted it may not have restored the pointer yet.
                 let pointer = state.pointer == .nothing ? state.expected : state.pointer
                 if pointer != .nothing || state.newest != nil && peer.scope.includesMarkers {
                     description.pointer = history.translated(pointer)
                 }
                 if !peer.scope.includesMarkers { description.flags = [.keep] }
-                peer.delete(description) { result in
-                    // A key that may not delete versions is a deliberate guard, which must not hold up later writes.
-                    if case .failure(let failure) = result, failure.code == "AccessDenied" { return then(.success(())) }
-                    then(result)
+                peer.delete(description) { [self] result in
+                    // The key of a one-way copy may lack that right on purpose, which must not hold up later writes.
+                    guard case .failure(let failure) = result, failure.code == "AccessDenied",
+                        !peer.bucket.replicatesBack
+                    else { return then(result) }
+                    deniedDeletion = "a deletion by id was not followed, because \(failure.summary)"
+                    then(.success(()))
                 }
             }
         }

@@ -52,7 +52,10 @@ final class PeerTransfer {
                 guard etag == own || !version.head.isPlain || version.head.isReplica else {
                     return fail(ReplicationFailure(.permanent, "the remote has another version with the same id"))
                 }
-                finish(copied(etag: etag, lacksLock: state == .unlocked))
+                finish(
+                    copied(
+                        etag: etag,
+                        reason: state == .unlocked ? Self.unlocked : state == .outdated ? Receipt.changeDenied : ""))
             }
         }
     }
@@ -104,12 +107,13 @@ final class PeerTransfer {
     }
 
     /// With all that `KeyHistory` reads, for a node or a remote of an earlier release. It never deletes such a copy.
-    private func copied(etag: String, lacksLock: Bool = false) -> Receipt {
+    private func copied(etag: String, reason: String = "") -> Receipt {
         Receipt(
             state: .copied, isMarker: version.head.isMarker, copy: String(decoding: description.id.text, as: UTF8.self),
             isOwn: false, sequence: version.id.timestamp.rawValue, etag: etag, headers: headers.metadataDigest,
-            tags: headers.tagsDigest, lock: lacksLock ? "" : ReplicaLock(version.head, now: peer.link.now.seconds).text,
-            reason: lacksLock ? Self.unlocked : "")
+            tags: headers.tagsDigest,
+            lock: !reason.isEmpty ? "" : ReplicaLock(version.head, now: peer.link.now.seconds).text,
+            reason: reason)
     }
 
     private func fail(_ failure: ReplicationFailure) {
