@@ -119,7 +119,7 @@ let package = Package(
         target("HostNetwork", "Platform/Host/HostNetwork", ["Addressing", "JSON", "PlatformKit"]),
         target(
             "VolumeBackups", "Platform/Libraries/VolumeBackups",
-            ["JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "CCrypto", "CLZ4"]),
+            ["JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "XML", "CCrypto", "CLZ4"]),
         target("ServiceAPI", "Platform/API", ["Addressing", "Encoding", "JSON", "PlatformKit", "Hypervisor", nioCore]),
         target(
             "PlatformKit", "Platform/Kit",

@@ -70,6 +70,19 @@ struct BackupArchiveTests {
         }
     }
 
+    @Test func aLostChunkCostsItsRangesAndALostPageItsGibibyte() throws {
+        try backUp("a", [0: 1, 1: 2, 2: 2, 3: 3, 1024: 4, 2048: 5])
+        let manifest = try #require(try archive.manifest(of: "a"))
+        let page = try #require(manifest.pages[1])
+        try store.delete([page, ChunkHash(of: [UInt8](repeating: 2, count: Chunk.size))].map { "p/chunks/\($0.hex)" })
+        var written: Set<Int64> = []
+        let lost = try archive.restore(
+            manifest, skipsDamage: true, to: { written.insert($1 >> 20) }, progress: { _ in })
+        let expected: [Range<Int64>] = [0x10_0000..<0x30_0000, 0x4000_0000..<0x8000_0000]
+        #expect(lost == expected)
+        #expect(written == [0, 3, 2048])
+    }
+
     @Test func deletingACancelledBackupRemovesItsChunks() throws {
         struct Cancelled: Error {}
         #expect(throws: Cancelled.self) {

@@ -23,12 +23,16 @@ struct RestoreOptions: ParsableArguments {
         guard newVolume == nil || disk.count == 1 else { throw ValidationError("--new-volume needs one --disk.") }
     }
 
-    func restore(_ name: String?, of server: String, with client: RestorePointClient) throws -> CommandResult {
+    func restore(_ name: String?, of server: String, with client: RestorePointClient, skipsDamage: Bool = false) throws
+        -> CommandResult
+    {
         let point = try client.find(name, of: server)
         if let newServer {
             return try client.createServer(from: point, name: newServer, flavor: flavor, networks: network)
         }
-        if let newVolume { return try client.createVolume(from: point, disk: disk[0], name: newVolume) }
+        if let newVolume {
+            return try client.createVolume(from: point, disk: disk[0], name: newVolume, skipsDamage: skipsDamage)
+        }
         return try client.rollBack(to: point, disks: disk)
     }
 }

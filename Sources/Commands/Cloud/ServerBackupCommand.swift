@@ -6,7 +6,10 @@ import ServiceAPI
 struct ServerBackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup", abstract: "Back servers up, to this store or another, and restore them.",
-        subcommands: [Create.self, List.self, Restore.self, Verify.self, Delete.self, Import.self])
+        subcommands: [
+            Create.self, List.self, Restore.self, Verify.self, Protect.self, Unprotect.self, Delete.self, Import.self,
+            Forget.self,
+        ])
 
     struct Create: ParsableCommand {
         static let configuration = CommandConfiguration(
@@ -49,10 +52,19 @@ struct ServerBackupCommand: ParsableCommand {
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The backup's name or id. Defaults to the newest.") var name: String?
         @OptionGroup var options: RestoreOptions
+        @Flag(help: "With --new-volume: write zeros for damaged chunks, and name them.") var skipDamaged = false
         @OptionGroup var cloud: CloudAccessOptions
 
+        func validate() throws {
+            guard !skipDamaged || options.newVolume != nil else {
+                throw ValidationError("--skip-damaged needs --new-volume.")
+            }
+        }
+
         func run() throws {
-            try cloud.run { try options.restore(name, of: server, with: RestorePointClient($0, .backup)) }
+            try cloud.run {
+                try options.restore(name, of: server, with: RestorePointClient($0, .backup), skipsDamage: skipDamaged)
+            }
         }
     }
 
@@ -73,6 +85,40 @@ struct ServerBackupCommand: ParsableCommand {
         }
     }
 
+    struct Protect: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Keep a backup from being deleted or pruned.",
+            discussion: "Example: ringfort server backup protect web monday")
+
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
+        @Argument(help: "The backup's name or id.") var name: String
+        @OptionGroup var cloud: CloudAccessOptions
+
+        func run() throws {
+            try cloud.run { session in
+                let client = RestorePointClient(session, .backup)
+                return try client.setProtection(of: client.find(name, of: server), to: true)
+            }
+        }
+    }
+
+    struct Unprotect: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Let a backup be deleted or pruned again.",
+            discussion: "Example: ringfort server backup unprotect web monday")
+
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
+        @Argument(help: "The backup's name or id.") var name: String
+        @OptionGroup var cloud: CloudAccessOptions
+
+        func run() throws {
+            try cloud.run { session in
+                let client = RestorePointClient(session, .backup)
+                return try client.setProtection(of: client.find(name, of: server), to: false)
+            }
+        }
+    }
+
     struct Delete: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Delete a backup. No other depends on it.",
@@ -80,13 +126,38 @@ struct ServerBackupCommand: ParsableCommand {
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The backup's name or id.") var name: String
-        @Flag(help: "For administrators: forget it even if its target is gone.") var force = false
+        @Flag(help: "For administrators: forget it if deleting it at its target fails.") var force = false
         @OptionGroup var cloud: CloudAccessOptions
 
         func run() throws {
             try cloud.run { session in
                 let client = RestorePointClient(session, .backup)
                 return try client.delete(client.find(name, of: server), isForced: force)
+            }
+        }
+    }
+
+    struct Forget: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "For administrators: remove backups from this cloud, and leave them at their target.",
+            discussion: "Example: ringfort server backup forget web monday")
+
+        @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String?
+        @Argument(help: "The backup's name or id.") var name: String?
+        @Option(help: "Forget all of the project's backups at this target.") var target: String?
+        @OptionGroup var cloud: CloudAccessOptions
+
+        func validate() throws {
+            guard target == nil ? name != nil : server == nil else {
+                throw ValidationError("Give either a server and a backup, or --target.")
+            }
+        }
+
+        func run() throws {
+            try cloud.run { session in
+                let client = RestorePointClient(session, .backup)
+                let named = try server.map { [try client.find(name, of: $0)] }
+                return try client.forget(named ?? target.map(client.all) ?? [])
             }
         }
     }

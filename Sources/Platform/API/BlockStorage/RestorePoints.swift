@@ -51,6 +51,9 @@ package struct RestorePointView: VolumeData {
     /// Microseconds since 1970.
     @Field package var createdAt: Int64
     package var verifiedAt: Int64?
+    /// `nil` unless it is locked now.
+    package var lockedUntil: Int64?
+    package var isProtected = false
     /// The last `DiskRestore` that it has accepted.
     package var restoreID: String?
     /// The compute service's description of the server.
@@ -193,6 +196,8 @@ package struct BackupImport: Document {
     package static let envelope: Envelope = "import"
 
     package var imported: [RestorePointID] = []
+    /// Those that another project of this cloud has already.
+    package var inOtherProjects: [RestorePointID] = []
     /// Why others could not be read.
     package var problems: [String] = []
     /// Continues the import; `nil` at its end.
@@ -209,7 +214,9 @@ package enum RestorePointAction: String, Sendable {
     case complete
     /// Deletes a restore point if it is pending or temporary.
     case abandon
-    case verify
+    case verify, protect, unprotect
+    /// Removes a backup from this cloud, and leaves it at its target.
+    case forget
 }
 
 extension VolumeClient {

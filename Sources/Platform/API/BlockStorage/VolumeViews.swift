@@ -230,6 +230,9 @@ package struct BackupTargetView: Document {
     package var name = local
     package var isDefault = false
     package var isEncrypted = false
+    package var isReadOnly = false
+    /// The longest that a new backup stays locked.
+    package var maxLockSeconds: Int?
 
     package init() {}
 

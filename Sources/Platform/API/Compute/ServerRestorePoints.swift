@@ -34,6 +34,8 @@ package struct ServerPointView: Document {
     @Field(.omitsUnset) package var target: String?
     @Field(.omitsUnset) package var progress: Int?
     @Field([.omitsUnset, .time(.secondsWithZone)]) package var verifiedAt: Moment?
+    @Field([.omitsUnset, .time(.secondsWithZone)]) package var lockedUntil: Moment?
+    @Field(.omitsUnset) package var protected: Bool?
 
     package init() {}
 }
@@ -85,6 +87,8 @@ package struct RestoreDiskRequest: Document {
 
     @Field package var device: String
     package var name, volumeType: String?
+    /// Writes zeros for damaged chunks instead of failing.
+    @Field(.omitsNil) package var skipDamaged: Bool?
 
     package init() {}
 }

@@ -1,6 +1,5 @@
 import Daemon
 package import DiskImages
-import Glibc
 package import JSON
 import Synchronization
 
@@ -12,14 +11,12 @@ package struct BackupArchive: Sendable {
     /// Makes `create` read back the chunks that it finds in the repository, and replace the damaged ones.
     package var repairs = false
     private let key: BackupKey?
-    private let chunks: String
-    private let manifests: String
+    let chunks: String
+    let manifests: String
 
     private static let threadCount = 4
     /// Chunks between two reports of progress. A restore holds that many in memory.
     private static let batchSize = 32
-    /// For how long a restore that is under way waits for its repository, before it gives up what it has.
-    private static let maxOutage = Duration.seconds(300)
     private static let noFingerprint = ChunkHash(bytes: repeatElement(0, count: ChunkHash.length))
 
     package init(_ repository: any BackupRepository, project: String, key: BackupKey? = nil) {
@@ -83,35 +80,6 @@ package struct BackupArchive: Sendable {
         try repository.put(manifests + backup, manifest.encoded)
     }
 
-    /// Writes the contents of a backup to a new disk. Every chunk is verified first.
-    package func restore(_ manifest: BackupManifest, to write: BlockWriter, progress: Progress) throws {
-        var done = 0
-        func outlastingOutages<Value>(_ read: () throws -> Value) throws -> Value {
-            let began = ContinuousClock.now
-            while true {
-                try progress(min(1, Double(done) / Double(max(1, manifest.chunkCount))))
-                do { return try read() } catch BackupError.unavailable
-                    where done > 0 && ContinuousClock.now - began < Self.maxOutage
-                {
-                    sleep(1)
-                }
-            }
-        }
-        for (number, hash) in manifest.pages.enumerated() {
-            for batch in Self.batches(of: try outlastingOutages { try page(hash) }.entries) {
-                let loaded = try outlastingOutages { try Self.parallelMap(batch) { try load($0.hash) } }
-                for (entry, contents) in zip(batch, loaded) {
-                    let offset = Int64(number) * IndexPage.span + Int64(entry.slot * Chunk.size)
-                    guard Int64(contents.count) == min(Int64(Chunk.size), manifest.size - offset) else {
-                        throw BackupError.damaged("Chunk \(entry.hash.hex) of the backup has the wrong length.")
-                    }
-                    try contents.withUnsafeBytes { try $0.writeSparsely(at: offset, to: write) }
-                }
-                done += batch.count
-            }
-        }
-    }
-
     /// Deletes a backup and all chunks that no other one needs, among them those of backups that failed.
     ///
     /// `others` are the backups that the caller knows of. They count even if the repository's listing lags behind.
@@ -124,24 +92,37 @@ package struct BackupArchive: Sendable {
         for backup in backups { try repository.delete(manifests + backup) }
         var ids = Set(others)
         try repository.forEachPage(prefix: manifests) { ids.formUnion($0) }
-        var (live, seenPages) = (Set<UInt64>(), Set<ChunkHash>())
-        for id in ids.subtracting(backups) {
-            for case let hash? in try manifest(of: id)?.pages ?? [] where seenPages.insert(hash).inserted {
-                try progress(0)
-                live.insert(name(hash).prefix)
-                live.formUnion(try page(hash).entries.map { name($0.hash).prefix })
-            }
-        }
+        let live = try chunkNames(of: Array(ids.subtracting(backups)), progress: progress)
         try repository.forEachPage(prefix: chunks) { names in
             let garbage = names.compactMap(ChunkHash.init(hex:)).filter { !live.contains($0.prefix) }
             for batch in Self.batches(of: garbage) {
                 try progress(0.5)
-                _ = try Self.parallelMap(batch) { try repository.delete(chunks + $0.hex) }
+                _ = try Self.parallelMap(batch) {
+                    // A later deletion frees a chunk that is still locked.
+                    do { try repository.delete(chunks + $0.hex) } catch BackupError.locked {}
+                }
             }
         }
     }
 
     // MARK: Chunks
+
+    /// The prefixes of the names of all chunks that these backups need.
+    func chunkNames(of backups: [String], progress: Progress) throws -> Set<UInt64> {
+        var pages: Set<ChunkHash> = []
+        for batch in Self.batches(of: backups) {
+            try progress(0)
+            pages.formUnion(
+                try Self.parallelMap(batch) { try manifest(of: $0)?.pages ?? [] }.joined().compactMap { $0 })
+        }
+        var names = Set(pages.map { name($0).prefix })
+        for batch in Self.batches(of: Array(pages)) {
+            try progress(0)
+            let found = try Self.parallelMap(batch) { hash in try page(hash).entries.map { name($0.hash).prefix } }
+            names.formUnion(found.joined())
+        }
+        return names
+    }
 
     private func store(
         chunk number: Int, of source: any BlockSource, known: IndexPage.Entry?
@@ -160,31 +141,28 @@ package struct BackupArchive: Sendable {
 
     private func store(_ contents: [UInt8]) throws -> (hash: ChunkHash, addedBytes: Int) {
         let hash = ChunkHash(of: contents)
-        guard try !(repairs ? keepIfIntact(hash) : repository.contains(chunks + name(hash).hex)) else {
+        guard try !(repairs ? isIntact(hash) : repository.contains(chunks + name(hash).hex)) else {
             return (hash, 0)
         }
         let stored = Chunk.encode(contents)
-        try repository.put(chunks + name(hash).hex, stored)
+        let object = chunks + name(hash).hex
+        try repairs ? repository.replace(object, stored) : repository.put(object, stored)
         return (hash, stored.count)
     }
 
     private func name(_ hash: ChunkHash) -> ChunkHash { key?.name(of: hash) ?? hash }
 
-    private func keepIfIntact(_ hash: ChunkHash) throws -> Bool {
-        do { return try !load(hash).isEmpty } catch BackupError.damaged {
-            try repository.delete(chunks + name(hash).hex)
-            return false
-        }
+    private func isIntact(_ hash: ChunkHash) throws -> Bool {
+        do { return try !load(hash).isEmpty } catch BackupError.damaged { return false }
     }
 
-    private func load(_ hash: ChunkHash) throws -> [UInt8] {
-        guard let stored = try repository.get(chunks + name(hash).hex) else {
-            throw BackupError.damaged("Chunk \(name(hash).hex) of the backup is missing.")
-        }
-        return try Chunk.decode(stored, expecting: hash)
+    func load(_ hash: ChunkHash) throws -> [UInt8] {
+        let contents = try repository.get(chunks + name(hash).hex) { try Chunk.decode($0, expecting: hash) }
+        guard let contents else { throw BackupError.damaged("Chunk \(name(hash).hex) of the backup is missing.") }
+        return contents
     }
 
-    private func page(_ hash: ChunkHash?) throws -> IndexPage {
+    func page(_ hash: ChunkHash?) throws -> IndexPage {
         try hash.map { try IndexPage(decoding: load($0)) } ?? IndexPage()
     }
 
@@ -199,12 +177,12 @@ package struct BackupArchive: Sendable {
 
     // MARK: Threads
 
-    private static func batches<Item>(of items: [Item]) -> [[Item]] {
+    static func batches<Item>(of items: [Item]) -> [[Item]] {
         stride(from: 0, to: items.count, by: batchSize).map { Array(items[$0..<min(items.count, $0 + batchSize)]) }
     }
 
     /// `map` on a few threads. After the first error no further item is started.
-    private static func parallelMap<Item: Sendable, Output: Sendable>(
+    static func parallelMap<Item: Sendable, Output: Sendable>(
         _ items: [Item], _ transform: @escaping @Sendable (Item) throws -> Output
     ) throws -> [Output] {
         let state = Mutex<(next: Int, outputs: [Output?], error: (any Error)?)>((0, items.map { _ in nil }, nil))

@@ -6,7 +6,7 @@ package struct EncryptedRepository: BackupRepository {
     private let key: BackupKey
 
     private static let folder = "encrypted/"
-    private static let keyCheck = "key-check"
+    static let keyCheck = "key-check"
 
     package init(_ base: any BackupRepository, key: BackupKey) {
         self.base = base
@@ -14,7 +14,7 @@ package struct EncryptedRepository: BackupRepository {
     }
 
     /// Whether a key has been chosen for the repository.
-    package static func exists(in base: any BackupRepository) throws -> Bool { try base.contains(folder + keyCheck) }
+    package static func exists(in base: any BackupRepository) throws -> Bool { try base.get(folder + keyCheck) != nil }
 
     /// Makes this the repository's key. Throws if it has another.
     package func claim() throws {
@@ -25,8 +25,15 @@ package struct EncryptedRepository: BackupRepository {
         }
     }
 
-    package func get(_ name: String) throws -> [UInt8]? {
-        guard let stored = try base.get(Self.folder + name) else { return nil }
+    package var locks: ObjectLocks? { base.locks.map { ObjectLocks(versions: $0.versions, folder: Self.folder) } }
+
+    package func get(_ name: String) throws -> [UInt8]? { try base.get(Self.folder + name).map { try open($0, name) } }
+
+    package func get(_ name: String, decode: ([UInt8]) throws -> [UInt8]) throws -> [UInt8]? {
+        try base.get(Self.folder + name) { try decode(open($0, name)) }
+    }
+
+    private func open(_ stored: [UInt8], _ name: String) throws -> [UInt8] {
         do { return try key.box.open(stored, context: Array(name.utf8)) } catch {
             throw BackupError.damaged("The object \(Self.folder + name) of the backup is damaged.")
         }

@@ -1,15 +1,18 @@
+import Glibc
 import HTTPClient
 package import JSON
 
-/// An S3 bucket or a Swift container for backups, with the credentials for it.
+/// An S3 bucket, a Swift container or a mounted folder for backups, with its credentials and settings.
 package struct RemoteEndpoint: Equatable, Sendable {
     package enum API: String, Sendable {
-        case s3, swift
+        case s3, swift, folder
     }
 
     package let api: API
     /// S3: the endpoint. Swift: where to sign in, by v1 authentication or, if it ends with `/v3`, by Keystone.
+    /// A folder: its path.
     package let url: String
+    /// For a folder, the id that is stored in it.
     package let bucket: String
     /// An access key, a v1 user, or the id of an application credential.
     package let user: String
@@ -17,10 +20,26 @@ package struct RemoteEndpoint: Equatable, Sendable {
     package let region: String?
     /// What new backups are encrypted with.
     package var key: BackupKey?
+    package var isReadOnly = false
+    /// For how long new backups are locked.
+    package var lockSeconds: Int?
+    /// Whether backups have ever been locked here, by any cloud.
+    package var hasLocks = false
+    /// How often backups are read back.
+    package var verifySeconds: Int?
+
+    /// What `lockSeconds` and `verifySeconds` can be.
+    package static let periods = 10...(3650 * 86_400)
+    private static let maxLockStep = 7 * 86_400
+    /// Follows the stored `api` where a release that ignores the settings would do harm, so that it refuses the target.
+    private static let guardedSuffix = "/2"
 
     /// Throws `BackupError.refused` for a URL or bucket name that cannot be used.
     package init(api: API, url: String, bucket: String, user: String, secret: String, region: String?) throws {
-        guard let parsed = HTTPURL(url), parsed.query == nil else {
+        guard api != .folder || url.hasPrefix("/") && url != "/" else {
+            throw BackupError.refused("The folder must be an absolute path below /.")
+        }
+        guard api == .folder || HTTPURL(url).map({ $0.query == nil }) == true else {
             throw BackupError.refused("The endpoint must be an http or https URL without credentials or a query.")
         }
         guard (1...63).contains(bucket.utf8.count), bucket.first != ".",
@@ -30,31 +49,112 @@ package struct RemoteEndpoint: Equatable, Sendable {
         self.url = url.hasSuffix("/") ? String(url.dropLast()) : url
     }
 
+    /// A folder that exists. It gets an id if it has none and `mayWrite` is true.
+    package static func folder(_ path: String, mayWrite: Bool) throws -> RemoteEndpoint {
+        func endpoint(id: String) throws -> RemoteEndpoint {
+            try RemoteEndpoint(api: .folder, url: path, bucket: id, user: "", secret: "", region: nil)
+        }
+        // The path is checked before anything is written there.
+        return try endpoint(id: FolderRepository.identify(endpoint(id: "unknown").url, mayWrite: mayWrite))
+    }
+
     package init(_ json: JSONValue) throws {
-        guard let api = json["api"]?.string.flatMap(API.init(rawValue:)) else {
+        guard let api = json["api"]?.string.flatMap({ API(rawValue: $0.replacing(Self.guardedSuffix, with: "")) })
+        else {
             throw BackupError.refused("The backup target was added by a later version of Ringfort.")
         }
         try self.init(
             api: api, url: json["url"]?.string ?? "", bucket: json["bucket"]?.string ?? "",
             user: json["user"]?.string ?? "", secret: json["secret"]?.string ?? "", region: json["region"]?.string)
         key = json["key"]?.string.flatMap { BackupKey(text: $0) }
+        isReadOnly = json["read_only"] == .bool(true)
+        hasLocks = json["has_locks"] == .bool(true)
+        lockSeconds = json["lock_seconds"]?.integer
+        verifySeconds = json["verify_seconds"]?.integer
     }
 
     /// With the secret.
     package var json: JSONValue {
+        let storedAPI = api.rawValue + (isReadOnly || hasLocks ? Self.guardedSuffix : "")
         let fields = [
-            ("api", api.rawValue), ("url", url), ("bucket", bucket), ("user", user), ("secret", secret),
+            ("api", storedAPI), ("url", url), ("bucket", bucket), ("user", user), ("secret", secret),
             ("region", region), ("key", key?.text),
         ]
-        return .object(fields.map { JSONMember($0, $1.map { .string($0) } ?? .null) })
+        let settings = [
+            JSONMember("read_only", .bool(isReadOnly)), JSONMember("has_locks", .bool(hasLocks)),
+            JSONMember("lock_seconds", lockSeconds.map { .integer($0) } ?? .null),
+            JSONMember("verify_seconds", verifySeconds.map { .integer($0) } ?? .null),
+        ]
+        return .object(fields.map { JSONMember($0, $1.map { .string($0) } ?? .null) } + settings)
     }
 
-    /// Opens the repository. Nothing is sent yet.
-    package func repository() -> any BackupRepository { RemoteRepository(self) }
+    /// Whether both name the same bucket or folder.
+    package func hasAddress(of other: RemoteEndpoint) -> Bool { (url, bucket) == (other.url, other.bucket) }
 
-    /// Writes, lists, reads and deletes a small object, so that a wrong setting shows before the first backup.
+    /// Until when a backup that is complete at `now` is locked, in seconds since 1970.
+    ///
+    /// The date advances in steps, so that most backups find the chunks that they share locked already.
+    package func lockDate(at now: Int64) -> Int64? {
+        guard let lockSeconds, !isReadOnly else { return nil }
+        let step = Int64(Self.step(of: lockSeconds))
+        return ((now + Int64(lockSeconds)) / step + 1) * step
+    }
+
+    /// `lockSeconds` with the most that `lockDate` adds.
+    package var maxLockSeconds: Int? { lockSeconds.map { $0 + Self.step(of: $0) } }
+
+    private static func step(of lockSeconds: Int) -> Int { max(1, min(lockSeconds / 4, maxLockStep)) }
+
+    /// Opens the repository. Nothing is sent yet.
+    package func repository() -> any BackupRepository {
+        let base = hasLocks ? LockedRepository(remote: RemoteRepository(self)) : currentObjects
+        return isReadOnly ? ReadOnlyRepository(base: base) : base
+    }
+
+    private var currentObjects: any BackupRepository {
+        api == .folder ? FolderRepository(folder: MountedFolder(path: url), id: bucket) : RemoteRepository(self)
+    }
+
+    private var locks: ObjectLocks { ObjectLocks(versions: ObjectVersions(remote: RemoteRepository(self))) }
+
+    /// Sets `hasLocks`. Throws if backups are to be locked, and the bucket cannot do that.
+    package mutating func discoverLocks(warn: (String) -> Void) throws {
+        guard api == .s3 || lockSeconds == nil else {
+            throw BackupError.refused("Only an S3 bucket can lock backups. Give --lock off.")
+        }
+        if lockSeconds != nil, !isReadOnly { try locks.requireSupport() }
+        do {
+            hasLocks = try api == .s3 && (hasLocks || lockSeconds != nil || locks.areInUse())
+        } catch BackupError.refused {
+            warn(
+                "The bucket does not list its versions. If it has locked backups, grant s3:ListBucketVersions and add "
+                    + "the target again, or those behind delete markers are not found.")
+        }
+    }
+
+    /// Locks one small object, so that a missing permission shows before the first backup.
+    package func verifyLocking() throws {
+        guard let lockSeconds, !isReadOnly else { return }
+        try locks.declareUse(until: Int64(time(nil) + min(lockSeconds, 3600)))
+    }
+
+    /// Throws if the target is unreachable, has been emptied, or can no longer lock backups. It only reads.
+    package func probe() throws {
+        guard try EncryptedRepository.exists(in: repository()) || key == nil else {
+            throw BackupError.damaged("The backup target has lost the object encrypted/key-check.")
+        }
+        if lockSeconds != nil, !isReadOnly { try locks.requireSupport() }
+    }
+
+    /// Writes, lists, reads and deletes a small object, so that a wrong setting shows before the first backup. A
+    /// read-only target is only listed.
     package func verify() throws {
-        let (repository, name) = (RemoteRepository(self), "ringfort-check/\(UInt64.random(in: .min ... .max))")
+        let repository = currentObjects
+        guard !isReadOnly else {
+            _ = try repository.list(prefix: "ringfort-check/", after: "")
+            return
+        }
+        let name = "ringfort-check/\(UInt64.random(in: .min ... .max))"
         try repository.put(name, [1])
         let contents = try repository.get(name)
         _ = try repository.list(prefix: "ringfort-check/", after: "")

@@ -32,8 +32,7 @@ final class RemoteRepository: BackupRepository {
 
     func list(prefix: String, after marker: String) throws -> [String] {
         let (prefix, marker) = (prefix.replacing("/", with: "%2F"), marker.replacing("/", with: "%2F"))
-        switch endpoint.api {
-        case .s3:
+        if endpoint.api == .s3 {
             var position = marker.isEmpty ? ("", "") : ("", "&start-after=\(marker)")
             for _ in 0..<Self.maxEmptyPages {
                 // In the order that the signature needs. Our keys hold nothing that XML escapes.
@@ -48,7 +47,7 @@ final class RemoteRepository: BackupRepository {
                 position = ("continuation-token=\(Self.queryValue(xml: token))&", "")
             }
             throw BackupError.refused("The backup target returned an invalid listing.")
-        case .swift:
+        } else {
             let body = try send("GET", "?format=plain&limit=1000&marker=\(marker)&prefix=\(prefix)").body
             return body.split(separator: 10).map { String(decoding: $0, as: UTF8.self) }
         }
@@ -60,14 +59,11 @@ final class RemoteRepository: BackupRepository {
 
     private static func queryValue(xml text: String) -> String {
         let entities = [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&apos;", "'"), ("&amp;", "&")]
-        return entities.reduce(text) { $0.replacing($1.0, with: $1.1) }.utf8.map { byte in
-            let isUnreserved = byte < 128 && isalnum(Int32(byte)) != 0 || "-._~".utf8.contains(byte)
-            return isUnreserved
-                ? String(UnicodeScalar(byte)) : "%" + String(decoding: ByteText.hex([byte]), as: UTF8.self).uppercased()
-        }.joined()
+        return S3Text.escaped(entities.reduce(text) { $0.replacing($1.0, with: $1.1) }.utf8)
     }
 
-    private func send(
+    /// `target` is what follows the bucket in the URL.
+    func send(
         _ method: String, _ target: String, body: [UInt8]? = nil, allowsMissing: Bool = false
     ) throws -> HTTPClientResponse {
         let began = ContinuousClock.now
@@ -90,14 +86,19 @@ final class RemoteRepository: BackupRepository {
             session.withLock { $0 = nil }
             response = try exchange(request(method, target, body: body), body)
         }
-        guard response.isSuccess || allowsMissing && response.status == 404 && Self.code(response) != "NoSuchBucket"
-        else { throw Self.failure(response, method) }
+        guard response.isSuccess || allowsMissing && Self.isMissing(response) else {
+            throw Self.failure(response, method)
+        }
         return response
     }
 
+    /// MinIO reports a missing retention with status 400.
+    private static func isMissing(_ response: HTTPClientResponse) -> Bool {
+        response.status == 404 ? code(response) != "NoSuchBucket" : code(response) == "NoSuchObjectLockConfiguration"
+    }
+
     private func request(_ method: String, _ target: String, body: [UInt8]?) throws -> HTTPClientRequest {
-        switch endpoint.api {
-        case .s3:
+        if endpoint.api == .s3 {
             var request = try Self.request(method, "\(endpoint.url)/\(endpoint.bucket)\(target)")
             request.headers = [HTTPField("x-amz-content-sha256", ChunkHash(of: body ?? []).hex)]
             // A bucket with object lock refuses a PUT without it.
@@ -108,7 +109,7 @@ final class RemoteRepository: BackupRepository {
             request.signing = .init(
                 accessKey: endpoint.user, secretKey: endpoint.secret, region: endpoint.region ?? "us-east-1")
             return request
-        case .swift:
+        } else {
             let session = try self.session.withLock { $0 } ?? signIn()
             self.session.withLock { $0 = session }
             var request = try Self.request(method, "\(session.storageURL)/\(endpoint.bucket)\(target)")
@@ -158,6 +159,9 @@ final class RemoteRepository: BackupRepository {
 
     private func exchange(_ request: HTTPClientRequest, _ body: [UInt8]?) throws -> HTTPClientResponse {
         do { return try client.send(request, body: body.map { .bytes($0) } ?? .none) } catch {
+            guard (error as? HTTPClientError)?.kind != .responseTooLarge else {
+                throw BackupError.damaged("An object at the backup target is too large to be part of a backup.")
+            }
             throw BackupError.unavailable("The backup target is unreachable: \(error)")
         }
     }

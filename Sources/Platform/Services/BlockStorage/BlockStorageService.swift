@@ -37,12 +37,14 @@ package final class BlockStorageService: Sendable {
 
     /// Starts the background work. The caller stops the tasks before it closes the service.
     package func startTasks() throws -> [PeriodicTask] {
-        try Housekeeping(context: context).chores.start(logger: logger)
+        try (Housekeeping(context: context).chores + [ScheduledVerification(context: context).chore]).start(
+            logger: logger)
     }
 
-    /// Operations that are stuck.
+    /// Operations that are stuck, and backups that cannot be relied on.
     package var healthChecks: [HealthCheck] {
         [context.operations.healthCheck(of: "volume"), .writes(of: "volume", to: context.database)]
+            + BackupHealth(context: context).checks
     }
 
     /// Starts no more operations, and stops renewing this node's leases.

@@ -101,5 +101,11 @@ enum Schema {
         """,
         "ALTER TABLE volume ADD COLUMN zone TEXT DEFAULT '\(HostService.zone)';",
         "ALTER TABLE backup ADD COLUMN zone TEXT DEFAULT '\(HostService.zone)';",
+        """
+        ALTER TABLE restore_point ADD COLUMN locked_until INTEGER;
+        ALTER TABLE backup ADD COLUMN locked_until INTEGER;
+        ALTER TABLE backup ADD COLUMN verified_at INTEGER;
+        ALTER TABLE backup ADD COLUMN damage TEXT;
+        """,
     ]
 }

@@ -35,10 +35,13 @@ package struct RestorePointClient {
         let received = try self.points(of: server)
         let points = received.map(\.view)
         let headings =
-            ["SERVER", "NAME", "TAKEN", "STATUS", "SIZE", "DISKS"] + (kind == .backup ? ["TARGET", "VERIFIED"] : [])
+            ["SERVER", "NAME", "TAKEN", "STATUS", "SIZE", "DISKS"]
+            + (kind == .backup ? ["TARGET", "VERIFIED", "KEPT"] : [])
         let rows = points.map { point in
             let disks = point.disks.map { $0.device.trimmingPrefix("/dev/") }.joined(separator: ",")
-            let more = kind == .backup ? [point.target ?? "-", point.verifiedAt?.text(.secondsWithZone) ?? "-"] : []
+            let more =
+                kind == .backup
+                ? [point.target ?? "-", point.verifiedAt?.text(.secondsWithZone) ?? "-", point.hold] : []
             return [point.serverName, point.name, point.taken, point.status.rawValue, "\(point.size) GiB", disks]
                 + more
         }
@@ -104,13 +107,47 @@ package struct RestorePointClient {
             ["id": server.id.stored, "name": server.name.stored], "Created server \(name) (\(server.id)).")
     }
 
-    package func createVolume(from point: ServerPointView, disk: String, name: String) throws -> CommandResult {
+    package func createVolume(from point: ServerPointView, disk: String, name: String, skipsDamage: Bool = false) throws
+        -> CommandResult
+    {
         var request = RestoreDiskRequest()
         request.device = disk
+        if skipsDamage { request.skipDamaged = true }
         request.name = name
         let response = try session.submit(.compute, "POST", "\(path)/\(point.id)/volumes", request)
         log.step("Creating volume \(name) from \(kind) \(point.name).")
-        return try session.awaitVolume(response.view(RestoredDiskView.self).id)
+        let id = try response.view(RestoredDiskView.self).id
+        let result = try session.awaitVolume(id)
+        guard skipsDamage else { return result }
+        let query = VolumeMessageQuery { $0.resourceUUID = [id.text] }
+        for message in try session.get([VolumeMessageView].self, .volume, "/messages", query) {
+            log.step(message.userMessage)
+        }
+        return result
+    }
+
+    package func setProtection(of point: ServerPointView, to isProtected: Bool) throws -> CommandResult {
+        try session.send(.compute, isProtected ? "PUT" : "DELETE", "\(path)/\(point.id)/protection")
+        return CommandResult(
+            ["id": point.id.stored, "protected": .bool(isProtected)],
+            "Backup \(point.name) of \(point.serverName) is \(isProtected ? "now" : "no longer") protected.")
+    }
+
+    /// The project's backups at a target. Throws if there are none.
+    package func all(at target: String) throws -> [ServerPointView] {
+        let found = try points(of: nil).map(\.view).filter { $0.target == target }
+        guard !found.isEmpty else { throw LaunchError("the project has no backups at \(target)") }
+        return found
+    }
+
+    package func forget(_ points: [ServerPointView]) throws -> CommandResult {
+        for point in points { try session.send(.compute, "POST", "\(path)/\(point.id)/forget") }
+        for point in points {
+            do { _ = try settle(point) } catch let refusal as CloudSession.Refusal where refusal.status == 404 {}
+        }
+        return CommandResult(
+            ["forgotten": points.map(\.id).stored],
+            "Backups forgotten: \(points.count). They are still at their target.")
     }
 
     package func verify(_ point: ServerPointView) throws -> CommandResult {
@@ -134,8 +171,14 @@ package struct RestorePointClient {
             let page = try session.submit(.compute, "POST", "\(path)/import", request).view(BackupImport.self)
             all.imported += page.imported
             all.problems += page.problems
+            all.inOtherProjects += page.inOtherProjects
             request.marker = page.marker
         } while request.marker != nil
+        if !all.inOtherProjects.isEmpty {
+            log.step(
+                "Backups that other projects have already: \(all.inOtherProjects.count). To move them here, first run "
+                    + "`ringfort server backup forget` there.")
+        }
         all.problems.forEach(log.step)
         guard all.problems.isEmpty else {
             throw LaunchError("backups imported: \(all.imported.count); unreadable: \(all.problems.count)")
@@ -199,5 +242,11 @@ package struct RestorePointClient {
 }
 
 extension ServerPointView {
+    fileprivate var hold: String {
+        let reasons = [protected == true ? "protected" : nil, lockedUntil.map { "until \($0.text(.secondsWithZone))" }]
+            .compactMap { $0 }
+        return reasons.isEmpty ? "-" : reasons.joined(separator: ", ")
+    }
+
     fileprivate var taken: String { createdAt.text(.secondsWithZone) }
 }

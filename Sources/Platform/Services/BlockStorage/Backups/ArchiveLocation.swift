@@ -32,6 +32,12 @@ struct ArchiveLocation: StoredValue, Hashable {
         try RestorePoint.all(where: "archive = ?", [.text(stored.text)], in: rows)
     }
 
+    /// The note outlives the backup in which the damage was found, because the chunk may too.
+    func noteDamage(_ change: Change) throws {
+        try change.rows.run(
+            "INSERT OR REPLACE INTO archive_damage VALUES (?, ?)", [.text(stored.text), .integer(change.now)])
+    }
+
     /// Those of volumes and of servers' disks that this cloud knows.
     func manifests(in rows: SQLConnection) throws -> [String] {
         try Backup.all(where: "archive = ?", [.text(stored.text)], in: rows).map(\.id.text)
@@ -51,8 +57,18 @@ extension Context {
             return ArchiveLocation(
                 target: nil, policy: configuration.policies().first(where: \.isDefault)?.number, project: project)
         }
-        let hasKey = try backupTargets.endpoint(of: target, in: rows)?.key != nil
+        let endpoint = try backupTargets.endpoint(of: target, in: rows)
+        guard endpoint?.isReadOnly != true else { throw Fault.conflict("Backup target \(target) is read-only.") }
+        let hasKey = endpoint?.key != nil
         return ArchiveLocation(target: target, policy: nil, project: project, isEncrypted: hasKey ? true : nil)
+    }
+
+    /// Until when a backup that is complete now is to be locked, in seconds since 1970.
+    ///
+    /// A wrong clock cannot lock it for years, since S3 refuses requests that are signed with one.
+    func lockDate(at location: ArchiveLocation) throws -> Int64? {
+        guard let name = location.target else { return nil }
+        return try read { try backupTargets.endpoint(of: name, in: $0) }?.lockDate(at: world.now / Moment.perSecond)
     }
 
     func archive(at location: ArchiveLocation) throws -> BackupArchive {

@@ -35,6 +35,9 @@ struct Backup: Resource {
     var updatedAt: Int64?
     /// A label, as for volumes.
     var zone = HostService.zone
+    var lockedUntil, verifiedAt: Int64?
+    /// What the last verification has found. Cinder has no status for it.
+    var damage: String?
 
     /// Throws unless the backup has one of these states. `action` completes "Cannot ...".
     func require(_ allowed: Status..., to action: String) throws {
@@ -62,13 +65,13 @@ typealias BackupSummary = VolumeDataSummary<BackupView>
 
 extension BackupView {
     /// Cinder has no field for progress, and clients refuse unknown ones, so a running operation shows it as metadata.
-    init(_ backup: Backup, _ call: Call) {
+    init(_ backup: Backup, _ call: Call, _ world: World) {
         self.init()
         id = backup.id
         name = backup.name
         description = backup.description
         container = backup.container
-        failReason = backup.failReason
+        failReason = backup.failReason ?? backup.damage
         links = call.links("backups", backup.id)
         status = backup.status
         size = backup.size
@@ -83,6 +86,10 @@ extension BackupView {
         updatedAt = backup.updatedAt.map { Moment($0) }
         isIncremental = backup.parentID != nil
         metadata = backup.metadata
+        let lockedUntil = backup.isLocked(world) ? backup.lockedUntil : nil
+        metadata[BackupProperty.lockedUntil] = lockedUntil.map { Moment($0).text(.secondsWithZone) }
+        metadata[BackupProperty.damaged] = backup.isDamaged ? "true" : nil
+        metadata[BackupProperty.verifiedAt] = backup.verifiedAt.map { Moment($0).text(.secondsWithZone) }
         if backup.jobID != nil { metadata["ringfort:progress"] = "\(backup.percent)%" }
     }
 }

@@ -22,6 +22,7 @@ struct BackupHandlers: Sendable {
             RouteAction("os-force_delete", .admin("volume_extension:backup_admin_actions:force_delete"), 202) {
                 try delete($0, isForced: true)
             },
+            RouteAction("os-forget", .admin("volume_extension:backup_admin_actions:forget"), 204) { try forget($0) },
         ]
     }
 
@@ -30,11 +31,11 @@ struct BackupHandlers: Sendable {
     }
 
     func listInDetail(_ call: Call, _ query: VolumeBackupQuery) throws -> Paged<BackupView> {
-        try context.page(call, query) { backup, _ in BackupView(backup, call) }
+        try context.page(call, query) { backup, _ in BackupView(backup, call, context.world) }
     }
 
     func show(_ call: Call) throws -> BackupView {
-        try context.read { BackupView(try call.find(Backup.self, in: $0), call) }
+        try context.read { BackupView(try call.find(Backup.self, in: $0), call, context.world) }
     }
 
     func targets(_ call: Call) throws -> [BackupTargetView] {
@@ -43,6 +44,8 @@ struct BackupHandlers: Sendable {
                 $0.name = target.name
                 $0.isDefault = target.isDefault
                 $0.isEncrypted = target.endpoint.key != nil
+                $0.isReadOnly = target.endpoint.isReadOnly
+                $0.maxLockSeconds = target.endpoint.maxLockSeconds
             }
         }
         let local = BackupTargetView { $0.isDefault = !others.contains(where: \.isDefault) }
@@ -124,11 +127,26 @@ struct BackupHandlers: Sendable {
         try context.start { change in
             var backup = try call.find(Backup.self, in: change)
             if !isForced { try backup.require(.available, .error, .errorDeleting, to: "delete it") }
+            try backup.requireDeletable(isForced: isForced, context, in: change.rows)
             let header = OperationHeader(for: backup, call, change)
+            let operation = DeleteBackup(
+                header: header, archive: backup.archive, isForced: isForced, statusBefore: backup.status)
             backup.begin(header, as: .deleting)
             try change.save(backup, event: "delete.start")
-            return (DeleteBackup(header: header, archive: backup.archive, isForced: isForced), .done)
+            return (operation, .done)
         }
+    }
+
+    /// Leaves the backup at its target, from where its record can be imported again.
+    private func forget(_ call: Call) throws -> NoContent {
+        try context.write { change in
+            let backup = try call.find(Backup.self, in: change)
+            try backup.requireForgettable()
+            try backup.require(.available, .error, .errorDeleting, to: "forget it")
+            try backup.delete(in: change.rows)
+            try change.notify("delete.end", of: backup)
+        }
+        return .done
     }
 
     func restore(_ call: Call, _ request: RestoreBackupRequest) throws -> BackupRestoreView {

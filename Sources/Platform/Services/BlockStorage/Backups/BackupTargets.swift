@@ -5,7 +5,7 @@ import PlatformKit
 import SQL
 package import VolumeBackups
 
-/// The S3 and Swift endpoints that operators have added for backups. Credentials are encrypted with the cluster's key.
+/// The buckets and folders that operators have added for backups. Credentials are encrypted with the cluster's key.
 package struct BackupTargets: Sendable {
     private struct Row: Record {
         static let table = "backup_target"
@@ -27,26 +27,38 @@ package struct BackupTargets: Sendable {
         box = SealedBox(key: clusterKey.derive("backup targets"))
     }
 
-    /// Adds a target, or replaces its credentials. Its backups stay with their bucket and key.
+    /// Adds a target, or changes it. One with backups keeps its key, and needs a `move` for a new address.
     ///
     /// - Parameter isDefault: `nil` leaves that as it is.
-    package func set(_ name: String, to endpoint: RemoteEndpoint, isDefault wanted: Bool?) throws {
+    package func set(_ name: String, to endpoint: RemoteEndpoint, isDefault wanted: Bool?, move: TargetMove? = nil)
+        throws
+    {
         guard (1...64).contains(name.utf8.count),
             name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
         else { throw Fault.invalid("A target's name has 1 to 64 letters, digits, dots, dashes and underscores.") }
         let sealed = ByteText.base64(try box.seal(endpoint.json.encoded, context: Array(name.utf8)))
         try database.write { rows in
-            if let old = try? Row.find(name, in: rows).map(open),
-                (old.url, old.bucket) != (endpoint.url, endpoint.bucket) || old.key != nil && old.key != endpoint.key
-            {
-                try requireUnused(name, in: rows)
+            if let old = try? Row.find(name, in: rows).map(open) {
+                let isUnchecked = move == nil && !old.hasAddress(of: endpoint)
+                if isUnchecked || old.key != nil && old.key != endpoint.key { try requireUnused(name, in: rows) }
+            }
+            if let move {
+                for backup in try Self.backups(at: name, in: rows) { try move.apply(to: backup, in: rows) }
             }
             let isDefault = try wanted ?? Row.find(name, in: rows)?.isDefault ?? false
+            guard !isDefault || !endpoint.isReadOnly else {
+                throw Fault.invalid("A read-only target cannot be the default. Give --no-default.")
+            }
             if isDefault { try rows.run("UPDATE backup_target SET is_default = 0") }
             try rows.run("DELETE FROM backup_target WHERE id = ?", [.text(name)])
             try Row(id: name, sealedEndpoint: String(decoding: sealed, as: UTF8.self), isDefault: isDefault).insert(
                 in: rows)
         }
+    }
+
+    /// Looks for a target's backups at another address.
+    package func checkMove(of name: String, to endpoint: RemoteEndpoint) throws -> TargetMove {
+        try TargetMove(database.read { try Self.backups(at: name, in: $0) }, to: endpoint, world: .system())
     }
 
     /// Removes a target that holds none of this cloud's backups.
@@ -82,11 +94,7 @@ package struct BackupTargets: Sendable {
     }
 
     private func requireUnused(_ name: String, in rows: SQLConnection) throws {
-        let member = ["target": name].stored.text
-        let condition = "json_contains(archive, ?)"
-        let count =
-            try Backup.count(where: condition, [.text(member)], in: rows)
-            + RestorePoint.count(where: condition, [.text(member)], in: rows)
+        let count = try Self.backups(at: name, in: rows).count
         guard count == 0 else { throw Fault.conflict("Backup target \(name) still holds \(count) backups.") }
     }
 

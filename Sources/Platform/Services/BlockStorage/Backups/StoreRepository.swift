@@ -11,6 +11,11 @@ struct StoreRepository: BackupRepository {
     func put(_ name: String, _ bytes: [UInt8]) throws { _ = try store.put(name, ByteBuffer(bytes: bytes), if: .absent) }
     func delete(_ name: String) throws { try store.delete([name]) }
 
+    func replace(_ name: String, _ bytes: [UInt8]) throws {
+        try delete(name)
+        try put(name, bytes)
+    }
+
     func list(prefix: String, after marker: String) throws -> [String] {
         try store.list(prefix: prefix, after: marker, limit: 1000).map(\.name)
     }

@@ -21,7 +21,7 @@ struct CreateBackup: VolumeOperation {
     func perform(_ work: DiskWork) throws -> Commit {
         work.backupID = BackupID(header.resourceID)
         if let disk { try work.take(snapshot, of: disk) }
-        try work.lockArchive(at: archive, exclusively: false)
+        let objects = try work.lockArchive(at: archive, exclusively: false)
         let (backup, details) = try work.context.read { rows in
             let backup = try header.subject(Backup.self, in: rows)
             let volume = try Volume.find(backup.volumeID, in: rows)
@@ -37,7 +37,10 @@ struct CreateBackup: VolumeOperation {
         let parent = try backup.parentID.flatMap { id in try work.context.read { try Backup.find(id, in: $0) } }
         let manifest = try work.backUp(
             snapshot, as: backup.id, to: archive, since: parent.map { ($0.id, $0.createdAt) }, details: details)
-        return { try header.finishBackup(manifest, $0) }
+        let lockEnd = try work.context.lockDate(at: archive).map {
+            try objects.lock(backup.id.text, until: $0, since: parent?.id.text) { _ in try work.progress(1) }
+        }
+        return { try header.finishBackup(manifest, lockEnd: lockEnd, $0) }
     }
 
     func fail(_ problem: String, _ change: Change) throws { try header.failBackup(as: .error, problem, change) }

@@ -9,6 +9,7 @@ struct CreateVolume: VolumeOperation {
     static let kind = "createVolume"
     static let subject = OperationSubject.volume("create volume")
     static let inlined = ["header", "source"]
+    private static let maxNamedRanges = 1000
 
     let header: OperationHeader
     let source: VolumeSource
@@ -42,6 +43,10 @@ struct CreateVolume: VolumeOperation {
     }
 
     func perform(_ work: DiskWork) throws -> Commit {
+        if case .backup = source {
+            let metadata = try work.context.read { try header.subject(Volume.self, in: $0).metadata }
+            if BackupProperty.isSet(BackupProperty.skipDamaged, in: metadata) { work.lostRanges = [] }
+        }
         let details = try fill(work)
         return { change in
             var volume = try header.replaceDisk(with: target, change)
@@ -52,9 +57,20 @@ struct CreateVolume: VolumeOperation {
                     volume.description = details.volumeDescription
                 }
             }
+            if let lost = work.lostRanges { try report(lost, on: &volume, change) }
             try volume.settle(in: change.rows)
             try change.save(volume, event: "create.end")
         }
+    }
+
+    private func report(_ lost: [Range<Int64>], on volume: inout Volume, _ change: Change) throws {
+        volume.metadata[BackupProperty.skipDamaged] = nil
+        volume.metadata[BackupProperty.lostBytes] = String(lost.map(\.count).reduce(0, +))
+        guard !lost.isEmpty else { return }
+        var ranges = lost.prefix(Self.maxNamedRanges).map { "\($0.lowerBound)-\($0.upperBound - 1)" }
+        if lost.count > ranges.count { ranges.append("and \(lost.count - ranges.count) more ranges") }
+        let problem = "These bytes were damaged in the backup, and read as zeros: \(ranges.joined(separator: ", "))."
+        try Message.add(problem, about: Self.self, header, change)
     }
 
     func fill(_ work: DiskWork) throws -> BackupDetails? {

@@ -13,6 +13,7 @@ struct DeleteBackup: VolumeOperation {
     let archive: ArchiveLocation
     /// An administrator can get rid of a backup whose target is gone for good.
     let isForced: Bool
+    var statusBefore: BackupStatus?
 
     var copiesData: Bool { true }
 
@@ -23,7 +24,13 @@ struct DeleteBackup: VolumeOperation {
             let backup = try header.subject(Backup.self, in: rows)
             return (backup, try backup.archive.manifests(in: rows))
         }
-        try archive.delete(backup.id.text, keeping: all, progress: work.progress)
+        do {
+            try archive.delete(backup.id.text, keeping: all, progress: work.progress)
+        } catch BackupError.locked(let end) where !isForced {
+            return { try keep(until: end, $0) }
+        } catch BackupError.damaged where backup.isDamaged {
+            // It shares an unreadable index with another backup. The deletion of the last of them frees the chunks.
+        }
         return { try forget(backup, $0) }
     }
 
@@ -33,6 +40,15 @@ struct DeleteBackup: VolumeOperation {
     }
 
     func release(_ change: Change) throws { try header.unlockArchive(change) }
+
+    /// The target has refused the first deletion, so the backup is as it was.
+    private func keep(until end: Int64, _ change: Change) throws {
+        var backup = try header.subject(Backup.self, in: change.rows)
+        backup.settle(as: statusBefore ?? .errorDeleting)
+        backup.lockedUntil = end * Moment.perSecond
+        try change.save(backup)
+        try Message.add(BackupError.locked(until: end).message, about: Self.self, header, change)
+    }
 
     private func forget(_ backup: Backup, _ change: Change) throws {
         try backup.delete(in: change.rows)

@@ -9,12 +9,13 @@ struct DeleteRestorePoint: VolumeOperation {
     static let subject = OperationSubject.restorePoint("delete server snapshot or backup")
 
     let header: OperationHeader
-    /// `nil` if nothing has been uploaded.
+    /// `nil` if nothing has been uploaded, or if the backup is only to be forgotten.
     let archive: ArchiveLocation?
     /// The operation that was working on it.
     let superseded: String?
     /// An administrator can get rid of a backup whose target is gone for good.
     let isForced: Bool
+    var statusBefore: RestorePointStatus?
 
     var copiesData: Bool { archive != nil }
 
@@ -25,7 +26,11 @@ struct DeleteRestorePoint: VolumeOperation {
         }
         if let location = archive {
             let archive = try work.lockArchive(at: location, exclusively: true)
-            try archive.repository.delete(ServerBackupRecord.folder + point.id.text)
+            do {
+                try archive.repository.delete(ServerBackupRecord.folder + point.id.text)
+            } catch BackupError.locked(let end) where !isForced {
+                return { try keep(until: end, $0) }
+            }
             let known = try work.context.read(location.manifests)
             do {
                 try work.notingDamage(at: location) {
@@ -54,6 +59,14 @@ struct DeleteRestorePoint: VolumeOperation {
             ids.contains { row.text("input")?.contains($0) == true }
         }
         return user?.text("id")
+    }
+
+    /// The target has refused the first deletion, so the backup is as it was.
+    private func keep(until end: Int64, _ change: Change) throws {
+        let problem = BackupError.locked(until: end).message
+        try header.settlePoint(as: statusBefore ?? .errorDeleting, problem: problem, event: "delete", change) {
+            $0.lockedUntil = end * Moment.perSecond
+        }
     }
 
     private func forget(_ change: Change) throws {

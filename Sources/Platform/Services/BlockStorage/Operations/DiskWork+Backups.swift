@@ -14,11 +14,14 @@ extension DiskWork {
         let archive = try context.archive(at: location)
         let manifest = try notingDamage(at: location) { try Self.manifest(of: backup, in: archive) }
         guard manifest.size <= size.gibibytes else { throw Fault.invalid("The backup is larger than the volume.") }
-        try notingDamage(at: location) {
-            try driver(target).create(
-                target.id, size: size.gibibytes, fill: { try archive.restore(manifest, to: $0, progress: progress) },
-                progress: progress)
+        func fill(_ write: BlockWriter) throws {
+            let lost = try archive.restore(manifest, skipsDamage: lostRanges != nil, to: write, progress: progress)
+            if !lost.isEmpty { lostRanges = lost }
         }
+        try notingDamage(at: location) {
+            try driver(target).create(target.id, size: size.gibibytes, fill: { try fill($0) }, progress: progress)
+        }
+        if lostRanges?.isEmpty == false { try write(location.noteDamage) }
         return try BackupDetails.read(manifest.details)
     }
 
@@ -49,14 +52,10 @@ extension DiskWork {
         }
     }
 
-    /// The note outlives the backup in which the damage was found, because the chunk may too.
+    /// Has the next backups repair the archive if `body` finds damage.
     func notingDamage<Value>(at location: ArchiveLocation, _ body: () throws -> Value) throws -> Value {
         do { return try body() } catch BackupError.damaged(let problem) {
-            try write {
-                try $0.rows.run(
-                    "INSERT OR REPLACE INTO archive_damage VALUES (?, ?)",
-                    [.text(location.stored.text), .integer($0.now)])
-            }
+            try write(location.noteDamage)
             throw BackupError.damaged(problem)
         }
     }
@@ -93,10 +92,12 @@ extension OperationHeader {
         try change.rows.run("DELETE FROM archive_lock WHERE job_id = ?", [.text(id)])
     }
 
-    func finishBackup(_ manifest: BackupManifest, _ change: Change) throws {
+    /// `lockEnd` is in seconds since 1970.
+    func finishBackup(_ manifest: BackupManifest, lockEnd: Int64?, _ change: Change) throws {
         var backup = try subject(Backup.self, in: change.rows)
         backup.objectCount = manifest.chunkCount
         backup.percent = 100
+        backup.lockedUntil = lockEnd.map { $0 * Moment.perSecond }
         backup.settle(as: .available)
         try change.save(backup, event: "create.end")
     }

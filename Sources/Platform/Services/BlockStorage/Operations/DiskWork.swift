@@ -15,6 +15,8 @@ final class DiskWork {
     var backupID: BackupID?
     /// For a restore point: the part of the whole work that `progress` is called for.
     var share: ClosedRange<Double>?
+    /// The bytes that `restore` has left out. If it is `nil`, damage fails the restore.
+    var lostRanges: [Range<Int64>]?
     private let subject: OperationSubject
     private let locks: [String]
     private let attempt: Attempt
@@ -119,7 +121,7 @@ final class DiskWork {
         case DiskError.notFound: Fault(409, "The source no longer exists.")
         case DiskError.unavailable(let detail): Fault(503, "The store is unavailable.", detail: detail)
         case BackupError.unavailable(let text): Fault(503, text)
-        case BackupError.refused(let text), BackupError.damaged(let text): Fault(400, text)
+        case let error as BackupError: Fault(400, error.message)
         case is QemuImage.Failure: Fault(400, "The disk image could not be converted.", detail: "\(error)")
         case let error as FileError where error.code == ENOSPC:
             Fault(507, "The node's disk is full.", detail: "\(error)")

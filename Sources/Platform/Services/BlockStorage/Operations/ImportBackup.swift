@@ -18,7 +18,8 @@ struct ImportBackup: VolumeOperation {
         let archive = try work.lockArchive(at: archive, exclusively: false)
         let manifest = try DiskWork.manifest(of: backupID, in: archive)
         if backupID.text != header.resourceID { try archive.copy(manifest, as: header.resourceID) }
-        return { try header.finishBackup(manifest, $0) }
+        let lockEnd = try archive.lockEnd(of: header.resourceID)
+        return { try header.finishBackup(manifest, lockEnd: lockEnd, $0) }
     }
 
     func fail(_ problem: String, _ change: Change) throws { try header.failBackup(as: .error, problem, change) }

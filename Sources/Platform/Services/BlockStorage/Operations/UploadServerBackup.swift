@@ -15,7 +15,7 @@ struct UploadServerBackup: VolumeOperation {
     var copiesData: Bool { true }
 
     func perform(_ work: DiskWork) throws -> Commit {
-        let repository = try work.lockArchive(at: archive, exclusively: false).repository
+        let objects = try work.lockArchive(at: archive, exclusively: false)
         let point = try work.point()
         let others = try work.context.read { try archive.serverBackups(in: $0) }
         let parent = others.filter { $0.serverID == point.serverID && $0.status == .available }
@@ -30,9 +30,19 @@ struct UploadServerBackup: VolumeOperation {
             }
             _ = try work.backUp(part.existingSnapshot(), as: part.id, to: archive, since: earlier, details: details)
         }
-        try repository.put(ServerBackupRecord.folder + point.id.text, ServerBackupRecord(point).stored.encoded)
+        try objects.repository.put(ServerBackupRecord.folder + point.id.text, ServerBackupRecord(point).stored.encoded)
+        let lockEnd = try work.context.lockDate(at: archive).flatMap { date in
+            for part in point.parts {
+                let earlier = try? parent?.part(of: part.volumeID)
+                try objects.lock(part.id.text, until: date, since: earlier?.id.text) { _ in try work.progress(1) }
+            }
+            return try objects.repository.locks?.extend(ServerBackupRecord.folder + point.id.text, until: date)
+        }
         return { change in
-            try header.settlePoint(as: .available, event: "create", change) { try $0.discardSnapshots(change) }
+            try header.settlePoint(as: .available, event: "create", change) { point in
+                point.lockedUntil = lockEnd.map { $0 * Moment.perSecond }
+                try point.discardSnapshots(change)
+            }
         }
     }
 

@@ -21,7 +21,7 @@ struct VerifyServerBackup: VolumeOperation {
             _ = try ServerBackupRecord.read(RestorePointID(header.resourceID), from: archive.repository)
             try work.forEachPart(of: work.point()) { part in
                 try work.notingDamage(at: self.archive) {
-                    try archive.restore(
+                    _ = try archive.restore(
                         DiskWork.manifest(of: part.id, in: archive), to: { _, _ in }, progress: work.progress)
                 }
             }

@@ -51,7 +51,7 @@ struct RestorePoint: Resource {
     var metadata: [String: String] = [:]
     var restoreID, jobID: String?
     let createdAt: Int64
-    var updatedAt, verifiedAt: Int64?
+    var updatedAt, verifiedAt, lockedUntil: Int64?
 
     var isPending: Bool { status == .creating && jobID == nil }
 
@@ -82,7 +82,7 @@ struct RestorePoint: Resource {
 }
 
 extension RestorePointView {
-    init(_ point: RestorePoint) {
+    init(_ point: RestorePoint, _ world: World) {
         self.init()
         id = point.id
         name = point.name ?? point.id.text
@@ -98,6 +98,8 @@ extension RestorePointView {
         percent = point.percent
         createdAt = point.createdAt
         verifiedAt = point.verifiedAt
+        lockedUntil = point.isLocked(world) ? point.lockedUntil : nil
+        isProtected = point.isProtected
         restoreID = point.restoreID
         target = point.archive.map { $0.target ?? BackupTargetView.local }
         parts = point.parts.map { part in

@@ -27,17 +27,20 @@ struct RestorePointHandlers: Sendable {
             Route(.post, "/restore_points/{id}/complete", rule, 202, run: complete),
             Route(.post, "/restore_points/{id}/abandon", rule, 202, run: abandon),
             Route(.post, "/restore_points/{id}/verify", rule, 202, run: verify),
+            Route(.post, "/restore_points/{id}/protect", rule) { try setProtection($0, to: true) },
+            Route(.post, "/restore_points/{id}/unprotect", rule) { try setProtection($0, to: false) },
+            Route(.post, "/restore_points/{id}/forget", rule, 202, run: forget),
             Route(.post, "/restore_points/{id}/restore", rule, 202, run: restore),
             Route(.delete, "/servers/{id}", rule, run: forgetServer),
         ]
     }
 
     private func list(_ call: Call, _ query: RestorePointQuery) throws -> Paged<RestorePointView> {
-        try context.page(call, query) { point, _ in RestorePointView(point) }
+        try context.page(call, query) { point, _ in RestorePointView(point, context.world) }
     }
 
     private func show(_ call: Call) throws -> RestorePointView {
-        try context.read { RestorePointView(try call.find(RestorePoint.self, in: $0)) }
+        try context.read { RestorePointView(try call.find(RestorePoint.self, in: $0), context.world) }
     }
 
     private func create(_ call: Call, _ request: NewRestorePoint) throws -> RestorePointView {
@@ -52,7 +55,7 @@ struct RestorePointHandlers: Sendable {
                 context: context, call: call, request: request, change: change
             )
             .prepare()
-            return (operation, RestorePointView(point))
+            return (operation, RestorePointView(point, context.world))
         }
     }
 
@@ -147,7 +150,28 @@ struct RestorePointHandlers: Sendable {
 
     private func delete(_ call: Call, _ query: ForceQuery) throws -> NoContent {
         guard !query.force || call.isAdmin else { throw Fault.forbidden("backup:force_delete") }
-        return try start(call) { point, header, _ in try deletion(of: &point, header, isForced: query.force) }
+        return try start(call) { point, header, change in
+            try point.requireDeletable(isForced: query.force, context, in: change.rows)
+            return try deletion(of: &point, header, isForced: query.force)
+        }
+    }
+
+    private func setProtection(_ call: Call, to isProtected: Bool) throws -> NoContent {
+        try start(call) { point, _, _ in
+            if isProtected { try point.require(.available, .verifying, .damaged, to: "protect it") }
+            point.metadata[BackupProperty.protected] = isProtected ? "true" : nil
+            return nil
+        }
+    }
+
+    /// Leaves the backup at its target, from where it can be imported again.
+    private func forget(_ call: Call) throws -> NoContent {
+        try start(call) { point, header, _ in
+            try point.requireForgettable()
+            try point.require(.available, .verifying, .damaged, .error, .errorDeleting, to: "forget it")
+            defer { point.begin(header, as: .deleting) }
+            return DeleteRestorePoint(header: header, archive: nil, superseded: point.jobID, isForced: false)
+        }
     }
 
     private func abandon(_ call: Call) throws -> NoContent {
@@ -178,7 +202,8 @@ struct RestorePointHandlers: Sendable {
         guard point.status != .restoring else { throw Fault(503, "A server is being rolled back to the snapshot.") }
         defer { point.begin(header, as: .deleting) }
         return DeleteRestorePoint(
-            header: header, archive: point.isPending ? nil : point.archive, superseded: point.jobID, isForced: isForced)
+            header: header, archive: point.isPending ? nil : point.archive, superseded: point.jobID, isForced: isForced,
+            statusBefore: [.verifying: .available, .creating: .error][point.status] ?? point.status)
     }
 
     private func start(

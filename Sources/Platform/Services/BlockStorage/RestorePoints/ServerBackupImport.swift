@@ -24,11 +24,17 @@ struct ServerBackupImport: Sendable {
             .map { String($0.trimmingPrefix(folder)) }.filter(UUIDText.isOne).prefix(Self.pageSize)
         var result = BackupImport()
         result.marker = ids.last
-        for id in ids.map({ RestorePointID($0) }) where try context.read({ try RestorePoint.find(id, in: $0) }) == nil {
+        for id in ids.map({ RestorePointID($0) }) {
+            if let known = try context.read({ try RestorePoint.find(id, in: $0) }) {
+                let isWanted = request.sourceProjectID.map { $0 == known.archive?.project } ?? true
+                if isWanted, try known.projectID != call.projectID { result.inOtherProjects.append(id) }
+                continue
+            }
             do {
                 let record = try ServerBackupRecord.read(id, from: repository)
                 guard request.sourceProjectID ?? record.projectID == record.projectID else { continue }
-                try insert(record, at: location(request, project: record.projectID), call)
+                let lockEnd = try repository.locks?.end(of: folder + id.text)
+                try insert(record, at: location(request, project: record.projectID), lockEnd: lockEnd, call)
                 result.imported.append(id)
             } catch BackupError.damaged(let problem) { result.problems.append(problem) }
         }
@@ -39,7 +45,8 @@ struct ServerBackupImport: Sendable {
         ArchiveLocation(target: request.target, policy: nil, project: project, isEncrypted: true)
     }
 
-    private func insert(_ record: ServerBackupRecord, at archive: ArchiveLocation, _ call: Call) throws {
+    private func insert(_ record: ServerBackupRecord, at archive: ArchiveLocation, lockEnd: Int64?, _ call: Call) throws
+    {
         try context.write(expecting: [RestorePoint.lock(record.id)]) { change in
             guard try RestorePoint.find(record.id, in: change) == nil else { return }
             let point = RestorePoint(
@@ -47,7 +54,8 @@ struct ServerBackupImport: Sendable {
                 description: record.description, kind: .backup, serverID: record.serverID,
                 serverName: record.serverName, server: record.server, parts: record.parts,
                 size: record.parts.map(\.size).reduce(0, +), archive: archive, status: .available, isTaken: true,
-                createdAt: max(0, record.createdAt), updatedAt: change.now)
+                createdAt: max(0, record.createdAt), updatedAt: change.now,
+                lockedUntil: lockEnd.map { $0 * Moment.perSecond })
             try point.insert(in: change.rows)
             try change.notify("import.end", of: point)
         }

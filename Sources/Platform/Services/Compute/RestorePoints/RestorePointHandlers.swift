@@ -24,7 +24,12 @@ struct RestorePointHandlers: Sendable {
         ]
         guard kind == .backup else { return shared }
         return shared + [
-            Route(.post, "\(path)/{point}/verify", writer("verify"), 202, run: verify),
+            Route(.post, "\(path)/{point}/verify", writer("verify"), 202) { try perform(.verify, $0) },
+            Route(.put, "\(path)/{point}/protection", writer("protect"), 204) { try perform(.protect, $0) },
+            Route(.delete, "\(path)/{point}/protection", writer("protect"), 204) { try perform(.unprotect, $0) },
+            Route(.post, "\(path)/{point}/forget", .admin("os-server-backups:forget"), 202) {
+                try perform(.forget, $0)
+            },
             Route(.post, "\(path)/import", .admin("os-server-backups:import"), run: importBackups),
         ]
     }
@@ -99,8 +104,8 @@ struct RestorePointHandlers: Sendable {
         return .done
     }
 
-    private func verify(_ call: Call) throws -> NoContent {
-        try volumes(call).perform(.verify, on: find(call).id)
+    private func perform(_ action: RestorePointAction, _ call: Call) throws -> NoContent {
+        try volumes(call).perform(action, on: find(call).id)
         return .done
     }
 
@@ -121,6 +126,7 @@ struct RestorePointHandlers: Sendable {
             id: VolumeID(context.world.newID()), name: request.name ?? point.name,
             size: try point.size(of: disk.volumeID),
             volumeType: request.volumeType)
+        if request.skipDamaged == true, kind == .backup { volume.metadata = [BackupProperty.skipDamaged: "true"] }
         volume.restorePoint = RestorePointDisk(pointID: point.id, volumeID: disk.volumeID)
         return try RestoredDiskView { $0.id = try volumes(call).ensure(volume).id }
     }

@@ -25,6 +25,8 @@ extension ServerPointView {
         createdAt = Moment(point.createdAt)
         guard point.kind == .backup else { return }
         target = point.target
+        protected = point.isProtected
+        lockedUntil = point.lockedUntil.map { Moment($0) }
         progress = point.condition == .busy ? point.percent : nil
         verifiedAt = point.verifiedAt.map { Moment($0) }
     }

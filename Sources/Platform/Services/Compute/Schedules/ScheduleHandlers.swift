@@ -107,6 +107,7 @@ struct ScheduleHandlers: Sendable {
         else {
             throw Fault.invalid("target", "It must be one of: \(targets.map(\.name).joined(separator: ", ")).")
         }
+        guard !target.isReadOnly else { throw Fault.invalid("target", "It is read-only.") }
         guard schedule.resource != .server || target.isEncrypted || target.name == BackupTargetView.local else {
             throw BackupTargetView.missingKey(target.name)
         }

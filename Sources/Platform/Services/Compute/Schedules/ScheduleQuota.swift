@@ -19,7 +19,7 @@ struct ScheduleQuota {
             subjects[one.resource] = all
             let found = one.select(among: all).found
             // A run makes its product before it deletes the oldest.
-            let each = one.keep.count(under: one.timetable, at: context.world.clock.seconds) + 1
+            let each = try retention(of: one).count(under: one.timetable, at: context.world.clock.seconds) + 1
             count += each * max(1, found.count)
             gibibytes += each * found.reduce(0) { $0 + $1.size }
             guard one.kind == .snapshot, one.resource == .volume else { continue }
@@ -39,5 +39,17 @@ struct ScheduleQuota {
                 "The project's schedules would need a quota of \(amount) \(resource), but it is \(limit). "
                     + "Keep fewer, or have an administrator run `\(command)`.")
         }
+    }
+
+    /// Backups stay while they are locked, whatever the schedule's own rule says.
+    private func retention(of schedule: Schedule) throws -> RetentionRule {
+        guard let name = schedule.target,
+            let target = try context.volumes(as: .nova, "").backupTargets().first(where: { $0.name == name }),
+            let seconds = target.maxLockSeconds
+        else { return schedule.keep }
+        let weekly = schedule.timetable.minutes.count * schedule.timetable.days.count
+        var rule = schedule.keep
+        rule.last = max(rule.last ?? 0, seconds * weekly / Int(7 * Timetable.secondsPerDay) + 1)
+        return rule
     }
 }

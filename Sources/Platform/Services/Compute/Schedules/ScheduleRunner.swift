@@ -187,8 +187,11 @@ private struct ScheduleWork {
     private func prune(after run: ScheduleRun) throws {
         var whole: [ScheduleRun] = []
         var gone: [ScheduleRun] = []
+        var protected: Set<ScheduleRunID> = []
         for other in try context.read({ try schedule.runs(.succeeded, of: run.subjectID, in: $0) }) {
-            switch try other.productID.flatMap(subjects.product)?.condition {
+            let product = try other.productID.flatMap(subjects.product)
+            if product?.isProtected == true { protected.insert(other.id) }
+            switch product?.condition {
             case .available?, .busy?, .taken?: whole.append(other)
             case .deleting?, nil: gone.append(other)
             case .failed?: break
@@ -197,7 +200,8 @@ private struct ScheduleWork {
         let kept = schedule.keep.kept(ofDays: whole.map { schedule.timetable.day(of: $0.createdAt / Moment.second) })
         try write { change in
             try change.rows.run("UPDATE schedule_run SET check_at = NULL WHERE id = ?", [run.id.sql])
-            try expire(gone + whole.indices.filter { !kept.contains($0) }.map { whole[$0] }, change)
+            let surplus = whole.indices.filter { !kept.contains($0) }.map { whole[$0] }
+            try expire(gone + surplus.filter { !protected.contains($0.id) }, change)
         }
     }
 
@@ -219,7 +223,7 @@ private struct ScheduleWork {
         run.checkAt = now + (product.condition == .failed ? Self.timeout : Self.pauses.upperBound)
         try write { try run.update(in: $0.rows) }
         guard [.available, .failed].contains(product.condition) else { return }
-        // A refusal means that it is in use.
+        // A refusal means that it is in use or locked.
         do { try subjects.delete(id) } catch let fault as Fault where fault.status < 500 {}
     }
 

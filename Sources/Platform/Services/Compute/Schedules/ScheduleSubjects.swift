@@ -14,6 +14,7 @@ struct ScheduleSubject {
 struct ScheduleProduct {
     let condition: VolumeCondition
     var problem: String?
+    var isProtected = false
 }
 
 /// What a schedule works on. It has the rights and the quotas of a member of its project.
@@ -83,7 +84,8 @@ private struct ScheduledServers: ScheduleSubjects {
 
     func product(_ id: String) throws -> ScheduleProduct? {
         try volumes.find(RestorePointView.self, RestorePointID(id)).map {
-            ScheduleProduct(condition: $0.condition, problem: $0.failReason)
+            ScheduleProduct(
+                condition: $0.condition, problem: $0.failReason, isProtected: $0.isProtected)
         }
     }
 
@@ -130,9 +132,12 @@ private struct ScheduledVolumes: ScheduleSubjects {
     }
 
     func product(_ id: String) throws -> ScheduleProduct? {
-        try schedule.kind == .snapshot
-            ? product(of: volumes.find(SnapshotView.self, SnapshotID(id)))
-            : product(of: volumes.find(BackupView.self, BackupID(id)))
+        guard schedule.kind == .backup else { return try product(of: volumes.find(SnapshotView.self, SnapshotID(id))) }
+        guard let backup = try volumes.find(BackupView.self, BackupID(id)) else { return nil }
+        guard !backup.isDamaged else { return ScheduleProduct(condition: .failed, problem: backup.failReason) }
+        var found = try product(of: backup)
+        found?.isProtected = backup.isProtected
+        return found
     }
 
     private func product(of view: (some VolumeData)?) throws -> ScheduleProduct? {

@@ -106,7 +106,19 @@ struct BackupHandlers: Sendable {
         ).first?.id
     }
 
+    /// A deletion that fails would leave the backup in a status in which it cannot be restored.
+    private func requireDeletableCopies(_ call: Call) throws {
+        let backup = try context.read { try call.find(Backup.self, in: $0) }
+        let volumes = try context.cloud(for: backup.projectID, call.id).volumes
+        for copy in try volumes.list(BackupView.self, named: backup.id.text) {
+            let isReadOnly = try volumes.backupTargets().contains { $0.name == copy.container && $0.isReadOnly }
+            guard copy.isLocked || copy.isProtected || isReadOnly else { continue }
+            throw Fault(422, "Backup \(backup.id) cannot be deleted because it is locked, protected or read-only.")
+        }
+    }
+
     private func delete(_ call: Call) throws -> NoContent {
+        try requireDeletableCopies(call)
         try context.start(in: call.scope) { rows in
             var backup = try call.find(Backup.self, in: rows)
             guard backup.status != .deleting else { return [] }

@@ -1,0 +1,145 @@
+import Daemon
+import Glibc
+
+/// Backups in a mounted folder, as files with the names that objects have in a bucket.
+///
+/// A file in the folder holds a random id. It tells the folder from an empty mount point and from another disk.
+struct FolderRepository: BackupRepository {
+    let folder: MountedFolder
+    let id: String
+
+    private static let idFile = "ringfort-folder"
+    private static let maxFileBytes = 16 << 20
+    private static let listingTimeout = Duration.seconds(600)
+
+    /// Reads a folder's id, or gives it one.
+    static func identify(_ path: String, mayWrite: Bool) throws -> String {
+        try MountedFolder(path: path).run {
+            if let id = try storedID(in: path) { return id }
+            guard mayWrite else { throw BackupError.refused("\(path) has no file \(idFile). Is it mounted?") }
+            let id = "folder-" + String(UInt64.random(in: .min ... .max), radix: 16)
+            try write(Array("\(id)\n".utf8), to: idFile, in: path)
+            return id
+        }
+    }
+
+    func get(_ name: String) throws -> [UInt8]? {
+        let path = try path(of: name)
+        return try whileMounted(folder) {
+            do { return try AtomicFile.read(path, limit: Self.maxFileBytes) } catch {
+                // A soft NFS mount reports a timeout as it does a bad sector. This call is not served from a cache.
+                sleep(1)
+                var facts = statvfs()
+                try FileError.check("stat", path) { statvfs(folder.path, &facts) }
+            }
+            do { return try AtomicFile.read(path, limit: Self.maxFileBytes) } catch let error as FileError
+                where [EIO, EFBIG, EBADMSG].contains(error.code)
+            {
+                throw BackupError.damaged("The file \(name) of the backup is unreadable.")
+            }
+        }
+    }
+
+    func contains(_ name: String) throws -> Bool {
+        let path = try path(of: name)
+        return try whileMounted(folder) {
+            var facts = stat()
+            return try Self.ignoring(ENOENT) { try FileError.check("stat", path) { stat(path, &facts) } } != nil
+        }
+    }
+
+    func put(_ name: String, _ bytes: [UInt8]) throws {
+        _ = try path(of: name)
+        try whileMounted(folder) { try Self.write(bytes, to: name, in: folder.path) }
+    }
+
+    func delete(_ name: String) throws {
+        let path = try path(of: name)
+        _ = try whileMounted(folder) {
+            try Self.ignoring(ENOENT) { try FileError.check("delete", path) { unlink(path) } }
+        }
+    }
+
+    /// One page has all names of the prefix's directory, because a directory has no order to continue in.
+    func list(prefix: String, after marker: String) throws -> [String] {
+        let directory = String(prefix.dropLast(prefix.reversed().prefix { $0 != "/" }.count))
+        let path = try directory.isEmpty ? folder.path : path(of: String(directory.dropLast()))
+        // A folder that hangs already shows within the usual timeout.
+        try folder.run(requireMounted)
+        let names = try whileMounted(MountedFolder(path: folder.path, timeout: Self.listingTimeout)) {
+            try Self.ignoring(ENOENT) { try DirectoryListing.names(in: path) } ?? []
+        }
+        return names.lazy.filter(ObjectName.isValid).map { directory + $0 }
+            .filter { $0.hasPrefix(prefix) && $0 > marker }.sorted()
+    }
+
+    private func path(of name: String) throws -> String {
+        guard ObjectName.isValid(name) else { throw BackupError.damaged("The backup names an invalid object.") }
+        return "\(folder.path)/\(name)"
+    }
+
+    /// Checks afterwards too, since a file that is missing from an unmounted folder is no damage.
+    private func whileMounted<Value: Sendable>(
+        _ folder: MountedFolder, _ body: @escaping @Sendable () throws -> Value
+    ) throws -> Value {
+        try folder.run {
+            try requireMounted()
+            let result = Result { try body() }
+            try requireMounted()
+            return try result.get()
+        }
+    }
+
+    private func requireMounted() throws {
+        guard let found = try Self.storedID(in: folder.path) else {
+            throw BackupError.unavailable("The folder of the backup target is not mounted.")
+        }
+        guard found == id else {
+            throw BackupError.unavailable("Another disk is mounted at the folder of the backup target.")
+        }
+    }
+
+    private static func storedID(in path: String) throws -> String? {
+        try AtomicFile.read("\(path)/\(idFile)", limit: 4096).map {
+            String(decoding: $0, as: UTF8.self).filter { !$0.isWhitespace }
+        }
+    }
+
+    /// Unlike `AtomicFile`, it sets no mode, which exFAT and SMB may refuse, and its drafts are unique among machines.
+    private static func write(_ bytes: [UInt8], to name: String, in root: String) throws {
+        var directory = root
+        for part in name.split(separator: "/").dropLast() {
+            let child = "\(directory)/\(part)"
+            let made = try ignoring(EEXIST) { try FileError.check("create", child) { mkdir(child, 0o700) } }
+            if made != nil { try ignoring(EINVAL) { try AtomicFile.syncDirectory(directory) } }
+            directory = child
+        }
+        let draft = "\(directory)/.draft-\(UInt64.random(in: .min ... .max))"
+        do {
+            try create(draft, with: bytes)
+            try FileError.check("rename", draft) { rename(draft, "\(root)/\(name)") }
+        } catch {
+            unlink(draft)
+            throw error
+        }
+        try ignoring(EINVAL) { try AtomicFile.syncDirectory(directory) }
+    }
+
+    private static func create(_ path: String, with bytes: [UInt8]) throws {
+        let file = try FileError.check("create", path) { open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600) }
+        defer { close(file) }
+        var rest = bytes[...]
+        while !rest.isEmpty {
+            let count = try FileError.check("write", path) {
+                rest.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
+            }
+            rest = rest.dropFirst(count)
+        }
+        try FileError.check("sync", path) { fsync(file) }
+    }
+
+    @discardableResult
+    private static func ignoring<Value>(_ code: Int32, _ body: () throws -> Value) throws -> Value? {
+        do { return try body() } catch let error as FileError where error.code == code { return nil }
+    }
+}

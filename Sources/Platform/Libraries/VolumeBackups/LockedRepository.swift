@@ -1,0 +1,65 @@
+import Glibc
+import HTTPClient
+
+/// Backups in a bucket with object lock. A lock keeps nobody from adding a delete marker or a newer version, so an
+/// object exists while it has any version, and its first version counts.
+struct LockedRepository: BackupRepository {
+    let remote: RemoteRepository
+
+    /// By how many seconds S3 lets a client's clock differ from its own.
+    private static let maxSkew: Int64 = 900
+
+    private var versions: ObjectVersions { ObjectVersions(remote: remote) }
+    var locks: ObjectLocks? { ObjectLocks(versions: versions) }
+
+    func get(_ name: String) throws -> [UInt8]? { try versions.original(of: name).flatMap(contents) }
+
+    /// Any version that `decode` accepts will do. The current one needs no listing.
+    func get(_ name: String, decode: ([UInt8]) throws -> [UInt8]) throws -> [UInt8]? {
+        var failure: BackupError?
+        func attempt(_ read: () throws -> [UInt8]?) throws -> [UInt8]? {
+            do { return try read().map(decode) } catch let error as BackupError {
+                if case .unavailable = error { throw error }
+                failure = error
+                return nil
+            }
+        }
+        if let current = try attempt({ try remote.get(name) }) { return current }
+        for version in try versions.all(of: name) where !version.isMarker {
+            if let older = try attempt({ try contents(of: version) }) { return older }
+        }
+        if let failure { throw failure }
+        return nil
+    }
+
+    /// False behind a delete marker, which only costs a second upload.
+    func contains(_ name: String) throws -> Bool { try remote.contains(name) }
+    func put(_ name: String, _ bytes: [UInt8]) throws { try remote.put(name, bytes) }
+
+    func delete(_ name: String) throws {
+        for version in try versions.all(of: name) {
+            do {
+                _ = try remote.send("DELETE", version.target(), allowsMissing: true)
+            } catch BackupError.refused(let reason) where !version.isMarker {
+                guard let end = try locks?.end(of: version), end > Int64(time(nil)) - Self.maxSkew else {
+                    throw BackupError.refused(reason)
+                }
+                throw BackupError.locked(until: end)
+            }
+        }
+    }
+
+    func list(prefix: String, after marker: String) throws -> [String] {
+        var names: Set<String> = []
+        try versions.forEachPage(prefix: prefix, after: marker) { page in
+            names = Set(page.filter { !$0.isMarker && $0.name > marker }.map(\.name))
+            return names.isEmpty
+        }
+        return names.sorted()
+    }
+
+    private func contents(of version: ObjectVersions.Version) throws -> [UInt8]? {
+        let response = try remote.send("GET", version.target(), allowsMissing: true)
+        return response.isSuccess ? response.body : nil
+    }
+}

@@ -1,0 +1,18 @@
+/// Refuses to write and delete objects, whatever the credentials allow.
+struct ReadOnlyRepository: BackupRepository {
+    let base: any BackupRepository
+
+    private static let refusal = BackupError.refused("The backup target is read-only.")
+
+    var locks: ObjectLocks? { base.locks }
+
+    func get(_ name: String) throws -> [UInt8]? { try base.get(name) }
+    func contains(_ name: String) throws -> Bool { try base.contains(name) }
+    func list(prefix: String, after marker: String) throws -> [String] { try base.list(prefix: prefix, after: marker) }
+    func put(_ name: String, _ bytes: [UInt8]) throws { throw Self.refusal }
+    func delete(_ name: String) throws { throw Self.refusal }
+
+    func get(_ name: String, decode: ([UInt8]) throws -> [UInt8]) throws -> [UInt8]? {
+        try base.get(name, decode: decode)
+    }
+}

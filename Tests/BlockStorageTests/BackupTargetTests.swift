@@ -1,0 +1,52 @@
+import Daemon
+import Glibc
+import JSON
+import PlatformKit
+import ServiceAPI
+import Testing
+
+@testable import BlockStorage
+@testable import VolumeBackups
+
+struct BackupTargetTests {
+    @Test func aFolderThatHangsTakesNoCallsUntilItResponds() throws {
+        let release = Semaphore()
+        #expect(throws: BackupError.self) {
+            try MountedFolder(path: "hanging", timeout: .milliseconds(20)).run { release.wait() }
+        }
+        let folder = MountedFolder(path: "hanging")
+        #expect(throws: BackupError.self) { try folder.run { 1 } }
+        #expect(try MountedFolder(path: "another").run { 1 } == 1)
+        release.post()
+        for _ in 0..<10_000 where (try? folder.run { 1 }) == nil { usleep(1000) }
+        #expect(try folder.run { 1 } == 1)
+    }
+
+    @Test func locksAdvanceInStepsAndKeepOlderReleasesOut() throws {
+        var endpoint = try RemoteEndpoint(
+            api: .s3, url: "https://s3.example.com", bucket: "b", user: "u", secret: "s", region: nil)
+        #expect(endpoint.json["api"]?.string == "s3")
+        endpoint.lockSeconds = 400
+        endpoint.hasLocks = true
+        #expect([0, 99, 100].map(endpoint.lockDate) == [500, 500, 600])
+        #expect(endpoint.json["api"]?.string == "s3/2")
+        #expect(try RemoteEndpoint(endpoint.json) == endpoint)
+    }
+
+    @Test func backupsAreVerifiedTogetherAndOnceAfterARepair() {
+        func backup(_ time: Int64, verified: Int64? = nil, damage: String? = nil) -> Backup {
+            Backup(
+                id: BackupID("\(time)"), projectID: "p", userID: "u", volumeID: VolumeID("v"), size: 1,
+                archive: ArchiveLocation(target: "t", policy: nil, project: "p"), dataTimestamp: time, createdAt: time,
+                verifiedAt: verified, damage: damage)
+        }
+        func due(at now: Int64, _ backups: Backup...) -> [Int64] {
+            ScheduledVerification.due(among: backups, every: 100, at: now).map { $0.createdAt }
+        }
+        #expect(due(at: 99, backup(90), backup(0)).isEmpty)
+        #expect(due(at: 100, backup(90), backup(50, verified: 95), backup(0)) == [90, 0])
+        #expect(due(at: 10, backup(0, verified: 9000)) == [0])
+        #expect(due(at: 30, backup(20), backup(0, verified: 10, damage: "rot")) == [0])
+        #expect(due(at: 50, backup(40), backup(20), backup(0, verified: 30, damage: "rot")).isEmpty)
+    }
+}
