@@ -1869,6 +1869,49 @@ paths:
         "409": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/os-server-backups/{point}/forget":
+    parameters: [{$ref: "#/components/parameters/point"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "os_compute_api:os-server-backups:forget"
+      x-roles: [admin]
+      responses:
+        "202": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/os-server-backups/{point}/protection":
+    parameters: [{$ref: "#/components/parameters/point"}, {$ref: "#/components/parameters/microversion"}]
+    put:
+      x-rule: "os_compute_api:os-server-backups:protect"
+      x-roles: [member]
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    delete:
+      x-rule: "os_compute_api:os-server-backups:protect"
+      x-roles: [member]
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v2.1/os-server-backups/{point}/servers":
     parameters: [{$ref: "#/components/parameters/point"}, {$ref: "#/components/parameters/microversion"}]
     post:
@@ -5644,6 +5687,49 @@ paths:
         "409": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/{project}/os-server-backups/{point}/forget":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/point"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "os_compute_api:os-server-backups:forget"
+      x-roles: [admin]
+      responses:
+        "202": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/{project}/os-server-backups/{point}/protection":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/point"}, {$ref: "#/components/parameters/microversion"}]
+    put:
+      x-rule: "os_compute_api:os-server-backups:protect"
+      x-roles: [member]
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    delete:
+      x-rule: "os_compute_api:os-server-backups:protect"
+      x-roles: [member]
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v2.1/{project}/os-server-backups/{point}/servers":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/point"}, {$ref: "#/components/parameters/microversion"}]
     post:
@@ -7728,8 +7814,12 @@ components:
       additionalProperties: false
     BackupImport:
       type: object
-      properties: {imported: {type: array, items: {type: string}}, problems: {type: array, items: {type: string}}, marker: {type: [string, "null"]}}
-      required: [imported, problems, marker]
+      properties:
+        imported: {type: array, items: {type: string}}
+        in_other_projects: {type: array, items: {type: string}}
+        problems: {type: array, items: {type: string}}
+        marker: {type: [string, "null"]}
+      required: [imported, in_other_projects, problems, marker]
       additionalProperties: false
     BackupImportRequest.request:
       type: object
@@ -8817,7 +8907,7 @@ components:
       additionalProperties: false
     RestoreDiskRequest.request:
       type: object
-      properties: {device: {type: string}, name: {type: [string, "null"]}, volume_type: {type: [string, "null"]}}
+      properties: {device: {type: string}, name: {type: [string, "null"]}, volume_type: {type: [string, "null"]}, skip_damaged: {type: [boolean, "null"]}}
       required: [device]
       additionalProperties: false
     RestorePointDisk.request:
@@ -9028,6 +9118,8 @@ components:
         target: {type: [string, "null"]}
         progress: {type: [integer, "null"]}
         verified_at: {type: [string, "null"], format: iso-8601}
+        locked_until: {type: [string, "null"], format: iso-8601}
+        protected: {type: [boolean, "null"]}
       required: [id, name, description, project_id, server_id, server_name, status, fail_reason, flavor_name, size, disks, created_at]
       additionalProperties: false
     ServerPointView.Disk:

@@ -447,6 +447,7 @@ paths:
       x-roles: [reader]
       x-actions:
         os-force_delete: {x-rule: "volume_extension:backup_admin_actions:force_delete", x-roles: [admin]}
+        os-forget: {x-rule: "volume_extension:backup_admin_actions:forget", x-roles: [admin]}
         os-reset_status: {x-rule: "volume_extension:backup_admin_actions:reset_status", x-roles: [admin]}
       requestBody:
         content:
@@ -455,8 +456,10 @@ paths:
               anyOf:
               - {type: object, properties: {os-reset_status: {$ref: "#/components/schemas/ResetBackupRequest.request"}}, required: [os-reset_status]}
               - {type: object, properties: {os-force_delete: {}}, required: [os-force_delete]}
+              - {type: object, properties: {os-forget: {}}, required: [os-forget]}
       responses:
         "202": {description: Success}
+        "204": {description: Success}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -1601,6 +1604,38 @@ paths:
         "413": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/restore_points/{id}/forget":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "volume:change_restore_points"
+      x-roles: [admin]
+      responses:
+        "202": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/restore_points/{id}/protect":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "volume:change_restore_points"
+      x-roles: [admin]
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v3/restore_points/{id}/restore":
     parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
     post:
@@ -1635,6 +1670,22 @@ paths:
         "413": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "507": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/restore_points/{id}/unprotect":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "volume:change_restore_points"
+      x-roles: [admin]
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
   "/v3/restore_points/{id}/verify":
     parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
@@ -3400,6 +3451,7 @@ paths:
       x-roles: [reader]
       x-actions:
         os-force_delete: {x-rule: "volume_extension:backup_admin_actions:force_delete", x-roles: [admin]}
+        os-forget: {x-rule: "volume_extension:backup_admin_actions:forget", x-roles: [admin]}
         os-reset_status: {x-rule: "volume_extension:backup_admin_actions:reset_status", x-roles: [admin]}
       requestBody:
         content:
@@ -3408,8 +3460,10 @@ paths:
               anyOf:
               - {type: object, properties: {os-reset_status: {$ref: "#/components/schemas/ResetBackupRequest.request"}}, required: [os-reset_status]}
               - {type: object, properties: {os-force_delete: {}}, required: [os-force_delete]}
+              - {type: object, properties: {os-forget: {}}, required: [os-forget]}
       responses:
         "202": {description: Success}
+        "204": {description: Success}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -5631,8 +5685,12 @@ components:
       additionalProperties: false
     BackupImport:
       type: object
-      properties: {imported: {type: array, items: {type: string}}, problems: {type: array, items: {type: string}}, marker: {type: [string, "null"]}}
-      required: [imported, problems, marker]
+      properties:
+        imported: {type: array, items: {type: string}}
+        in_other_projects: {type: array, items: {type: string}}
+        problems: {type: array, items: {type: string}}
+        marker: {type: [string, "null"]}
+      required: [imported, in_other_projects, problems, marker]
       additionalProperties: false
     BackupImportRequest.request:
       type: object
@@ -5656,8 +5714,13 @@ components:
       additionalProperties: false
     BackupTargetView:
       type: object
-      properties: {name: {type: string}, is_default: {type: boolean}, is_encrypted: {type: boolean}}
-      required: [name, is_default, is_encrypted]
+      properties:
+        name: {type: string}
+        is_default: {type: boolean}
+        is_encrypted: {type: boolean}
+        is_read_only: {type: boolean}
+        max_lock_seconds: {type: [integer, "null"]}
+      required: [name, is_default, is_encrypted, is_read_only, max_lock_seconds]
       additionalProperties: false
     BackupView:
       type: object
@@ -6010,10 +6073,12 @@ components:
         percent: {type: integer}
         created_at: {type: integer}
         verified_at: {type: [integer, "null"]}
+        locked_until: {type: [integer, "null"]}
+        is_protected: {type: boolean}
         restore_id: {type: [string, "null"]}
         server: {}
         parts: {type: array, items: {$ref: "#/components/schemas/RestorePointView.Part"}}
-      required: [id, name, project_id, server_id, server_name, description, fail_reason, target, kind, status, is_pending, percent, created_at, verified_at, restore_id, server, parts]
+      required: [id, name, project_id, server_id, server_name, description, fail_reason, target, kind, status, is_pending, percent, created_at, verified_at, locked_until, is_protected, restore_id, server, parts]
       additionalProperties: false
     RestorePointView.Part:
       type: object
