@@ -102,6 +102,7 @@ let package = Package(
         target("DeviceLog", "DeviceLog", ["Ring", "Daemon", "CISAL", "CKernel", "CLZ4", nioCore, logging]),
         target("HTTPServer", "HTTPServer", ["Encoding", nioCore, nioPosix, logging]),
         target("HTTPClient", "Base/HTTPClient", ["Access", "Daemon", "CCurl"]),
+        target("Mail", "Base/Mail", ["Encoding", "CCurl"]),
         target("S3Protocol", "S3Protocol", ["Access", "CCrypto", "CDigest", "CISAL", "XML", "CZlib", nioCore]),
 
         target("ErasureCoding", "ErasureCoding", ["Ring", "StorageWire", "CISAL", nioCore]),
@@ -263,7 +264,7 @@ let package = Package(
             "OperatorTools", "Operator/Tools",
             [
                 "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Membership",
-                "HTTPClient", "S3Protocol", "SQL", "PlatformKit", "Tar", nioCore,
+                "HTTPClient", "S3Protocol", "SQL", "PlatformKit", "Tar", "Mail", nioCore, logging,
             ]),
         target(
             "VolumeExport", "Platform/Host/VolumeExport",
@@ -286,7 +287,7 @@ let package = Package(
             "ClusterCommands", "Commands/Cluster",
             [
                 "CommandKit", "CloudCommands", "OperatorTools", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap",
-                "Membership", "HTTPClient", "S3Protocol", "PlatformKit", "ServiceAPI", "Launch", nioCore, arguments,
+                "Membership", "HTTPClient", "S3Protocol", "PlatformKit", "ServiceAPI", "Launch", "JSON", nioCore, arguments,
             ]),
         target(
             "StoreCommands", "Commands/Store",
@@ -442,6 +443,7 @@ let package = Package(
             "StorageTests",
             ["Storage", "StorageWire", "Ring", nioCore, .product(name: "NIOEmbedded", package: "swift-nio")]),
         tests("VirtualDiskTests", ["VirtualDisk", "Daemon", "Ring", nioCore]),
+        tests("AlertTests", ["OperatorTools", "PlatformKit"]),
         tests("SetupTests", ["Setup"]),
         tests("CommandTests", ["CommandKit", "LocalNode", "ClusterCommands", "CloudCommands", arguments]),
         tests("LaunchTests", ["Launch", "JSON", "PlatformKit", "ServiceAPI"]),

@@ -46,7 +46,7 @@ OTHERS_IN_CI = (
     "test_image_cache", "test_kubernetes", "test_launch", "test_ldap", "test_network_reconciler", "test_options",
     "test_outbound", "test_placement", "test_s3_commands", "test_s3_notifications", "test_settings",
     "test_object_commands", "test_server_commands", "test_login", "test_stack_servers", "test_stack_types",
-    "test_dashboard_operator", "test_manual_certificate",
+    "test_dashboard_operator", "test_manual_certificate", "test_alerts",
 )  # fmt: skip
 AFTER_MAKE_TEST = GUARDING_DATA + OTHERS_IN_CI
 # They keep every core busy or measure response times.

@@ -33,6 +33,7 @@ NOT_RUN = {
     "ansible.md": "It installs from PyPI. test_tool_examples.py runs the playbook.",
     "packer.md": "It downloads a plugin. test_tool_examples.py builds the example.",
     "containers.md": "It builds the release. test_containers.py loads and runs an image of the tested program.",
+    "alerts.md": "It needs a mail server. test_alerts.py runs the same commands with one of its own.",
     "ldap.md": "It needs an Active Directory. test_ldap.py connects a domain to OpenLDAP.",
     "web-identity.md": "It needs an outside issuer. test_iam_web_identity.py registers one of its own.",
     "replication.md": "It needs a second site. test_s3_remotes.py registers another store and replicates to it.",

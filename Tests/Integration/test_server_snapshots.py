@@ -217,6 +217,32 @@ class ProtectionTests(ComputeTestCase):
         self.command("schedule", "remove", "nightly")
         self.assertEqual(len(self.command("server", "snapshot", "list", "tagged")), 1)
 
+    def test_a_schedule_for_all_servers_is_paused_and_edited(self):
+        user, at = self.user, time.strftime("%H:%M", time.gmtime(time.time() - 3600))
+        fields = {"name": "all", "kind": "snapshot", "resource": "server", "times": [at], "keep": {"last": 1}}
+        self.refused(403, "POST", "os-schedules", {"schedule": {**fields, "all_projects": True}})
+        path = "os-schedules/" + user("POST", "os-schedules", {"schedule": {**fields, "all": True}})["schedule"]["id"]
+        later = user.boot(self.image)
+        user.boot(self.image, tags=["no-backup"])
+        user("PUT", path, {"schedule": {"paused": True}})
+        user("POST", f"{path}/runs")
+        eventually(lambda: user("GET", path)["schedule"]["status"] == "paused", "it runs once and stays paused")
+        self.assertIsNone(user("GET", path)["schedule"]["next_run"])
+        runs = user("GET", f"{path}/runs")["runs"]
+        self.assertEqual([(run["subject_id"], run["status"]) for run in runs], [(later, "succeeded")])
+        for change in ({"kind": "backup"}, {"all": False}, {"all": True, "tag": "a"}, {"keep": {}}, {"times": []}):
+            self.refused(400, "PUT", path, {"schedule": change})
+        self.refused(403, "PUT", path, {"schedule": {"keep": {"last": 1000}}}, says="quota")
+        self.assertEqual(self.admin.new_user().send("PUT", path, {"schedule": {"paused": False}}).status, 404)
+
+        first = self.command("schedule", "add", "old", "--snapshot", "--tag", "a", "--at", at, "--keep-last", 1)
+        self.addCleanup(self.command, "schedule", "remove", first["id"])
+        self.assertEqual(self.command("schedule", "pause", "old")["status"], "paused")
+        self.command("schedule", "edit", "old", "--rename", "new", "--all-servers", "--keep-daily", 1)
+        self.fails("is for servers", "schedule", "edit", "new", "--all-volumes")
+        changed = {"name": "new", "all": True, "tag": None, "keep": {"last": 1, "daily": 1}}
+        self.assertEqual(self.command("schedule", "resume", "new"), {**first, **changed})
+
     def test_a_schedule_stays_with_its_target(self):
         cloud, remote = ComputeCloud().start(), Store().start()
         self.addCleanup(cloud.remove)
@@ -352,6 +378,11 @@ class ProtectionTests(ComputeTestCase):
             [schedule[key] for key in ("times", "days", "keep")], [["02:00", "14:30"], ["sun"], {"daily": 7}]
         )
         self.assertEqual(visitor.get("schedules", id=schedule["id"]).errors, [])
+        for action, entered in (("Pause", {}), ("Edit", {"daily": "3"})):
+            visitor.do(visitor.get("schedules", id=schedule["id"]), action, **entered)
+            self.assertEqual(self.user("GET", "os-schedules")["schedules"][0]["status"], "paused")
+        visitor.do(visitor.get("schedules", id=schedule["id"]), "Resume")
+        self.assertEqual(self.user("GET", "os-schedules")["schedules"], [{**schedule, "keep": {"daily": 3}}])
 
 
 @full_only

@@ -47,7 +47,7 @@ struct DoctorCommand: ParsableCommand {
 
     private func examine(_ cloud: inout HealthReport) throws -> [Finding] {
         let directory = ClusterDirectory(options.data)
-        _ = try directory.open()
+        let identity = try directory.open()
         let process = DirectoryLock.holder(of: directory.path)
         let start = "`ringfort up --data \(Quoting.shell(directory.path))`"
         var findings: [Finding] = []
@@ -75,7 +75,7 @@ struct DoctorCommand: ParsableCommand {
                     fix: "Run `systemctl start ringfort`, or \(start)."))
         }
         let devices = member.flatMap { map?.devices(of: $0.node) }
-        return findings
+        return findings + AlertFile(directory, identity).findings
             + MachineHealth(directory: directory, process: process).findings(member: member, devices: devices)
     }
 

@@ -8,6 +8,7 @@ import NIOCore
 import OperatorTools
 import PlatformKit
 import Storage
+import StoreCommands
 
 /// Serves a member until it is asked to stop.
 struct MemberRun {
@@ -36,10 +37,12 @@ struct MemberRun {
         } stop: { for check in $0 { check.cancel() } }
         let health = try startHealthMonitor()
         if cloudOptions != nil { try parts.start("idle trim", IdleTrim.start) { $0.cancel() } }
-        try NodeFile(
+        let address = NodeFile(
             process: Int(getpid()), host: places.listensEverywhere ? "127.0.0.1" : places.listen,
-            storagePort: member.storagePort
-        ).write(to: member.directory)
+            storagePort: member.storagePort)
+        try address.write(to: member.directory)
+        // Before the cloud, which may wait for its database.
+        let alerts = try parts.start("alerts") { try startAlerts(at: address, health) } stop: { $0.close() }
         if let proxy = member.proxy {
             let ready = ReadyLine(
                 listen: places.listen, port: proxy.listener.address.port ?? places.port, data: data,
@@ -51,7 +54,10 @@ struct MemberRun {
                 throw error
             }
             // Services that are stopping are no problem to report.
-            try parts.onStop("health reports") { health?.close() }
+            try parts.onStop("health reports") {
+                alerts.close()
+                health?.close()
+            }
             let dashboard = cloud?.dashboardURL.map { DashboardLine(url: $0, data: data, password: firstKey) }
             ready.print(json: json, dashboard: dashboard)
         } else {
@@ -63,6 +69,13 @@ struct MemberRun {
         process.logger.notice("Stopping", metadata: ["waits_for_seconds": "30"])
         // The member follows the map while requests drain.
         withExtendedLifetime(member) { parts.stop() }
+    }
+
+    private func startAlerts(at address: NodeFile, _ health: HealthMonitor?) throws -> AlertService {
+        try AlertService(
+            directory: member.directory, identity: member.identity, membership: member.map, address: address,
+            calls: member.calls.own, health: health, logger: process.logger
+        ) { [data = member.directory.path] in try ReplicationHealth.examine(map: $0, data: data) }
     }
 
     /// `nil` on a node that only stores.

@@ -1,20 +1,23 @@
-import ClusterMap
-import PlatformKit
+package import ClusterMap
+package import PlatformKit
 import Proxy
 
 /// What `ringfort doctor` says about replication to remotes.
-enum ReplicationHealth {
+package enum ReplicationHealth {
     /// A longer lag is a problem even if nothing fails.
     private static let maxLagSeconds: Int64 = 15 * 60
 
-    static func findings(map: ClusterMap, data: String) -> [Finding] {
+    /// Throws if the state of replication cannot be read.
+    package static func examine(map: ClusterMap, data: String) throws -> [Finding] {
         guard map.settings.keys.contains(where: { $0.hasPrefix(Remote.settingPrefix) }) else { return [] }
-        do {
-            return try ReplicationClient(data: data).reports().flatMap { report in
-                [finding(for: report, data: Quoting.shell(data)), failure(in: report, data: Quoting.shell(data))]
-                    .compactMap { $0 }
-            }
-        } catch {
+        return try ReplicationClient(data: data).reports().flatMap { report in
+            [finding(for: report, data: Quoting.shell(data)), failure(in: report, data: Quoting.shell(data))]
+                .compactMap { $0?.about(["\(report.bucket) to \(report.destination)"]) }
+        }
+    }
+
+    static func findings(map: ClusterMap, data: String) -> [Finding] {
+        do { return try examine(map: map, data: data) } catch {
             return [
                 .problem(
                     "replication-unknown", "The state of bucket replication cannot be read: \(error).",

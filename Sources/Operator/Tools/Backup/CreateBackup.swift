@@ -15,7 +15,8 @@ package struct CreateBackup {
     static let formatVersion = 1
     /// The node's own files. All of them are replaced atomically, so a plain copy is consistent.
     static let nodeFiles = [
-        "users.json", "member.json", "cluster.map", "disks.json", "workers.json", "credentials.env", "cluster.json",
+        "users.json", "member.json", "cluster.map", "disks.json", "workers.json", "credentials.env", AlertFile.name,
+        "cluster.json",
     ]
     private static let maxPlainFileSize = UserFile.maximumFileSize
 

@@ -28,8 +28,12 @@ package struct CallClient {
     private let envelope: CallEnvelope
 
     package init(_ client: NodeClient, in directory: ClusterDirectory) throws {
+        self.init(client, identity: try directory.open())
+    }
+
+    init(_ client: NodeClient, identity: ClusterIdentity) {
         self.client = client
-        envelope = CallEnvelope(clusterKey: try directory.open().accessKey)
+        envelope = CallEnvelope(clusterKey: identity.accessKey)
     }
 
     /// Asks the nodes at once.

@@ -21,9 +21,12 @@ package struct ClusterHealth {
         self.data = data
     }
 
-    package var findings: [Finding] {
-        nodes.flatMap { nodeFindings($0) + deviceFindings($0) } + clockFindings + replicaFindings + layoutFindings
-    }
+    package var findings: [Finding] { nodes.flatMap(findings(of:)) + sharedFindings }
+
+    /// Those that belong to no single node.
+    var sharedFindings: [Finding] { clockFindings + replicaFindings + layoutFindings }
+
+    func findings(of view: NodeView) -> [Finding] { nodeFindings(view) + deviceFindings(view) }
 
     private func command(_ words: String) -> String { "`ringfort \(words) --data \(Quoting.shell(data))`" }
 
@@ -68,13 +71,13 @@ package struct ClusterHealth {
                     "The log of \(view.node.name) has the reason. Mount its disk, and the node opens it by itself. If it is "
                     + "lost, run \(replace)."
                 let message = "Device \(name) (\(device.path)) could not be opened, or is still being opened."
-                return [.problem("device-missing", message, fix: fix)]
+                return [.problem("device-missing", message, fix: fix).about([device.name])]
             }
             let corrupt = Finding.note(
                 "quarantined", "Device \(name) has quarantined \(report.quarantined) corrupt records.",
                 fix: "They are repaired from other replicas. If the number grows, run \(replace).")
-            return [finding(for: report, named: name, on: view.node.name, replace: replace)].compactMap { $0 }
-                + (report.quarantined > 0 ? [corrupt] : [])
+            let state = finding(for: report, named: name, on: view.node.name, replace: replace)
+            return [state, report.quarantined > 0 ? corrupt : nil].compactMap { $0?.about([device.name]) }
         }
     }
 
@@ -145,7 +148,7 @@ package struct ClusterHealth {
             let fix =
                 "Bring back or remove the failed nodes and devices, or add devices (\(command("device add PATH"))). "
                 + "Then run \(command("rebalance status --watch"))."
-            return .problem("too-few-replicas", message, fix: fix)
+            return .problem("too-few-replicas", message, fix: fix).about([name])
         }
     }
 

@@ -23,16 +23,21 @@ package struct RetentionCounts: Document {
     }
 }
 
-/// `POST /os-schedules`.
+/// `POST /os-schedules`, and as an `Update`, `PUT /os-schedules/{schedule}`.
 package struct CreateScheduleRequest: Document {
     package static let envelope: Envelope = "schedule"
 
     @Field([.printableName, .maxLength(64)]) package var name: String
-    @Field package var kind: RestorePointKind
-    @Field package var resource: ScheduledResource
+    @Field(.fixed) package var kind: RestorePointKind
+    @Field(.fixed) package var resource: ScheduledResource
     /// Names or ids.
     @Field([.ignoresNull, .sortedNames, .maxCount(100)]) package var names: [String] = []
     @Field([.emptyIsNil, .text]) package var tag: String?
+    /// All of the project's, also later ones, instead of names and a tag.
+    @Field(.ignoresNull) package var all = false
+    /// The servers of every project, for administrators.
+    @Field([.ignoresNull, .fixed]) package var allProjects = false
+    @Field(.ignoresNull) package var paused = false
     @Field(.emptyIsNil) package var target: String?
     @Field package var times: [String]
     @Field(.ignoresNull) package var days: [String] = []
@@ -49,7 +54,7 @@ extension FieldOption {
 /// Takes snapshots or backups of some of a project's resources.
 package struct ScheduleView: Document {
     /// How its last runs have gone.
-    package enum Status: String, FieldChoice { case active, running, failed }
+    package enum Status: String, FieldChoice { case active, running, failed, paused }
 
     package static let envelope: Envelope = "schedule"
 
@@ -60,11 +65,15 @@ package struct ScheduleView: Document {
     @Field package var resource: ScheduledResource
     package var names: [String] = []
     package var tag, target: String?
+    @Field package var all = false
+    @Field package var allProjects = false
+    @Field package var paused = false
     package var keep = RetentionCounts()
     package var times: [String] = []
     package var days: [String] = []
     package var timeZone = ""
-    @Field(.time(.secondsWithZone)) package var nextRun: Moment
+    /// `nil` while it is paused.
+    @Field(.time(.secondsWithZone)) package var nextRun: Moment?
     @Field package var status: Status
     package var failures: [ScheduleRunView] = []
 

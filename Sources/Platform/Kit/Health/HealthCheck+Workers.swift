@@ -29,7 +29,7 @@ extension HealthCheck {
             return Finding.problem(
                 "worker-failing", "The worker \(name) keeps failing",
                 fix: "Remove the cause; the worker tries again by itself. `ringfort workers` counts its errors."
-            ).because(failure.reason)
+            ).because(failure.reason).about([name])
         }
     }
 }

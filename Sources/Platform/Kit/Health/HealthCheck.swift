@@ -84,7 +84,7 @@ package struct HealthCheck: Sendable {
             guard impact == .apis || !Self.isDatabaseOutage(error) else { return outcome }
             let unexpected = Finding.problem(
                 "check-failed", "The health check \(name) has failed", fix: "Read `journalctl -u ringfort`.")
-            outcome.findings.append((failure ?? unexpected).because(Finding.reason(error)))
+            outcome.findings.append((failure ?? unexpected.about([name])).because(Finding.reason(error)))
         }
         return outcome
     }

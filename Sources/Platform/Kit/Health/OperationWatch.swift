@@ -100,7 +100,8 @@ final class OperationWatch: Sendable {
             let fix = "Fix the other findings, and search the log for \(position.id). The operation goes on by itself."
             let finding: Finding =
                 isStuck(entry)
-                ? .problem("operation-stuck", message, fix: fix) : .note("operation-slow", message, fix: fix)
+                ? .problem("operation-stuck", message, fix: fix).about([position.id])
+                : .note("operation-slow", message, fix: fix)
             switch entry.obstacle {
             case .waiting(let reason): return finding.because("it waits for \(reason)")
             case .failing(let reason): return finding.because(reason)

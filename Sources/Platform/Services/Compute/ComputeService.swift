@@ -30,11 +30,12 @@ package final class ComputeService: Sendable {
     /// Gives commands for this node's host to its agent, or with `nil` to nobody.
     package func use(agent: (@Sendable (AgentCommand) -> AgentResponse)?) { context.agent = agent }
 
-    /// Hosts that are down, operations that are stuck, and schedules that have failed.
+    /// Hosts that are down, operations that are stuck, schedules that have failed, and missing backups.
     package var healthChecks: [HealthCheck] {
         [
             Host.healthCheck(context), Headroom.healthCheck(context), context.operations.healthCheck(of: "compute"),
             .writes(of: "compute", to: context.database), ScheduleRun.healthCheck(context),
+            OffsiteCheck(context: context).healthCheck,
         ]
     }
 

@@ -125,5 +125,9 @@ enum Schema {
         ALTER TABLE server_migration ADD COLUMN may_retry INTEGER;
         CREATE INDEX server_migration_by_retry ON server_migration (may_retry);
         """,
+        """
+        ALTER TABLE schedule ADD COLUMN scope TEXT;
+        ALTER TABLE schedule ADD COLUMN is_paused INTEGER;
+        """,
     ]
 }

@@ -10,8 +10,18 @@ package struct ScheduleClient {
 
     package func add(_ request: CreateScheduleRequest) throws -> CommandResult {
         let added = try session.submit(.compute, "POST", "/os-schedules", request).view(Received<ScheduleView>.self)
-        let time = added.view.nextRun.text(.secondsWithZone)
-        return CommandResult(added.document, "Added schedule \(added.view.name). Its first run is at \(time).")
+        return CommandResult(added.document, "Added schedule \(added.view.name). \(added.view.outlook("first"))")
+    }
+
+    /// Changes the fields that `change` assigns, given the schedule as it is.
+    package func edit(_ name: String, _ change: (inout CreateScheduleRequest, ScheduleView) throws -> Void) throws
+        -> CommandResult
+    {
+        let path = "/os-schedules/\(try id(name))"
+        var fields = CreateScheduleRequest()
+        try change(&fields, session.get(ScheduleView.self, .compute, path))
+        let edited = try session.submit(.compute, "PUT", path, Update(fields)).view(Received<ScheduleView>.self)
+        return CommandResult(edited.document, "Changed schedule \(edited.view.name). \(edited.view.outlook("next"))")
     }
 
     package func list() throws -> CommandResult {
@@ -49,15 +59,20 @@ package struct ScheduleClient {
 }
 
 extension ScheduleView {
+    fileprivate func outlook(_ ordinal: String) -> String {
+        nextRun.map { "Its \(ordinal) run is at \($0.text(.secondsWithZone))." } ?? "It is paused."
+    }
+
     fileprivate var row: [String] {
-        let subjects = (names + (tag.map { ["tag \($0)"] } ?? [])).joined(separator: ", ")
+        let chosen = (names + (tag.map { ["tag \($0)"] } ?? [])).joined(separator: ", ")
+        let subjects = allProjects ? "all projects" : all ? "all" : chosen
         let shown = times.count > 4 ? "\(times.count) times from \(times[0])" : times.joined(separator: ",")
         let when = (days.count == 7 ? "" : days.joined(separator: ",") + " ") + "\(shown) \(timeZone)"
         let periods = [(keep.last, "last"), (keep.daily, "daily"), (keep.weekly, "weekly"), (keep.monthly, "monthly")]
         let counts = periods.compactMap { count, period in count.map { "\($0) \(period)" } }
         let takes = "\(resource) \(kind)" + (target.map { " to \($0)" } ?? "")
         return [
-            name, takes, subjects, when, counts.joined(separator: ", "), nextRun.text(.secondsWithZone),
+            name, takes, subjects, when, counts.joined(separator: ", "), nextRun?.text(.secondsWithZone) ?? "-",
             status.rawValue,
         ]
     }

@@ -30,7 +30,8 @@ struct BackupHealth: Sendable {
             do { try target.endpoint.probe() } catch let error as BackupError {
                 return .problem(
                     "backup-target-unavailable", "Backup target \(target.name) cannot be used. \(error.message)",
-                    fix: Self.targetFix)
+                    fix: Self.targetFix
+                ).about([target.name])
             }
             return nil
         }
@@ -45,7 +46,9 @@ struct BackupHealth: Sendable {
         let fix =
             "Take a new backup, which replaces the chunks that the disks still have. Then verify these again, and "
             + "delete those that stay damaged."
-        return [.problem("backup-damaged", "These backups are damaged: \(Finding.list(titles)).", fix: fix)]
+        return [
+            .problem("backup-damaged", "These backups are damaged: \(Finding.list(titles)).", fix: fix).about(titles)
+        ]
     }
 
     private func unverified() throws -> [Finding] {
@@ -57,7 +60,8 @@ struct BackupHealth: Sendable {
             return .problem(
                 "backup-unverified", "The verification of backups at target \(target.name) is overdue.",
                 fix: "Look at volume-backup-verifier in `ringfort workers` and in the log. If it cannot keep up, "
-                    + "give the target a longer --verify-every.")
+                    + "give the target a longer --verify-every."
+            ).about([target.name])
         }
     }
 }

@@ -29,7 +29,8 @@ extension Host {
         .problem(
             "host-lost", "These compute hosts are lost, and their servers restart elsewhere: \(Finding.list(names)).",
             fix: "Start the machine or repair its network; it then rejoins by itself. If it is gone for good, run "
-                + "`ringfort node remove NODE --force` and `openstack compute service delete ID`.")
+                + "`ringfort node remove NODE --force` and `openstack compute service delete ID`."
+        ).about(names)
     }
 
     private static func unconfirmedFinding(_ ids: [String]) -> Finding {
@@ -44,7 +45,8 @@ extension Host {
         .problem(
             "host-down", "These compute hosts are down: \(Finding.list(names)).",
             fix: "Run `ringfort doctor` there. If a host is lost, run `openstack server evacuate` for its "
-                + "servers. If it is meant to be off: `openstack compute service set --disable HOST nova-compute`.")
+                + "servers. If it is meant to be off: `openstack compute service set --disable HOST nova-compute`."
+        ).about(names)
     }
 
     private static func strandedFinding(_ first: Server, _ count: Int, _ context: Context) throws -> Finding {

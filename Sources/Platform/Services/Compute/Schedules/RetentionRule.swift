@@ -1,8 +1,9 @@
 import Encoding
 import PlatformKit
+import ServiceAPI
 
 /// What a schedule keeps of one server, volume or database: all that any of these counts asks for.
-struct RetentionRule: StoredValue {
+struct RetentionRule: StoredValue, Equatable {
     /// The newest ones.
     var last: Int?
     /// The newest of each of so many days, weeks and months. Periods without any do not count.
@@ -30,5 +31,11 @@ struct RetentionRule: StoredValue {
         return Set(days.indices.prefix(last ?? 0)).union(newest(daily, of: days))
             .union(newest(weekly, of: days.map { ($0 + 3) / 7 }))
             .union(newest(monthly, of: dates.map { Int64($0.year * 12 + $0.month) }))
+    }
+}
+
+extension RetentionRule {
+    init(_ counts: RetentionCounts) {
+        self.init(last: counts.last, daily: counts.daily, weekly: counts.weekly, monthly: counts.monthly)
     }
 }

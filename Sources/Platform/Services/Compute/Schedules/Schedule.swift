@@ -3,25 +3,37 @@ import SQL
 import ServiceAPI
 
 /// Takes snapshots or backups of some of a project's resources. See Documentation/schedules.md.
-struct Schedule: Record {
+struct Schedule: Record, Equatable {
+    /// Whose resources it covers without naming them.
+    enum Scope: String, StoredValue { case project, cloud }
+
     static let table = "schedule"
+    /// A server with this tag needs no backup, and its project's schedules for all servers leave it out.
+    static let exemptionTag = "no-backup"
+    /// The `nextAt` of a paused schedule, in the year 9999. 0.11 does not run it either.
+    static let never = 253_370_764_800 * Moment.second
 
     let id: ScheduleID
-    let projectID, name: String
+    let projectID: String
+    var name: String
     let kind: RestorePointKind
     let resource: ScheduledResource
     /// Names or ids. They are looked up for each run.
-    let names: [String]
-    let tag: String?
+    var names: [String]
+    var tag: String?
+    var scope: Scope?
     /// Without one, backups go to this store until the operator makes another target the default. That one is then kept.
     var target: String?
-    let timetable: Timetable
-    let keep: RetentionRule
+    var timetable: Timetable
+    var keep: RetentionRule
+    var isPaused: Bool?
     var nextAt: Int64 = 0
     let createdAt: Int64
 
     /// However many runs were missed, one is made up.
-    mutating func advance(past now: Int64) { nextAt = timetable.next(after: now / Moment.second) * Moment.second }
+    mutating func advance(past now: Int64) {
+        nextAt = isPaused == true ? Self.never : timetable.next(after: now / Moment.second) * Moment.second
+    }
 
     /// Newest first.
     func runs(_ status: ScheduleRunView.Status, of subject: String? = nil, in rows: SQLConnection) throws
@@ -58,7 +70,10 @@ struct ScheduleRun: Record {
     static func healthCheck(_ context: Context) -> HealthCheck {
         HealthCheck("schedules", every: .seconds(15)) { outcome in
             let query = """
-                SELECT name, project_id, subject_name, problem FROM schedule_run JOIN schedule ON schedule.id = schedule_id
+                SELECT schedule.name AS name, schedule_id, subject_id, subject_name, problem,
+                    COALESCE((SELECT project_id FROM server WHERE server.id = subject_id AND scope = 'cloud'),
+                        schedule.project_id) AS project_id
+                FROM schedule_run JOIN schedule ON schedule.id = schedule_id
                 WHERE status = 'failed' ORDER BY schedule_run.created_at DESC LIMIT 1000
                 """
             let failed = try context.read { try $0.rows(query) }
@@ -67,15 +82,28 @@ struct ScheduleRun: Record {
             let names = try failed.map { row in
                 try
                     "\(row.value("name") as String) for \(row.value("subject_name") as String) in project \(row.value("project_id") as String)"
-                    .filter { $0.unicodeScalars.allSatisfy { $0.properties.generalCategory != .control } }
+                    .withoutControlCharacters
+            }
+            let subjects = try zip(failed, names).map { row, name in
+                try Finding.Subject(
+                    "schedule \(row.value("schedule_id") as String) for \(row.value("subject_id") as String)",
+                    project: row.text("project_id"),
+                    message: "The schedule \(name) has failed: \(row.value("problem") as String)")
             }
             // Not a problem of the cloud: any member can cause it, and `status --check` guards upgrades.
             let finding = Finding.note(
                 "schedule-failed", "The last run of these schedules has failed: \(Finding.list(names))",
                 fix:
-                    "Older snapshots and backups are kept. Remove the cause, then run `ringfort schedule run NAME` in that project."
+                    "Older snapshots and backups are kept. Remove the cause, then run `ringfort schedule run NAME` in its project."
             )
-            outcome.findings.append(finding.because(try newest.value("problem")))
+            outcome.findings.append(finding.because(try newest.value("problem")).about(subjects: subjects))
         }
+    }
+}
+
+extension String {
+    /// For a name that a user has chosen, on its way to an operator's terminal.
+    var withoutControlCharacters: String {
+        filter { character in character.unicodeScalars.allSatisfy { $0.properties.generalCategory != .control } }
     }
 }

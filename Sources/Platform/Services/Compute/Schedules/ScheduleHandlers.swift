@@ -14,6 +14,7 @@ struct ScheduleHandlers: Sendable {
             Route(.get, "/os-schedules", reader, run: list),
             Route(.post, "/os-schedules", .writer("os-schedules:create"), 201, run: create),
             Route(.get, "/os-schedules/{schedule}", reader, run: show),
+            Route(.put, "/os-schedules/{schedule}", .writer("os-schedules:update"), run: update),
             Route(.delete, "/os-schedules/{schedule}", .writer("os-schedules:delete"), run: delete),
             Route(.get, "/os-schedules/{schedule}/runs", reader, run: listRuns),
             Route(.post, "/os-schedules/{schedule}/runs", .writer("os-schedules:run"), 202, run: runNow),
@@ -23,7 +24,7 @@ struct ScheduleHandlers: Sendable {
 
     private func find(_ call: Call, in rows: SQLConnection) throws -> Schedule {
         guard let schedule = try Schedule.find(call.pathID("schedule"), in: rows),
-            try call.isAdmin || schedule.projectID == call.projectID
+            try call.isAdmin || schedule.projectID == call.projectID && schedule.scope != .cloud
         else { throw Fault.notFound("Schedule", call["schedule"]) }
         return schedule
     }
@@ -46,40 +47,78 @@ struct ScheduleHandlers: Sendable {
         }
         return try context.read { rows in
             let schedules = try Schedule.all(where: "project_id = ? ORDER BY name", [.text(project)], in: rows)
-            return try schedules.map { try ScheduleView($0, at: context.world.now, in: rows) }
+            return try schedules.filter { call.isAdmin || $0.scope != .cloud }.map {
+                try ScheduleView($0, at: context.world.now, in: rows)
+            }
         }
     }
 
     private func create(_ call: Call, _ request: CreateScheduleRequest) throws -> ScheduleView {
-        let keep = request.keep
+        guard call.isAdmin || !request.allProjects else {
+            throw Fault.forbidden("os_compute_api:os-schedules:all_projects")
+        }
         var schedule = Schedule(
             id: ScheduleID(context.world.newID()), projectID: try call.projectID, name: request.name,
             kind: request.kind, resource: request.resource, names: request.names, tag: request.tag,
-            target: request.target,
+            scope: request.allProjects ? .cloud : request.all ? .project : nil, target: request.target,
             timetable: try Timetable(times: request.times, days: request.days, zone: request.timeZone),
-            keep: RetentionRule(last: keep.last, daily: keep.daily, weekly: keep.weekly, monthly: keep.monthly),
-            createdAt: context.world.now)
+            keep: RetentionRule(request.keep), isPaused: request.paused, createdAt: context.world.now)
         schedule.advance(past: schedule.createdAt)
         try validate(schedule)
         schedule.target = try target(of: schedule, call)
-        let others = try context.read { try Schedule.all(where: "project_id = ?", [.text(schedule.projectID)], in: $0) }
-        try ScheduleQuota(context: context).require(schedule, beside: others.filter { $0.name != schedule.name })
+        try requireQuota(for: schedule)
         return try context.write(locking: [.project(schedule.projectID)]) { [schedule] change in
-            let others = try Schedule.all(where: "project_id = ?", [.text(schedule.projectID)], in: change.rows)
-            guard others.count < Self.maxPerProject else {
+            guard try others(beside: schedule, in: change.rows).count < Self.maxPerProject else {
                 throw Fault(403, "A project has at most \(Self.maxPerProject) schedules.")
-            }
-            guard !others.contains(where: { $0.name == schedule.name }) else {
-                throw Fault.conflict("The project already has a schedule with that name.")
             }
             try schedule.insert(in: change.rows)
             return try ScheduleView(schedule, at: change.now, in: change.rows)
         }
     }
 
+    /// Checks only what changes, so that a schedule whose server or target is gone can still be paused.
+    private func update(_ call: Call, _ request: Update<CreateScheduleRequest>) throws -> ScheduleView {
+        let old = try context.read { try find(call, in: $0) }
+        var new = try old.edited(by: request.fields)
+        let hasOtherSubjects = new.names != old.names || new.tag != old.tag || new.scope != old.scope
+        if hasOtherSubjects { try validate(new) }
+        if new.target != old.target { new.target = try target(of: new, call) }
+        if hasOtherSubjects || new.keep != old.keep || new.timetable != old.timetable { try requireQuota(for: new) }
+        return try context.write(locking: [.project(old.projectID)]) { [new] change in
+            // The runner or another request may have changed it meanwhile.
+            let current = try find(call, in: change.rows)
+            var schedule = try current.edited(by: request.fields)
+            if request.fields.$target.isGiven { schedule.target = new.target }
+            if schedule.timetable != current.timetable || (schedule.isPaused == true) != (current.isPaused == true) {
+                schedule.advance(past: change.now)
+            }
+            _ = try others(beside: schedule, in: change.rows)
+            try schedule.update(in: change.rows)
+            return try ScheduleView(schedule, at: change.now, in: change.rows)
+        }
+    }
+
+    /// The project's other schedules. Throws if one has the same name.
+    private func others(beside schedule: Schedule, in rows: SQLConnection) throws -> [Schedule] {
+        let others = try Schedule.all(
+            where: "project_id = ? AND id <> ?", [.text(schedule.projectID), schedule.id.sql], in: rows)
+        guard !others.contains(where: { $0.name == schedule.name }) else {
+            throw Fault.conflict("The project already has a schedule with that name.")
+        }
+        return others
+    }
+
+    private func requireQuota(for schedule: Schedule) throws {
+        try ScheduleQuota(context: context).require(
+            schedule, beside: context.read { try others(beside: schedule, in: $0) })
+    }
+
     private func validate(_ schedule: Schedule) throws {
-        guard !schedule.names.isEmpty || schedule.tag != nil else {
-            throw Fault.invalid("names", "Give names or a tag.")
+        guard (schedule.names.isEmpty && schedule.tag == nil) == (schedule.scope != nil) else {
+            throw Fault.invalid("names", "Give names or a tag, or else all.")
+        }
+        guard schedule.scope != .cloud || schedule.resource == .server else {
+            throw Fault.invalid("all_projects", "It is only for servers.")
         }
         switch schedule.resource {
         case .server: try FieldOption.serverTag.check(schedule.tag, named: "tag")
@@ -132,7 +171,8 @@ struct ScheduleHandlers: Sendable {
     private func listServerRuns(_ call: Call) throws -> [ScheduleRunView] {
         try context.read { rows in
             let server = try call.server(in: rows)
-            let condition = "subject_id = ? AND schedule_id IN (SELECT id FROM schedule WHERE project_id = ?)"
+            let condition =
+                "subject_id = ? AND schedule_id IN (SELECT id FROM schedule WHERE project_id = ? OR scope = 'cloud')"
             return try runs(where: condition, [server.id.sql, .text(server.projectID)], in: rows)
         }
     }
@@ -141,6 +181,33 @@ struct ScheduleHandlers: Sendable {
     {
         let rest = "AND status <> 'expired' ORDER BY created_at DESC, id LIMIT \(ScheduleRunView.maxShown)"
         return try ScheduleRun.all(where: "\(condition) \(rest)", values, in: rows).map { ScheduleRunView($0) }
+    }
+}
+
+extension Schedule {
+    /// `all` replaces names and a tag, and they replace it.
+    fileprivate func edited(by fields: CreateScheduleRequest) throws -> Schedule {
+        var new = self
+        if fields.all {
+            new.scope = scope ?? .project
+            new.names = []
+            new.tag = nil
+        } else if fields.$all.isGiven || !fields.names.isEmpty || fields.tag != nil {
+            guard scope != .cloud else { throw Fault.invalid("all", "A schedule for all projects covers all servers.") }
+            new.scope = nil
+        }
+        fields.$name.apply(to: &new.name)
+        fields.$names.apply(to: &new.names)
+        fields.$tag.apply(to: &new.tag)
+        fields.$target.apply(to: &new.target)
+        if fields.$keep.isGiven { new.keep = RetentionRule(fields.keep) }
+        if fields.$paused.isGiven { new.isPaused = fields.paused }
+        guard fields.$times.isGiven || fields.$days.isGiven || fields.$timeZone.isGiven else { return new }
+        new.timetable = try Timetable(
+            times: fields.$times.isGiven ? fields.times : timetable.times,
+            days: fields.$days.isGiven ? fields.days : timetable.days.map(\.rawValue),
+            zone: fields.$timeZone.isGiven ? fields.timeZone : timetable.zone)
+        return new
     }
 }
 

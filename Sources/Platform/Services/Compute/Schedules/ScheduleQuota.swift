@@ -8,8 +8,12 @@ struct ScheduleQuota {
 
     /// - Parameter others: the project's other schedules, which share the quota.
     func require(_ schedule: Schedule, beside others: [Schedule]) throws {
+        // Its products count against the quota of each server's project.
+        guard schedule.scope != .cloud else { return }
         let isDatabase = schedule.resource == .database
-        let rivals = others.filter { $0.kind == schedule.kind && ($0.resource == .database) == isDatabase }
+        let rivals = others.filter {
+            $0.scope != .cloud && $0.kind == schedule.kind && ($0.resource == .database) == isDatabase
+        }
         var subjects: [ScheduledResource: [ScheduleSubject]] = [:]
         var (count, gibibytes) = (0, 0)
         // Volumes count against the same quota as their snapshots.

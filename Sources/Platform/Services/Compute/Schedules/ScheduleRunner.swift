@@ -50,7 +50,8 @@ struct ScheduleRunner {
         try context.write { change in
             for schedule in stalled {
                 try change.rows.run(
-                    "UPDATE schedule SET next_at = ? WHERE id = ?", [.integer(now), schedule.id.sql])
+                    "UPDATE schedule SET next_at = ? WHERE id = ? AND next_at = ?",
+                    [.integer(now), schedule.id.sql, .integer(schedule.nextAt)])
             }
             try change.rows.run("UPDATE schedule_run SET check_at = ? WHERE check_at > ?", [.integer(now), limit])
         }
@@ -80,6 +81,10 @@ private struct ScheduleWork {
     func addRuns() throws {
         let (found, missing) = schedule.select(among: try subjects.all())
         try write { change in
+            // After an edit, the next pass decides anew.
+            guard try Schedule.find(schedule.id, in: change.rows) == schedule, schedule.nextAt <= change.now else {
+                return
+            }
             func newRun(_ id: String, _ name: String) -> ScheduleRun {
                 ScheduleRun(
                     id: ScheduleRunID(change.newID()), scheduleID: schedule.id, subjectID: id, subjectName: name,
@@ -91,7 +96,7 @@ private struct ScheduleWork {
                 try newRun(subject.id, subject.name).insert(in: change.rows)
             }
             // A mistyped tag would otherwise pass for protection.
-            for name in found.isEmpty && missing.isEmpty ? ["tag \(schedule.tag ?? "")"] : missing {
+            for name in found.isEmpty && missing.isEmpty ? schedule.tag.map({ ["tag \($0)"] }) ?? [] : missing {
                 let run = newRun(name, name)
                 try run.insert(in: change.rows)
                 try end(run, problem: "No \(schedule.resource) of the project has the schedule's name or tag.", change)
@@ -125,7 +130,9 @@ private struct ScheduleWork {
             // Not before the target has taken a backup: the schedule would be stuck with one that cannot.
             if settled.target != schedule.target, let target = settled.target {
                 try write {
-                    try $0.rows.run("UPDATE schedule SET target = ? WHERE id = ?", [.text(target), schedule.id.sql])
+                    try $0.rows.run(
+                        "UPDATE schedule SET target = ? WHERE id = ? AND target IS NULL",
+                        [.text(target), schedule.id.sql])
                 }
             }
             run.status = .running
@@ -176,8 +183,10 @@ private struct ScheduleWork {
         run.problem = problem.map(HostDetail.removed)
         run.checkAt = change.now
         try run.update(in: change.rows)
+        let server = try schedule.scope == .cloud ? Server.find(ServerID(run.subjectID), in: change.rows) : nil
         let payload = ScheduleRunEvent(
-            scheduleID: schedule.id, displayName: schedule.name, tenantID: schedule.projectID, subjectID: run.subjectID,
+            scheduleID: schedule.id, displayName: schedule.name, tenantID: server?.projectID ?? schedule.projectID,
+            subjectID: run.subjectID,
             subjectName: run.subjectName, message: run.problem)
         let event = Event("schedule.run.\(problem == nil ? "end" : "error")", payload.stored, isError: problem != nil)
         try Outbox.add(event, from: change.publisher, change.world, in: change.rows)

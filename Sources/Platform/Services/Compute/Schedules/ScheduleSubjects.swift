@@ -17,7 +17,7 @@ struct ScheduleProduct {
     var isProtected = false
 }
 
-/// What a schedule works on. It has the rights and the quotas of a member of its project.
+/// What a schedule works on. It has the rights and the quotas of a member of the subject's project.
 protocol ScheduleSubjects {
     func all() throws -> [ScheduleSubject]
     /// Starts the snapshot or the backup, unless an earlier call has, and returns its id.
@@ -33,7 +33,7 @@ extension Schedule {
     fileprivate var caller: Caller { .member(OwnMoves.user, of: projectID) }
 
     func subjects(in context: Context) throws -> any ScheduleSubjects {
-        let volumes = try context.volumes(as: caller, "")
+        let volumes = try context.volumes(as: scope == .cloud ? .nova : caller, "")
         switch resource {
         case .server: return ScheduledServers(schedule: self, context: context, volumes: volumes)
         case .volume: return ScheduledVolumes(schedule: self, volumes: volumes)
@@ -43,11 +43,25 @@ extension Schedule {
         }
     }
 
+    func covers(_ subject: ScheduleSubject) -> Bool {
+        // A member cannot leave an administrator's schedule.
+        guard scope == nil else { return scope == .cloud || !subject.tags.contains(Self.exemptionTag) }
+        return names.contains(subject.id) || names.contains(subject.name) || tag.map(subject.tags.contains) == true
+    }
+
     /// Those that it covers now, and the names that match nothing.
     func select(among all: [ScheduleSubject]) -> (found: [ScheduleSubject], missing: [String]) {
-        let found = all.filter { names.contains($0.id) || names.contains($0.name) || tag.map($0.tags.contains) == true }
+        let found = all.filter(covers)
         return (found, names.filter { name in !found.contains { $0.id == name || $0.name == name } })
     }
+}
+
+extension Server {
+    /// In SQL. One that has never started has nothing to lose, and a database instance has backups of its own.
+    static let needsProtection = """
+        (launched_at IS NOT NULL OR vm_state NOT IN ('building', 'error'))
+        AND substr(project_id, 1, \(DatabaseProject.prefix.count)) <> '\(DatabaseProject.prefix)'
+        """
 }
 
 private struct ScheduledServers: ScheduleSubjects {
@@ -56,8 +70,10 @@ private struct ScheduledServers: ScheduleSubjects {
     let volumes: VolumeClient
 
     func all() throws -> [ScheduleSubject] {
-        let condition = "project_id = ? AND deleted_at IS NULL ORDER BY number"
-        return try context.read { try Server.all(where: condition, [.text(schedule.projectID)], in: $0) }
+        var filter = Page.Filter("deleted_at IS NULL", [])
+        if schedule.scope != .cloud { filter.add("project_id = ?", [.text(schedule.projectID)]) }
+        if schedule.scope != nil { filter.add(Server.needsProtection, []) }
+        return try context.read { try Server.all(where: "\(filter.sql) ORDER BY number", filter.values, in: $0) }
             .map { server in
                 ScheduleSubject(
                     id: server.id.text, name: server.name, tags: server.tags,
@@ -73,13 +89,15 @@ private struct ScheduledServers: ScheduleSubjects {
         var query = RestorePointQuery()
         query.serverID = [server]
         query.name = [name]
+        query.list.allTenants = schedule.scope == .cloud
         if let point = try volumes.restorePoints(query).first(where: { $0.status != .deleting }) {
             return point.id.text
         }
         var request = CreateServerPointRequest()
         request.name = name
         request.target = schedule.target
-        return try client(run.requestID).take(schedule.kind, of: server, request).id.text
+        let owner = try context.read { try Server.find(server, in: $0) }?.projectID
+        return try client(for: owner, run.requestID).take(schedule.kind, of: server, request).id.text
     }
 
     func product(_ id: String) throws -> ScheduleProduct? {
@@ -89,10 +107,15 @@ private struct ScheduledServers: ScheduleSubjects {
         }
     }
 
-    func delete(_ id: String) throws { try client("").delete(schedule.kind, RestorePointID(id)) }
+    func delete(_ id: String) throws {
+        guard let point = try volumes.find(RestorePointView.self, RestorePointID(id)) else { return }
+        try client(for: point.projectID, "").delete(schedule.kind, point.id)
+    }
 
-    private func client(_ requestID: String) throws -> ComputeClient {
-        ComputeClient(try context.service("compute"), as: schedule.caller, requestID: requestID)
+    private func client(for owner: String?, _ requestID: String) throws -> ComputeClient {
+        let project = schedule.scope == .cloud ? owner ?? schedule.projectID : schedule.projectID
+        return ComputeClient(
+            try context.service("compute"), as: .member(OwnMoves.user, of: project), requestID: requestID)
     }
 }
 

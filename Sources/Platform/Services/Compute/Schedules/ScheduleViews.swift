@@ -16,6 +16,9 @@ extension ScheduleView {
         names = schedule.names
         tag = schedule.tag
         target = schedule.target
+        all = schedule.scope != nil
+        allProjects = schedule.scope == .cloud
+        paused = schedule.isPaused == true
         keep.last = schedule.keep.last
         keep.daily = schedule.keep.daily
         keep.weekly = schedule.keep.weekly
@@ -23,8 +26,9 @@ extension ScheduleView {
         times = schedule.timetable.times
         days = schedule.timetable.days.map(\.rawValue)
         timeZone = schedule.timetable.zone
-        nextRun = Moment(schedule.nextAt)
-        status = unfinished > 0 || schedule.nextAt <= now ? .running : failed.isEmpty ? .active : .failed
+        nextRun = schedule.nextAt == Schedule.never ? nil : Moment(schedule.nextAt)
+        let idle: Status = paused ? .paused : failed.isEmpty ? .active : .failed
+        status = unfinished > 0 || schedule.nextAt <= now ? .running : idle
         failures = failed.prefix(ScheduleRunView.maxShown).map { ScheduleRunView($0) }
     }
 }

@@ -2,7 +2,7 @@ import Foundation
 import PlatformKit
 
 /// When a schedule runs. Times are seconds since 1970.
-struct Timetable: StoredValue {
+struct Timetable: StoredValue, Equatable {
     /// In the order of ISO 8601.
     enum Day: String, StoredValue, CaseIterable { case mon, tue, wed, thu, fri, sat, sun }
 
@@ -56,6 +56,12 @@ struct Timetable: StoredValue {
 
     /// - Parameter day: since 1970, which began on a Thursday.
     func runs(on day: Int64) -> Bool { days.contains(Day.allCases[Int((day % 7 + 10) % 7)]) }
+
+    /// 1 if it runs daily, and 7 if weekly.
+    var maxDaysBetweenRuns: Int {
+        let twoWeeks = (0..<14).filter { runs(on: Int64($0)) }
+        return zip(twoWeeks.dropFirst(), twoWeeks).map { $0 - $1 }.max() ?? 7
+    }
 
     private static func minutes(of text: String) throws -> [Int] {
         let fields = text.split(separator: ":", omittingEmptySubsequences: false)

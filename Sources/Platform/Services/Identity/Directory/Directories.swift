@@ -116,7 +116,8 @@ final class Directories: Sendable {
         let unavailable = Finding.problem(
             "directory-unavailable", "The directory of the domain \(name) can't be read",
             fix: "Check the LDAP server and /v3/domains/\(id)/config. Until then, users who are disabled or removed "
-                + "there keep their tokens and keys.")
+                + "there keep their tokens and keys."
+        ).about([name])
         let settings: DomainSettings
         do { settings = try DomainSettings(of: id, rows, secrets: secrets, now: now()) } catch let error
             as DirectoryError

@@ -110,7 +110,7 @@ final class ReconcilerProgress: Sendable {
             fix:
                 "Run `ringfort doctor` there. If all hosts are named, read northd.log in `ovn` in the data directories."
         )
-        return hosts.isEmpty ? [] : [finding]
+        return hosts.isEmpty ? [] : [finding.about(hosts)]
     }
 
     private static func findings(down: [String], of memberCount: Int) -> [Finding] {

@@ -24,7 +24,8 @@ extension Engine {
                 .problem(
                     "operation-stuck", "These stacks are in progress beyond their timeout: \(Finding.list(overdue)).",
                     fix: "Fix the other findings, and search the log for the stack's id. "
-                        + "`openstack stack event list` shows how far it has come.")
+                        + "`openstack stack event list` shows how far it has come."
+                ).about(overdue)
             ]
         }
     }

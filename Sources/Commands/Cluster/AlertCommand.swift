@@ -1,0 +1,174 @@
+import ArgumentParser
+import JSON
+import OperatorTools
+import PlatformKit
+
+/// `ringfort alert`: the channels that the findings of `doctor` are sent to.
+struct AlertCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "alert", abstract: "Send problems and failed schedules by mail or to a webhook.",
+        discussion: """
+            The cluster reports each problem of `ringfort doctor` once, and again when it is over. Passwords, tokens \
+            and the paths of webhooks are stored encrypted, and are never shown.
+
+            Example: ringfort alert list --data ./data
+            """,
+        subcommands: [Add.self, List.self, Test.self, Remove.self], defaultSubcommand: List.self)
+
+    struct Add: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Add a channel for mail or for a webhook.",
+            discussion: """
+                Examples:
+                  ringfort alert add ops --smtp smtp://mail.example.com:587 --from ringfort@example.com \\
+                      --to ops@example.com --user ringfort --password-file ./password
+                  ringfort alert add chat --webhook https://chat.example.com/hooks/KEY
+                """)
+
+        @OptionGroup var options: RunningStoreOptions
+        @Argument(help: "The name of the channel: lower-case letters, digits and hyphens.") var name: String
+        @Option(help: ArgumentHelp("smtp://HOST:PORT for STARTTLS, or smtps://HOST:PORT.", valueName: "url"))
+        var smtp: String?
+        @Option(help: ArgumentHelp("The sender of the mail.", valueName: "address")) var from: String?
+        @Option(help: ArgumentHelp("A recipient; repeat for several.", valueName: "address")) var to: [String] = []
+        @Option(help: "The user at the mail server.") var user: String?
+        @Option(help: ArgumentHelp("A file with that user's password; - is standard input.", valueName: "file"))
+        var passwordFile: String?
+        @Flag(help: "Send mail unencrypted, as to a relay on the same machine.") var noTls = false
+        @Option(help: ArgumentHelp("A URL to POST JSON to; - reads it from standard input.", valueName: "url"))
+        var webhook: String?
+        @Option(help: ArgumentHelp("A file with a bearer token for the webhook.", valueName: "file"))
+        var tokenFile: String?
+        @Flag(help: "Replace the channel of this name as a whole.") var replace = false
+
+        func run() throws {
+            let channel = try channel()
+            try options.changeChannels("Added channel \(name). Try it with `ringfort alert test`.") { state in
+                guard replace || state.channels[name] == nil else {
+                    throw CommandError("there already is a channel \(name); use --replace to change it")
+                }
+                state.removeChannel(named: name)
+                guard state.channels.values.count < AlertState.maxChannels else {
+                    throw CommandError("a cluster has at most \(AlertState.maxChannels) channels")
+                }
+                state.channels[name] = channel
+            }
+        }
+
+        private func channel() throws -> AlertChannel {
+            func read(_ file: String) throws -> String {
+                try CommandEnvironment.contents(ofFile: file == "-" ? "/dev/stdin" : file)
+            }
+            if let webhook, [smtp, from, to.first, user, passwordFile].allSatisfy({ $0 == nil }), !noTls {
+                let url = try webhook == "-" ? read(webhook) : webhook
+                return try AlertChannel(name: name, url: url, secret: tokenFile.map(read), mail: nil)
+            }
+            guard let smtp, let from, !to.isEmpty, webhook == nil, tokenFile == nil else {
+                throw ValidationError(
+                    "give either --smtp, --from and --to, or --webhook, each with only its own options")
+            }
+            let recipients = to.flatMap { $0.split(separator: /, */) }.map { String($0) }
+            let mail = AlertChannel.MailSettings(sender: from, recipients: recipients, user: user, isPlaintext: noTls)
+            return try AlertChannel(name: name, url: smtp, secret: passwordFile.map(read), mail: mail)
+        }
+    }
+
+    struct List: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List the channels, and why any of them fails.",
+            discussion: "Example: ringfort alert list --data ./data --json")
+        @OptionGroup var options: RunningStoreOptions
+
+        func run() throws {
+            let state = try options.askAlerts { try $0.state() }
+            guard !options.json else {
+                let list = state.channels.values.map { channel -> JSONValue in
+                    [
+                        "name": channel.name.stored, "kind": channel.kind.stored,
+                        "destination": channel.destination.stored, "failure": state.failures[channel.id].stored,
+                    ]
+                }
+                return print(JSONValue.object([JSONMember("channels", .array(list))]).text)
+            }
+            print("NAME".padded(16), "KIND".padded(8), "DESTINATION")
+            for channel in state.channels.values {
+                print(channel.name.padded(16), channel.kind.padded(8), channel.destination)
+                if let failure = state.failures[channel.id] { print("    Failing: \(failure)") }
+            }
+        }
+    }
+
+    struct Test: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Have the running node send a test message; exit with 1 if that fails.",
+            discussion: "Example: ringfort alert test ops --all-nodes --data ./data")
+        @OptionGroup var options: RunningStoreOptions
+        @Argument(help: "The name of the channel. Defaults to all.") var name: String?
+        @Flag(help: "Send one from every node, since any of them may have to send alerts.") var allNodes = false
+
+        func run() throws {
+            let results = try options.askAlerts { client in
+                let state = try client.state()
+                return try (name.map { [try state.channel(named: $0)] } ?? state.channels.values).flatMap { channel in
+                    try client.test(channel, fromAllNodes: allNodes).map {
+                        TestResult(channel: channel.name, node: $0.node, failure: $0.failure)
+                    }
+                }
+            }
+            guard !results.isEmpty else { throw CommandError("there is no channel: add one with `ringfort alert add`") }
+            if options.json {
+                print(JSONValue.object([JSONMember("tests", results.stored)]).text)
+            } else {
+                for result in results {
+                    print("\(result.channel), from \(result.node): \(result.failure.map { "failed: \($0)" } ?? "sent")")
+                }
+            }
+            if results.contains(where: { $0.failure != nil }) { throw ExitCode.failure }
+        }
+    }
+
+    struct Remove: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Remove a channel.", discussion: "Example: ringfort alert remove ops --data ./data")
+        @OptionGroup var options: RunningStoreOptions
+        @Argument(help: "The name of the channel.") var name: String
+
+        func run() throws {
+            try options.changeChannels("Removed channel \(name).") { state in
+                state.removeChannel(named: try state.channel(named: name).name)
+            }
+        }
+    }
+}
+
+/// How one test message has fared.
+private struct TestResult: StoredValue {
+    let channel, node: String
+    let failure: String?
+}
+
+extension AlertState {
+    fileprivate func channel(named name: String) throws -> AlertChannel {
+        guard let channel = channels[name] else {
+            throw CommandError("there is no channel \(name): `ringfort alert list` shows them")
+        }
+        return channel
+    }
+}
+
+extension RunningStoreOptions {
+    fileprivate func askAlerts<Result>(_ body: (AlertClient) throws -> Result) throws -> Result {
+        try ask { try body(AlertClient($0, in: ClusterDirectory(data))) }
+    }
+
+    fileprivate func changeChannels(_ done: String, _ change: (inout AlertState) throws -> Void) throws {
+        let missed = try askAlerts { client in
+            var state = try client.state()
+            try change(&state)
+            return try client.store(state)
+        }
+        guard !json else { return print(JSONValue.object([JSONMember("pending_nodes", missed.stored)]).text) }
+        print(done)
+        if !missed.isEmpty { print("These nodes have not received the change yet: \(missed.joined(separator: ", ")).") }
+    }
+}
