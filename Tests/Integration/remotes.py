@@ -200,13 +200,13 @@ class RemoteTestCase(unittest.TestCase):
     def replicate(self, remote="other", **more):
         replicate(self.bucket, rule(remote, self.name, **more))
 
-    def relay(self, keeps_ids=True, back=False):
+    def relay(self, keeps_ids=True, back=False, options=("--share-deletes",)):
         """Replicates through a relay: the bucket to its copy, or back."""
         site, other, bucket = (self.there, self.here, self.copy) if back else (self.here, self.there, self.bucket)
         relay = Relay(other.port, keeps_ids)
         self.addCleanup(relay.server_close)
         self.addCleanup(relay.shutdown)
-        add_remote(site, self.name, other, port=relay.server_port)
+        add_remote(site, self.name, other, *options, port=relay.server_port)
         replicate(bucket, rule(self.name, self.name))
         return relay
 

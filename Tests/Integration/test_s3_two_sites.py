@@ -51,6 +51,19 @@ class TwoSiteTests(TwoWayTestCase):
         self.assertEqual(self.bucket.get_object_tagging(Key="tagged")["TagSet"], tags("newer")["TagSet"])
         self.assertEqual(self.bucket.head_object(Key="posted")["Metadata"], {"color": "blue"})
 
+    def test_by_default_no_site_deletes_data_at_the_other(self):
+        self.links = [self.relay(options=()), self.relay(back=True, options=())]
+        self.put("o", b"first")
+        ids = {"o": self.put("o", b"second"), "theirs": self.copy.put_object(Key="theirs", Body=b"kept")["VersionId"]}
+        self.converge()
+        for key, version in ids.items():
+            self.bucket.delete_object(Key=key, VersionId=version)
+        for site in (self.here, self.there, self.here):
+            self.drain(site)
+        self.assertEqual([sorted(bodies(self.copy, key)) for key in ids], [[b"first", b"second"], [b"kept"]])
+        self.assertEqual([bodies(self.bucket, key) for key in ids], [[b"first"], []])
+        self.assertEqual([current(self.bucket), current(self.copy)], [{"o": b"first"}] * 2)
+
     def test_encrypted_versions_arrive_once_although_responses_are_lost(self):
         self.connect()
         seen = set()

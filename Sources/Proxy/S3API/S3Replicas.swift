@@ -36,7 +36,9 @@ struct ReplicaAdmission {
                 request.call.replicaOrigin = description.isImport ? nil : description.origin
                 request.call.replica = IncomingReplica(
                     description, allowed: bucket.lock == nil ? allowed.subtracting([.retention, .hold]) : allowed,
-                    sharesDeletes: bucket.sharesDeletes(of: request.s3.address.key ?? [], with: description.sender))
+                    sharesDeletes: bucket.sharesDeletes(
+                        of: request.s3.address.key ?? [], with: description.sender,
+                        among: request.loop.settings?.remotes ?? [:]))
                 then()
             }
         } catch {

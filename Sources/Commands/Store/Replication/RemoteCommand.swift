@@ -51,6 +51,10 @@ struct RemoteCommand: ParsableCommand {
                 "Bytes a second that each node may send, such as 10MiB; 0 is no limit.", valueName: "size"),
             transform: OptionValues.size)
         var rateLimit: Int64?
+        @Flag(
+            inversion: .prefixedNo,
+            help: "In buckets that replicate both ways, delete a version here when it is deleted there by its id.")
+        var shareDeletes: Bool?
         @Flag(help: "Change the remote of this name, for example its key. Options that you leave out stay.")
         var replace = false
 
@@ -70,6 +74,7 @@ struct RemoteCommand: ParsableCommand {
                 name: name, url: url, region: region ?? old?.region ?? "us-east-1", accounts: accounts,
                 allowsUnencrypted: allowUnencrypted ?? old?.allowsUnencrypted ?? false,
                 rateLimit: rateLimit == 0 ? nil : rateLimit.map { Int($0) } ?? old?.rateLimit)
+            remote.sharesDeletes = shareDeletes ?? old?.sharesDeletes ?? false
             let secret = try CommandEnvironment.contents(ofFile: secretKeyFile == "-" ? "/dev/stdin" : secretKeyFile)
             let keys = ObjectKeys(clusterKey: try ClusterDirectory(options.data).open().accessKey)
             try remote.setCredentials(accessKey: accessKey, secretKey: secret, keys: keys)
@@ -125,10 +130,11 @@ struct RemoteCommand: ParsableCommand {
             print("NAME".padded(16), "URL".padded(36), "REGION".padded(14), "ACCOUNTS")
             for remote in remotes {
                 let accounts = remote.accounts?.joined(separator: ", ") ?? "all"
+                let deletes = remote.sharesDeletes ? "  (shares deletes)" : ""
                 let limit = remote.rateLimit.map { "  (up to \(Terminal.size(Int64($0)))/s)" } ?? ""
                 print(
                     remote.name.padded(16), remote.url.padded(36), remote.region.padded(14),
-                    accounts + limit + (remote.allowsUnencrypted ? "  (allows unencrypted copies)" : ""))
+                    accounts + limit + deletes + (remote.allowsUnencrypted ? "  (allows unencrypted copies)" : ""))
             }
         }
 
@@ -138,6 +144,7 @@ struct RemoteCommand: ParsableCommand {
                 JSONMember("region", .string(remote.region)), JSONMember("all_accounts", .bool(remote.accounts == nil)),
                 JSONMember("accounts", .array((remote.accounts ?? []).map { .string($0) })),
                 JSONMember("allow_unencrypted", .bool(remote.allowsUnencrypted)),
+                JSONMember("share_deletes", .bool(remote.sharesDeletes)),
                 JSONMember("rate_limit", remote.rateLimit.map { .integer($0) } ?? .null),
             ])
         }

@@ -14,6 +14,8 @@ package struct Remote: Equatable, Sendable {
     package let allowsUnencrypted: Bool
     /// The bytes a second that each node may send to it; `nil` for no limit.
     package let rateLimit: Int?
+    /// Whether a version that is deleted there by its id is deleted here too, if the rules go in both directions.
+    package var sharesDeletes = false
     let server: StoreURL
     private var sealedCredentials: [UInt8]
 
@@ -85,6 +87,7 @@ package struct Remote: Equatable, Sendable {
             JSONMember("accounts", accounts.map { .array($0.map { .string($0) }) } ?? .null),
             JSONMember("allow_unencrypted", .bool(allowsUnencrypted)),
             JSONMember("rate_limit", rateLimit.map { .integer($0) } ?? .null),
+            JSONMember("share_deletes", .bool(sharesDeletes)),
             JSONMember("credentials", .string(String(decoding: ByteText.base64(sealedCredentials), as: UTF8.self))),
         ]).text
     }
@@ -102,6 +105,7 @@ package struct Remote: Equatable, Sendable {
                 name: String(setting.dropFirst(settingPrefix.count)), url: url, region: region,
                 accounts: accounts.array?.compactMap(\.string),
                 allowsUnencrypted: json["allow_unencrypted"] == .bool(true), rateLimit: json["rate_limit"]?.integer)
+            remote.sharesDeletes = json["share_deletes"] == .bool(true)
             remote.sealedCredentials = sealed
             remotes[remote.name] = remote
         }

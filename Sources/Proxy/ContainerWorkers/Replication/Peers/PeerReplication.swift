@@ -241,7 +241,7 @@ final class PeerReplication {
     /// But a peer that was down for longer than a tombstone lasts may have sent the version again.
     private func deleteIfReturned(_ version: StoredVersion, after deletion: Timestamp, then: @escaping Done) {
         guard version.reply.dataTimestamp > deletion, let sender = version.origin?.bucket,
-            link.facts.sharesDeletes(of: peer.key, with: sender)
+            link.facts.sharesDeletes(of: peer.key, with: sender, among: [peer.bucket.remote.name: peer.bucket.remote])
         else { return then(.success(())) }
         let request = IncomingReplica(
             ReplicaDescription(sender: sender, id: version.id), allowed: [], sharesDeletes: true)
