@@ -59,6 +59,12 @@ class DescriptionTests(unittest.TestCase):
                 self.assertEqual(listed, re.findall(r"{(.*?)}", path), (name, path))
                 self.assertEqual(len(listed), len(set(listed)), (name, path))
 
+    def test_only_existing_microversions_are_named(self):
+        for name, text in self.generated.items():
+            newest = re.search(r'^  max: "\d\.(\d+)"', text, re.MULTILINE)
+            for minor in re.findall(r'x-(?:since|until|required): "\d\.(\d+)"', text):
+                self.assertLessEqual(int(minor), int(newest[1]) if newest else -1, name)
+
     def test_rules_microversions_and_actions_are_described(self):
         paths = yaml.load(self.generated["compute.yaml"], yaml.CSafeLoader)["paths"]
         self.assertEqual(paths["/"]["get"]["security"], [])

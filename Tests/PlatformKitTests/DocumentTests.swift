@@ -66,6 +66,12 @@ struct DocumentTests {
         #expect(refusal(Thing.self, ["size": 1, "X:isShared": true])?.status == 403)
     }
 
+    @Test func aPrefixMayBeLeftOutButNotMadeUp() throws {
+        let coding = Coding(.request, dialect: Dialect { $0.toleratesSpelling = true })
+        #expect(try Thing(json: ["size": 1, "is_shared": true], coding).isShared)
+        #expect(throws: InvalidField.self) { try Thing(json: ["size": 1, "X:name": "a"], coding) }
+    }
+
     @Test func mergingTakesOnlyWhatIsGiven() throws {
         var thing = try Thing(json: ["size": 1, "name": "a", "X:isShared": true], Coding(.request))
         thing.merge(try Update<Thing>(json: ["name": .null], Coding(.request)).fields)

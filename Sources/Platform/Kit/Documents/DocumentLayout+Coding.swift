@@ -63,7 +63,7 @@ extension DocumentLayout {
     private func index(of name: String, _ coding: Coding) -> Int? {
         var candidates = byName[name]
         if case .none = candidates, coding.dialect.toleratesSpelling, coding.use != .query, others == nil {
-            candidates = bySpelling[Self.spelling(of: name)]
+            candidates = bySpelling[MemberName.snakeCase(name)]
         }
         return candidates?.first { fields[$0].exists(coding) }
     }

@@ -63,7 +63,7 @@ package final class DocumentLayout: Sendable {
     }
 
     /// A name in snake case, without the prefix of an extension.
-    static func spelling(of name: String) -> String {
+    private static func spelling(of name: String) -> String {
         MemberName.snakeCase(String(name.split(separator: ":").last ?? ""))
     }
 }

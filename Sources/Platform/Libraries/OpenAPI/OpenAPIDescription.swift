@@ -122,7 +122,7 @@ package struct OpenAPIDescription {
         for status in Set(variants.flatMap(\.statuses)).sorted() {
             let same = variants.filter { $0.statuses.contains(status) }
             let content = try [204, 304].contains(status) ? [:] : content(same, .response, \.response)
-            var members = [JSONMember("description", "Success")]
+            var members = [JSONMember("description", "Success")] + (variants.count > 1 ? range(of: same) : [])
             if !content.isEmpty {
                 members.append(JSONMember("content", content.stored))
                 let mayBeEmpty = same.flatMap { Self.choices($0.response) }.contains {

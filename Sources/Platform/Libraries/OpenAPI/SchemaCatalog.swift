@@ -79,6 +79,7 @@ final class SchemaCatalog {
         let suffix = use == .response ? (isPartial ? ".partial" : "") : (isPartial ? ".update" : ".request")
         // Without the module, and the addresses that stand for private scopes.
         let words = String(reflecting: type).split { ".<>,".contains($0) }.dropFirst()
+            .filter { $0 != "ServiceAPI" }
         var name = words.filter { $0.allSatisfy { $0.isLetter || $0.isNumber } }.joined(separator: ".") + suffix
         while let owner = owners[name], owner != ObjectIdentifier(type) { name += "_" }
         if owners.updateValue(ObjectIdentifier(type), forKey: name) == nil {
@@ -108,7 +109,7 @@ final class SchemaCatalog {
             let since = isPartial ? Int.max : isInput ? declared.requiredSince : field.isConditional ? .max : 0
             if since == 0, bounds.isEmpty {
                 required.append(field.name)
-            } else if since != .max {
+            } else if since <= Coding.latest {
                 schema = schema.with([JSONMember("x-required", since == 0 ? true : version(since))])
             }
             schema = schema.with(bounds)
@@ -148,6 +149,9 @@ final class SchemaCatalog {
             let name = types.contains("object") ? forMaps[keyword.name] ?? keyword.name : keyword.name
             var value = keyword.value
             if value == 0, name != "minimum", name.hasPrefix("min") { return schema }
+            if name == "not", value == ["type": "null"], types.count == 2 {
+                return schema.with([JSONMember("type", types[0])])
+            }
             if name == "enum", types.contains("null") { value = .array((value.array ?? []) + [.null]) }
             if keyword.name == "items", let element = schema[name] { value = adding(value, to: element) }
             return schema.with([JSONMember(name, value)])

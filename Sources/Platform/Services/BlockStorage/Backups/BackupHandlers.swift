@@ -70,7 +70,8 @@ struct BackupHandlers: Sendable {
                 snapshot.begin(header, as: .backingUp)
                 try change.save(snapshot)
             } else {
-                try volume.require(.available, request.force ? .inUse : .available, to: "back it up")
+                if !request.force { try volume.require(.available, to: "back it up") }
+                try volume.require(.available, .inUse, to: "back it up")
                 let disk = try volume.diskToCopy(in: change.rows)
                 source = (disk, change.newDisk(in: disk.backend))
                 volume.begin(header, as: .backingUp)
