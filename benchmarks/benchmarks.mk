@@ -15,6 +15,7 @@ bench-network: release
 bench-compute: release
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/Compute/api.py
+	.venv/bin/python benchmarks/Compute/pages.py $(PROGRAM)
 	.venv/bin/python benchmarks/Compute/scale.py
 	.venv/bin/python benchmarks/Compute/burst.py
 	.venv/bin/python benchmarks/Compute/hosts.py

@@ -1224,11 +1224,13 @@ paths:
       responses:
         "200":
           description: Success
+          x-until: "2.1"
           content:
             application/json:
               schema: {type: object, properties: {keypair: {$ref: "#/components/schemas/CreatedKeyPairView"}}, required: [keypair], additionalProperties: false}
         "201":
           description: Success
+          x-since: "2.2"
           content:
             application/json:
               schema: {type: object, properties: {keypair: {$ref: "#/components/schemas/CreatedKeyPairView"}}, required: [keypair], additionalProperties: false}
@@ -1264,8 +1266,8 @@ paths:
       x-roles: [any]
       parameters: [{name: user_id, in: query, schema: {x-since: "2.10", type: string}}]
       responses:
-        "202": {description: Success}
-        "204": {description: Success}
+        "202": {description: Success, x-until: "2.1"}
+        "204": {description: Success, x-since: "2.2"}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -1419,7 +1421,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ServiceAPI.ProjectQuotaScope.Int"}}
+                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ProjectQuotaScope.Int"}}
                 required: [quota_set]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -1443,7 +1445,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ServiceAPI.ProjectQuotaScope.Int"}}
+                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ProjectQuotaScope.Int"}}
                 required: [quota_set]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -1480,7 +1482,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ServiceAPI.ProjectQuotaScope.Int"}}
+                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ProjectQuotaScope.Int"}}
                 required: [quota_set]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -1503,7 +1505,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ServiceAPI.ProjectQuotaScope.QuotaDetailView"}}
+                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ProjectQuotaScope.QuotaDetailView"}}
                 required: [quota_set]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -1572,6 +1574,26 @@ paths:
         "403": {$ref: "#/components/responses/Error"}
         "404": {$ref: "#/components/responses/Error"}
         "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    put:
+      x-rule: "os_compute_api:os-schedules:update"
+      x-roles: [member]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {schedule: {$ref: "#/components/schemas/CreateScheduleRequest.update"}}, required: [schedule]}}
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema: {type: object, properties: {schedule: {$ref: "#/components/schemas/ScheduleView"}}, required: [schedule], additionalProperties: false}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
     delete:
@@ -5042,11 +5064,13 @@ paths:
       responses:
         "200":
           description: Success
+          x-until: "2.1"
           content:
             application/json:
               schema: {type: object, properties: {keypair: {$ref: "#/components/schemas/CreatedKeyPairView"}}, required: [keypair], additionalProperties: false}
         "201":
           description: Success
+          x-since: "2.2"
           content:
             application/json:
               schema: {type: object, properties: {keypair: {$ref: "#/components/schemas/CreatedKeyPairView"}}, required: [keypair], additionalProperties: false}
@@ -5082,8 +5106,8 @@ paths:
       x-roles: [any]
       parameters: [{name: user_id, in: query, schema: {x-since: "2.10", type: string}}]
       responses:
-        "202": {description: Success}
-        "204": {description: Success}
+        "202": {description: Success, x-until: "2.1"}
+        "204": {description: Success, x-since: "2.2"}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -5237,7 +5261,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ServiceAPI.ProjectQuotaScope.Int"}}
+                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ProjectQuotaScope.Int"}}
                 required: [quota_set]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -5261,7 +5285,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ServiceAPI.ProjectQuotaScope.Int"}}
+                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ProjectQuotaScope.Int"}}
                 required: [quota_set]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -5298,7 +5322,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ServiceAPI.ProjectQuotaScope.Int"}}
+                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ProjectQuotaScope.Int"}}
                 required: [quota_set]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -5321,7 +5345,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ServiceAPI.ProjectQuotaScope.QuotaDetailView"}}
+                properties: {quota_set: {$ref: "#/components/schemas/ComputeQuotaSet.ProjectQuotaScope.QuotaDetailView"}}
                 required: [quota_set]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -5390,6 +5414,26 @@ paths:
         "403": {$ref: "#/components/responses/Error"}
         "404": {$ref: "#/components/responses/Error"}
         "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    put:
+      x-rule: "os_compute_api:os-schedules:update"
+      x-roles: [member]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {schedule: {$ref: "#/components/schemas/CreateScheduleRequest.update"}}, required: [schedule]}}
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema: {type: object, properties: {schedule: {$ref: "#/components/schemas/ScheduleView"}}, required: [schedule], additionalProperties: false}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
     delete:
@@ -7944,7 +7988,7 @@ components:
         injected_file_content_bytes: {type: integer, minimum: -1, maximum: 2147483647, x-until: "2.56"}
         injected_file_path_bytes: {type: integer, minimum: -1, maximum: 2147483647, x-until: "2.56"}
       additionalProperties: false
-    ComputeQuotaSet.ServiceAPI.ProjectQuotaScope.Int:
+    ComputeQuotaSet.ProjectQuotaScope.Int:
       type: object
       properties:
         id: {type: [string, "null"]}
@@ -7964,7 +8008,7 @@ components:
         injected_file_path_bytes: {type: integer, x-required: true, x-until: "2.56"}
       required: [instances, cores, ram, metadata_items, key_pairs, server_groups, server_group_members]
       additionalProperties: false
-    ComputeQuotaSet.ServiceAPI.ProjectQuotaScope.QuotaDetailView:
+    ComputeQuotaSet.ProjectQuotaScope.QuotaDetailView:
       type: object
       properties:
         id: {type: [string, "null"]}
@@ -8063,12 +8107,29 @@ components:
         resource: {type: string, enum: [server, volume, database]}
         names: {type: array, items: {type: string}, maxItems: 100}
         tag: {type: [string, "null"], maxLength: 255}
+        all: {type: boolean, default: false}
+        all_projects: {type: boolean, default: false}
+        paused: {type: boolean, default: false}
         target: {type: [string, "null"]}
         times: {type: array, items: {type: string}}
         days: {type: array, items: {type: string}}
         time_zone: {type: string, default: UTC}
         keep: {$ref: "#/components/schemas/RetentionCounts.request"}
       required: [name, kind, resource, times, keep]
+      additionalProperties: false
+    CreateScheduleRequest.update:
+      type: object
+      properties:
+        name: {type: string, minLength: 1, maxLength: 64}
+        names: {type: array, items: {type: string}, maxItems: 100}
+        tag: {type: [string, "null"], maxLength: 255}
+        all: {type: boolean}
+        paused: {type: boolean}
+        target: {type: [string, "null"]}
+        times: {type: array, items: {type: string}}
+        days: {type: array, items: {type: string}}
+        time_zone: {type: string}
+        keep: {$ref: "#/components/schemas/RetentionCounts.request"}
       additionalProperties: false
     CreateServerBody.request:
       type: object
@@ -8711,9 +8772,7 @@ components:
       additionalProperties: false
     ProxyRuleView.Group: {type: object, properties: {name: {type: [string, "null"]}, tenant_id: {type: [string, "null"]}}, additionalProperties: false}
     ProxyRuleView.Range: {type: object, properties: {cidr: {type: [string, "null"]}}, additionalProperties: false}
-    ProxySecurityGroupRequest.request:
-      type: object
-      properties: {name: {type: [string, "null"], not: {type: "null"}}, description: {type: [string, "null"], not: {type: "null"}}}
+    ProxySecurityGroupRequest.request: {type: object, properties: {name: {type: string}, description: {type: string}}}
     ProxySecurityGroupView:
       type: object
       properties:
@@ -8975,14 +9034,17 @@ components:
         names: {type: array, items: {type: string}}
         tag: {type: [string, "null"]}
         target: {type: [string, "null"]}
+        all: {type: boolean}
+        all_projects: {type: boolean}
+        paused: {type: boolean}
         keep: {$ref: "#/components/schemas/RetentionCounts"}
         times: {type: array, items: {type: string}}
         days: {type: array, items: {type: string}}
         time_zone: {type: string}
-        next_run: {type: string, format: iso-8601}
-        status: {type: string, enum: [active, running, failed]}
+        next_run: {type: [string, "null"], format: iso-8601}
+        status: {type: string, enum: [active, running, failed, paused]}
         failures: {type: array, items: {$ref: "#/components/schemas/ScheduleRunView"}}
-      required: [id, name, project_id, kind, resource, names, tag, target, keep, times, days, time_zone, next_run, status, failures]
+      required: [id, name, project_id, kind, resource, names, tag, target, all, all_projects, paused, keep, times, days, time_zone, next_run, status, failures]
       additionalProperties: false
     SchedulerHints.request:
       type: object

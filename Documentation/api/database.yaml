@@ -56,7 +56,7 @@ paths:
       - {name: sort_key, in: query, schema: {type: array, items: {type: string}}}
       - {name: sort_dir, in: query, schema: {type: array, items: {type: string}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.ServiceAPI.DatabaseBackupView"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.DatabaseBackupView"}}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -616,7 +616,7 @@ paths:
       - {name: sort_key, in: query, schema: {type: array, items: {type: string}}}
       - {name: sort_dir, in: query, schema: {type: array, items: {type: string}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.ServiceAPI.DatabaseInstanceView"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.DatabaseInstanceView"}}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -667,7 +667,7 @@ paths:
       - {name: sort_key, in: query, schema: {type: array, items: {type: string}}}
       - {name: sort_dir, in: query, schema: {type: array, items: {type: string}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.ServiceAPI.DatabaseInstanceView"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.DatabaseInstanceView"}}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -799,7 +799,7 @@ paths:
       - {name: sort_key, in: query, schema: {type: array, items: {type: string}}}
       - {name: sort_dir, in: query, schema: {type: array, items: {type: string}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.ServiceAPI.DatabaseBackupView"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.DatabaseBackupView"}}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -842,7 +842,7 @@ paths:
       x-roles: [reader]
       parameters: [{name: limit, in: query, schema: {type: integer, minimum: 1, default: 200}}, {name: marker, in: query, schema: {type: string}}]
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.ServiceAPI.DatabaseName"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.DatabaseName"}}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -997,7 +997,7 @@ paths:
       x-roles: [reader]
       parameters: [{name: limit, in: query, schema: {type: integer, minimum: 1, default: 200}}, {name: marker, in: query, schema: {type: string}}]
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.ServiceAPI.DatabaseUserView"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.DatabaseUserView"}}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -1344,7 +1344,7 @@ paths:
       - {name: sort_key, in: query, schema: {type: array, items: {type: string}}}
       - {name: sort_dir, in: query, schema: {type: array, items: {type: string}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.ServiceAPI.DatabaseInstanceView"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/PageView.DatabaseInstanceView"}}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -1787,6 +1787,34 @@ components:
         databases: {type: array, items: {$ref: "#/components/schemas/DatabaseName.request"}, maxItems: 100}
       required: [name, password]
       additionalProperties: false
+    PageView.DatabaseBackupView:
+      type: object
+      properties:
+        backups: {type: array, items: {$ref: "#/components/schemas/DatabaseBackupView"}}
+        links: {type: [array, "null"], items: {$ref: "#/components/schemas/LinkView"}}
+      required: [backups]
+      additionalProperties: false
+    PageView.DatabaseInstanceView:
+      type: object
+      properties:
+        instances: {type: array, items: {$ref: "#/components/schemas/DatabaseInstanceView"}}
+        links: {type: [array, "null"], items: {$ref: "#/components/schemas/LinkView"}}
+      required: [instances]
+      additionalProperties: false
+    PageView.DatabaseName:
+      type: object
+      properties:
+        databases: {type: array, items: {$ref: "#/components/schemas/DatabaseName"}}
+        links: {type: [array, "null"], items: {$ref: "#/components/schemas/LinkView"}}
+      required: [databases]
+      additionalProperties: false
+    PageView.DatabaseUserView:
+      type: object
+      properties:
+        users: {type: array, items: {$ref: "#/components/schemas/DatabaseUserView"}}
+        links: {type: [array, "null"], items: {$ref: "#/components/schemas/LinkView"}}
+      required: [users]
+      additionalProperties: false
     PageView.Databases.ConfigurationView:
       type: object
       properties:
@@ -1800,34 +1828,6 @@ components:
         instances: {type: array, items: {$ref: "#/components/schemas/ConfiguredInstanceView"}}
         links: {type: [array, "null"], items: {$ref: "#/components/schemas/LinkView"}}
       required: [instances]
-      additionalProperties: false
-    PageView.ServiceAPI.DatabaseBackupView:
-      type: object
-      properties:
-        backups: {type: array, items: {$ref: "#/components/schemas/DatabaseBackupView"}}
-        links: {type: [array, "null"], items: {$ref: "#/components/schemas/LinkView"}}
-      required: [backups]
-      additionalProperties: false
-    PageView.ServiceAPI.DatabaseInstanceView:
-      type: object
-      properties:
-        instances: {type: array, items: {$ref: "#/components/schemas/DatabaseInstanceView"}}
-        links: {type: [array, "null"], items: {$ref: "#/components/schemas/LinkView"}}
-      required: [instances]
-      additionalProperties: false
-    PageView.ServiceAPI.DatabaseName:
-      type: object
-      properties:
-        databases: {type: array, items: {$ref: "#/components/schemas/DatabaseName"}}
-        links: {type: [array, "null"], items: {$ref: "#/components/schemas/LinkView"}}
-      required: [databases]
-      additionalProperties: false
-    PageView.ServiceAPI.DatabaseUserView:
-      type: object
-      properties:
-        users: {type: array, items: {$ref: "#/components/schemas/DatabaseUserView"}}
-        links: {type: [array, "null"], items: {$ref: "#/components/schemas/LinkView"}}
-      required: [users]
       additionalProperties: false
     ParameterView:
       type: object

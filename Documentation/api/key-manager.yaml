@@ -55,7 +55,7 @@ paths:
       - {name: limit, in: query, schema: {type: integer, minimum: -2147483648, maximum: 2147483647, default: 10}}
       - {name: type, in: query, schema: {type: array, items: {type: string}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/WindowView.ServiceAPI.SecretContainerView"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/WindowView.SecretContainerView"}}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -175,7 +175,7 @@ paths:
       responses:
         "200":
           description: Success
-          content: {application/json: {schema: {$ref: "#/components/schemas/WindowView.KeyManager.ConsumerView.ServiceAPI.SecretContainerConsumer"}}}
+          content: {application/json: {schema: {$ref: "#/components/schemas/WindowView.KeyManager.ConsumerView.SecretContainerConsumer"}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -365,7 +365,7 @@ paths:
       - {name: expiration, in: query, schema: {type: array, items: {type: string}}}
       - {name: sort, in: query, schema: {type: string}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/WindowView.ServiceAPI.SecretView"}}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/WindowView.SecretView"}}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -502,9 +502,7 @@ paths:
       - {name: offset, in: query, schema: {type: integer, minimum: -2147483648, maximum: 2147483647, default: 0}}
       - {name: limit, in: query, schema: {type: integer, minimum: -2147483648, maximum: 2147483647, default: 10}}
       responses:
-        "200":
-          description: Success
-          content: {application/json: {schema: {$ref: "#/components/schemas/WindowView.KeyManager.ConsumerView.ServiceAPI.SecretConsumer"}}}
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/WindowView.KeyManager.ConsumerView.SecretConsumer"}}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -670,7 +668,7 @@ components:
         updated: {type: [string, "null"], format: iso-8601}
       required: [project-access]
       additionalProperties: false
-    ConsumerView.ServiceAPI.SecretConsumer:
+    ConsumerView.SecretConsumer:
       type: object
       properties:
         resource_id: {type: string}
@@ -681,7 +679,7 @@ components:
         updated: {type: string, format: iso-8601}
       required: [resource_id, resource_type, service, status, created, updated]
       additionalProperties: false
-    ConsumerView.ServiceAPI.SecretContainerConsumer:
+    ConsumerView.SecretContainerConsumer:
       type: object
       properties:
         URL: {type: string}
@@ -827,19 +825,19 @@ components:
         links: {type: array, items: {$ref: "#/components/schemas/LinkView"}}
       required: [id, status, links]
       additionalProperties: false
-    WindowView.KeyManager.ConsumerView.ServiceAPI.SecretConsumer:
+    WindowView.KeyManager.ConsumerView.SecretConsumer:
       type: object
       properties:
-        consumers: {type: array, items: {$ref: "#/components/schemas/ConsumerView.ServiceAPI.SecretConsumer"}}
+        consumers: {type: array, items: {$ref: "#/components/schemas/ConsumerView.SecretConsumer"}}
         total: {type: integer}
         previous: {type: [string, "null"]}
         next: {type: [string, "null"]}
       required: [consumers, total]
       additionalProperties: false
-    WindowView.KeyManager.ConsumerView.ServiceAPI.SecretContainerConsumer:
+    WindowView.KeyManager.ConsumerView.SecretContainerConsumer:
       type: object
       properties:
-        consumers: {type: array, items: {$ref: "#/components/schemas/ConsumerView.ServiceAPI.SecretContainerConsumer"}}
+        consumers: {type: array, items: {$ref: "#/components/schemas/ConsumerView.SecretContainerConsumer"}}
         total: {type: integer}
         previous: {type: [string, "null"]}
         next: {type: [string, "null"]}
@@ -854,7 +852,7 @@ components:
         next: {type: [string, "null"]}
       required: [project_quotas, total]
       additionalProperties: false
-    WindowView.ServiceAPI.SecretContainerView:
+    WindowView.SecretContainerView:
       type: object
       properties:
         containers: {type: array, items: {$ref: "#/components/schemas/SecretContainerView"}}
@@ -863,7 +861,7 @@ components:
         next: {type: [string, "null"]}
       required: [containers, total]
       additionalProperties: false
-    WindowView.ServiceAPI.SecretView:
+    WindowView.SecretView:
       type: object
       properties:
         secrets: {type: array, items: {$ref: "#/components/schemas/SecretView"}}

@@ -2635,13 +2635,13 @@ components:
     HealthMonitor.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         name: {type: string, maxLength: 255}
         description: {type: string, maxLength: 255}
         admin_state_up: {type: boolean, default: true}
         tags: {type: array, maxItems: 100, items: {type: string, maxLength: 255}}
-        pool_id: {type: string, format: uuid, x-required: "1.1000"}
+        pool_id: {type: string, format: uuid}
         type: {type: string, enum: [HTTP, HTTPS, PING, TCP, TLS-HELLO, UDP-CONNECT]}
         delay: {type: integer, minimum: 1, maximum: 86400}
         timeout: {type: integer, minimum: 1, maximum: 86400}
@@ -2735,13 +2735,13 @@ components:
     L7Policy.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         name: {type: string, maxLength: 255}
         description: {type: string, maxLength: 255}
         admin_state_up: {type: boolean, default: true}
         tags: {type: array, maxItems: 100, items: {type: string, maxLength: 255}}
-        listener_id: {type: string, format: uuid, x-required: "1.1000"}
+        listener_id: {type: string, format: uuid}
         action: {type: string, enum: [REDIRECT_PREFIX, REDIRECT_TO_POOL, REDIRECT_TO_URL, REJECT]}
         position: {type: integer, minimum: 1, maximum: 2147483647, default: 2147483647}
         redirect_pool_id: {type: [string, "null"], format: uuid}
@@ -2825,8 +2825,8 @@ components:
     L7Rule.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         name: {type: string, maxLength: 255}
         description: {type: string, maxLength: 255}
         admin_state_up: {type: boolean, default: true}
@@ -2948,13 +2948,13 @@ components:
     Listener.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         name: {type: string, maxLength: 255}
         description: {type: string, maxLength: 255}
         admin_state_up: {type: boolean, default: true}
         tags: {type: array, maxItems: 100, items: {type: string, maxLength: 255}}
-        loadbalancer_id: {type: string, format: uuid, x-required: "1.1000"}
+        loadbalancer_id: {type: string, format: uuid}
         protocol: {type: string, enum: [HTTP, HTTPS, TCP, TERMINATED_HTTPS, UDP], maxLength: 255}
         protocol_port: {type: integer, minimum: 1, maximum: 65535}
         default_pool_id: {type: [string, "null"], format: uuid}
@@ -3083,17 +3083,17 @@ components:
     LoadBalancer.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         name: {type: string, maxLength: 255}
         description: {type: string, maxLength: 255}
         admin_state_up: {type: boolean, default: true}
         tags: {type: array, maxItems: 100, items: {type: string, maxLength: 255}}
         provider: {type: string, enum: [ovn, amphora, amphorav2, octavia], default: ovn}
-        vip_address: {type: string, format: ip-address, x-required: "1.1000"}
-        vip_port_id: {type: string, format: uuid, x-required: "1.1000"}
-        vip_subnet_id: {type: string, format: uuid, x-required: "1.1000"}
-        vip_network_id: {type: string, format: uuid, x-required: "1.1000"}
+        vip_address: {type: string, format: ip-address}
+        vip_port_id: {type: string, format: uuid}
+        vip_subnet_id: {type: string, format: uuid}
+        vip_network_id: {type: string, format: uuid}
         listeners: {type: array, items: {$ref: "#/components/schemas/Listener.request"}, maxItems: 100}
         pools: {type: array, items: {$ref: "#/components/schemas/Pool.request"}, maxItems: 100}
         flavor_id: {type: "null"}
@@ -3171,8 +3171,8 @@ components:
     Member.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         name: {type: string, maxLength: 255}
         description: {type: string, maxLength: 255}
         admin_state_up: {type: boolean, default: true}
@@ -3297,13 +3297,13 @@ components:
     Pool.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         name: {type: string, maxLength: 255}
         description: {type: string, maxLength: 255}
         admin_state_up: {type: boolean, default: true}
         tags: {type: array, maxItems: 100, items: {type: string, maxLength: 255}}
-        loadbalancer_id: {type: string, format: uuid, x-required: "1.1000"}
+        loadbalancer_id: {type: string, format: uuid}
         listener_id: {type: [string, "null"], format: uuid}
         protocol: {type: string, enum: [HTTP, HTTPS, PROXY, PROXYV2, TCP, UDP], maxLength: 255}
         lb_algorithm: {type: string, enum: [ROUND_ROBIN, LEAST_CONNECTIONS, SOURCE_IP, SOURCE_IP_PORT]}

@@ -4372,8 +4372,8 @@ components:
     AddressGroup.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         name: {type: string, maxLength: 255}
         addresses: {type: array, maxItems: 10000, items: {type: string}}
@@ -4416,8 +4416,8 @@ components:
     AddressScope.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         name: {type: string, maxLength: 255}
         shared: {type: boolean, default: false, x-admin: true}
@@ -4472,8 +4472,8 @@ components:
     BandwidthLimitRule.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         max_kbps: {type: integer, minimum: 1, maximum: 2147483647}
         max_burst_kbps: {type: integer, minimum: 0, maximum: 2147483647, default: 0}
@@ -4522,8 +4522,8 @@ components:
     DSCPMarkingRule.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         dscp_mark: {type: integer, minimum: 0, maximum: 63}
       required: [dscp_mark]
@@ -4580,8 +4580,8 @@ components:
     DefaultSecurityGroupRule.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         direction: {type: string, enum: [egress, ingress]}
         ethertype: {type: string, enum: [IPv4, IPv6], default: IPv4}
@@ -4690,12 +4690,12 @@ components:
     FloatingIPView.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         qos_policy_id: {type: [string, "null"], format: uuid}
         floating_network_id: {type: string, format: uuid}
-        floating_ip_address: {type: string, format: ip-address, x-admin: true, x-required: "1.1000"}
+        floating_ip_address: {type: string, format: ip-address, x-admin: true}
         subnet_id: {type: [string, "null"], format: uuid}
         port_id: {type: [string, "null"], format: uuid}
         fixed_ip_address: {type: [string, "null"], format: ip-address}
@@ -4858,8 +4858,8 @@ components:
     NetworkView.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         name: {type: string, maxLength: 255}
         admin_state_up: {type: boolean, default: true}
@@ -4971,8 +4971,8 @@ components:
     PortForwardingView.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         protocol: {type: string, enum: [tcp, udp], default: tcp}
         external_port: {type: [integer, "null"], minimum: 1, maximum: 65535}
@@ -5130,8 +5130,8 @@ components:
     PortView.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         name: {type: string, maxLength: 255}
         admin_state_up: {type: boolean, default: true}
@@ -5141,8 +5141,8 @@ components:
         fixed_ips: {type: [array, "null"], items: {$ref: "#/components/schemas/PortView.IPRequest.request"}, maxItems: 64}
         device_id: {type: string, maxLength: 255}
         device_owner: {type: string, maxLength: 255}
-        security_groups: {type: array, maxItems: 64, items: {type: string, format: uuid}, x-required: "1.1000"}
-        port_security_enabled: {type: boolean, x-required: "1.1000"}
+        security_groups: {type: array, maxItems: 64, items: {type: string, format: uuid}}
+        port_security_enabled: {type: boolean}
         allowed_address_pairs: {type: array, items: {$ref: "#/components/schemas/PortView.AddressPair.request"}, maxItems: 10}
         extra_dhcp_opts: {type: array, items: {$ref: "#/components/schemas/PortView.DHCPOption.request"}, maxItems: 30}
         dns_name: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
@@ -5209,8 +5209,8 @@ components:
     QoSPolicy.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         name: {type: string, maxLength: 255}
         shared: {type: boolean, default: false, x-admin: true}
@@ -5296,8 +5296,8 @@ components:
     RBACPolicy.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         object_type: {type: string, enum: [address_group, address_scope, network, qos_policy, security_group, subnetpool]}
         object_id: {type: string, format: uuid}
@@ -5398,8 +5398,8 @@ components:
     RouterView.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         name: {type: string, maxLength: 255}
         admin_state_up: {type: boolean, default: true}
@@ -5464,8 +5464,8 @@ components:
     SecurityGroupRuleView.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         security_group_id: {type: string, format: uuid}
         direction: {type: string, enum: [egress, ingress]}
@@ -5514,8 +5514,8 @@ components:
     SecurityGroupView.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         name: {type: string, maxLength: 255}
         stateful: {type: boolean, default: true}
@@ -5572,15 +5572,15 @@ components:
     SubnetPool.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         name: {type: string, maxLength: 255}
         shared: {type: boolean, default: false, x-admin: true}
         prefixes: {type: array, items: {type: string, format: cidr}, maxItems: 200}
-        default_prefixlen: {anyOf: [{type: integer}, {type: string}], minimum: 0, maximum: 128, x-required: "1.1000"}
-        min_prefixlen: {anyOf: [{type: integer}, {type: string}], minimum: 0, maximum: 128, x-required: "1.1000"}
-        max_prefixlen: {anyOf: [{type: integer}, {type: string}], minimum: 0, maximum: 128, x-required: "1.1000"}
+        default_prefixlen: {anyOf: [{type: integer}, {type: string}], minimum: 0, maximum: 128}
+        min_prefixlen: {anyOf: [{type: integer}, {type: string}], minimum: 0, maximum: 128}
+        max_prefixlen: {anyOf: [{type: integer}, {type: string}], minimum: 0, maximum: 128}
         default_quota: {type: [integer, "null"], minimum: 0, maximum: 2147483647}
         is_default: {type: boolean, default: false, x-admin: true}
         address_scope_id: {type: [string, "null"], format: uuid}
@@ -5676,13 +5676,13 @@ components:
     SubnetView.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         name: {type: string, maxLength: 255}
         network_id: {type: string, format: uuid}
         ip_version: {type: integer, minimum: 4, maximum: 6}
-        cidr: {type: string, format: cidr, x-required: "1.1000"}
+        cidr: {type: string, format: cidr}
         gateway_ip: {type: [string, "null"], format: ip-address}
         allocation_pools: {type: array, items: {$ref: "#/components/schemas/SubnetView.AllocationPool.request"}, maxItems: 100}
         enable_dhcp: {type: boolean, default: true}
@@ -5691,7 +5691,7 @@ components:
         ipv6_ra_mode: {type: [string, "null"], enum: [slaac, dhcpv6-stateful, dhcpv6-stateless, null]}
         ipv6_address_mode: {type: [string, "null"], enum: [slaac, dhcpv6-stateful, dhcpv6-stateless, null]}
         subnetpool_id: {type: [string, "null"], format: uuid}
-        prefixlen: {type: [integer, "null"], not: {type: "null"}, minimum: 0, maximum: 128}
+        prefixlen: {type: integer, minimum: 0, maximum: 128}
         use_default_subnetpool: {type: boolean, default: false}
         service_types: {type: array, maxItems: 20, items: {type: string, maxLength: 255}}
       required: [network_id, ip_version]
@@ -5746,8 +5746,8 @@ components:
     Trunk.request:
       type: object
       properties:
-        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
-        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$", x-required: "1.1000"}
+        project_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
+        tenant_id: {type: string, maxLength: 255, pattern: "^[A-Za-z0-9.\\-_]*$"}
         description: {type: string, maxLength: 255}
         name: {type: string, maxLength: 255}
         admin_state_up: {type: boolean, default: true}

@@ -196,9 +196,9 @@ paths:
       x-since: "1.2"
       requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/ResourceClassRequest.request", x-since: "1.2", x-until: "1.6"}}}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ResourceClassView"}}}}
-        "201": {description: Success}
-        "204": {description: Success}
+        "200": {description: Success, x-since: "1.2", x-until: "1.6", content: {application/json: {schema: {$ref: "#/components/schemas/ResourceClassView"}}}}
+        "201": {description: Success, x-since: "1.7"}
+        "204": {description: Success, x-since: "1.7"}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -264,8 +264,8 @@ paths:
               - {$ref: "#/components/schemas/CreateProviderRequest.request", x-since: "1.20"}
               - {$ref: "#/components/schemas/CreateProviderRequest.request", x-until: "1.19"}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/ResourceProviderView"}}}}
-        "201": {description: Success}
+        "200": {description: Success, x-since: "1.20", content: {application/json: {schema: {$ref: "#/components/schemas/ResourceProviderView"}}}}
+        "201": {description: Success, x-until: "1.19"}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -349,6 +349,7 @@ paths:
       responses:
         "200":
           description: Success
+          x-since: "1.1"
           content:
             application/json:
               schema:
@@ -741,15 +742,12 @@ components:
         max_unit: {type: integer, minimum: 1, maximum: 2147483647, default: 2147483647}
         step_size: {type: integer, minimum: 1, maximum: 2147483647, default: 1}
         allocation_ratio: {type: number, minimum: 0, maximum: 3.40282e+38, default: 1.0}
-        resource_provider_generation: {type: [integer, "null"], not: {type: "null"}}
+        resource_provider_generation: {type: integer}
       required: [resource_class, total]
       additionalProperties: false
     CreateProviderRequest.request:
       type: object
-      properties:
-        uuid: {type: [string, "null"], not: {type: "null"}}
-        name: {type: string, minLength: 1, maxLength: 200}
-        parent_provider_uuid: {type: [string, "null"], x-since: "1.14"}
+      properties: {uuid: {type: string}, name: {type: string, minLength: 1, maxLength: 200}, parent_provider_uuid: {type: [string, "null"], x-since: "1.14"}}
       required: [name]
       additionalProperties: false
     ErrorView:

@@ -238,7 +238,7 @@ paths:
       x-actions: {os-complete: {x-rule: "volume:attachment_complete", x-roles: [member], x-since: "3.44"}}
       requestBody: {content: {application/json: {schema: {type: object, properties: {os-complete: {}}, required: [os-complete], x-since: "3.44"}}}}
       responses:
-        "204": {description: Success}
+        "204": {description: Success, x-since: "3.44"}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -275,7 +275,7 @@ paths:
               schema:
                 type: object
                 properties:
-                  backups: {type: array, items: {$ref: "#/components/schemas/VolumeDataSummary.ServiceAPI.BackupView"}}
+                  backups: {type: array, items: {$ref: "#/components/schemas/VolumeDataSummary.BackupView"}}
                   backups_links: {type: array, items: {$ref: "#/components/schemas/LinkView"}}
                   count: {type: integer}
                 required: [backups]
@@ -300,7 +300,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.ServiceAPI.BackupView"}}
+                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.BackupView"}}
                 required: [backup]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -368,7 +368,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.ServiceAPI.BackupView"}}
+                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.BackupView"}}
                 required: [backup]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -414,7 +414,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.ServiceAPI.BackupView"}}
+                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.BackupView"}}
                 required: [backup]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -847,7 +847,7 @@ paths:
               schema:
                 anyOf:
                 - {type: object, properties: {quota_class_set: {$ref: "#/components/schemas/VolumeQuotaSet.Swift.Int"}}, required: [quota_class_set], additionalProperties: false}
-                - {type: object, properties: {quota_class_set: {$ref: "#/components/schemas/VolumeQuotaSet.ServiceAPI.VolumeQuotaUsage"}}, required: [quota_class_set], additionalProperties: false}
+                - {type: object, properties: {quota_class_set: {$ref: "#/components/schemas/VolumeQuotaSet.VolumeQuotaUsage"}}, required: [quota_class_set], additionalProperties: false}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -896,7 +896,7 @@ paths:
               schema:
                 anyOf:
                 - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.Swift.Int"}}, required: [quota_set], additionalProperties: false}
-                - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.ServiceAPI.VolumeQuotaUsage"}}, required: [quota_set], additionalProperties: false}
+                - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.VolumeQuotaUsage"}}, required: [quota_set], additionalProperties: false}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -958,7 +958,7 @@ paths:
               schema:
                 anyOf:
                 - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.Swift.Int"}}, required: [quota_set], additionalProperties: false}
-                - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.ServiceAPI.VolumeQuotaUsage"}}, required: [quota_set], additionalProperties: false}
+                - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.VolumeQuotaUsage"}}, required: [quota_set], additionalProperties: false}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -2603,7 +2603,7 @@ paths:
                 type: object
                 properties:
                   count: {type: integer}
-                  volumes: {type: array, items: {$ref: "#/components/schemas/VolumeDataSummary.ServiceAPI.VolumeView"}}
+                  volumes: {type: array, items: {$ref: "#/components/schemas/VolumeDataSummary.VolumeView"}}
                   volumes_links: {type: array, items: {$ref: "#/components/schemas/LinkView"}}
                 required: [volumes]
                 additionalProperties: false
@@ -3242,7 +3242,7 @@ paths:
       x-actions: {os-complete: {x-rule: "volume:attachment_complete", x-roles: [member], x-since: "3.44"}}
       requestBody: {content: {application/json: {schema: {type: object, properties: {os-complete: {}}, required: [os-complete], x-since: "3.44"}}}}
       responses:
-        "204": {description: Success}
+        "204": {description: Success, x-since: "3.44"}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -3279,7 +3279,7 @@ paths:
               schema:
                 type: object
                 properties:
-                  backups: {type: array, items: {$ref: "#/components/schemas/VolumeDataSummary.ServiceAPI.BackupView"}}
+                  backups: {type: array, items: {$ref: "#/components/schemas/VolumeDataSummary.BackupView"}}
                   backups_links: {type: array, items: {$ref: "#/components/schemas/LinkView"}}
                   count: {type: integer}
                 required: [backups]
@@ -3304,7 +3304,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.ServiceAPI.BackupView"}}
+                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.BackupView"}}
                 required: [backup]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -3372,7 +3372,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.ServiceAPI.BackupView"}}
+                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.BackupView"}}
                 required: [backup]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -3418,7 +3418,7 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.ServiceAPI.BackupView"}}
+                properties: {backup: {$ref: "#/components/schemas/VolumeDataSummary.BackupView"}}
                 required: [backup]
                 additionalProperties: false
         "400": {$ref: "#/components/responses/Error"}
@@ -3761,7 +3761,7 @@ paths:
               schema:
                 anyOf:
                 - {type: object, properties: {quota_class_set: {$ref: "#/components/schemas/VolumeQuotaSet.Swift.Int"}}, required: [quota_class_set], additionalProperties: false}
-                - {type: object, properties: {quota_class_set: {$ref: "#/components/schemas/VolumeQuotaSet.ServiceAPI.VolumeQuotaUsage"}}, required: [quota_class_set], additionalProperties: false}
+                - {type: object, properties: {quota_class_set: {$ref: "#/components/schemas/VolumeQuotaSet.VolumeQuotaUsage"}}, required: [quota_class_set], additionalProperties: false}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -3810,7 +3810,7 @@ paths:
               schema:
                 anyOf:
                 - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.Swift.Int"}}, required: [quota_set], additionalProperties: false}
-                - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.ServiceAPI.VolumeQuotaUsage"}}, required: [quota_set], additionalProperties: false}
+                - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.VolumeQuotaUsage"}}, required: [quota_set], additionalProperties: false}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -3872,7 +3872,7 @@ paths:
               schema:
                 anyOf:
                 - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.Swift.Int"}}, required: [quota_set], additionalProperties: false}
-                - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.ServiceAPI.VolumeQuotaUsage"}}, required: [quota_set], additionalProperties: false}
+                - {type: object, properties: {quota_set: {$ref: "#/components/schemas/VolumeQuotaSet.VolumeQuotaUsage"}}, required: [quota_set], additionalProperties: false}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -5208,7 +5208,7 @@ paths:
                 type: object
                 properties:
                   count: {type: integer}
-                  volumes: {type: array, items: {$ref: "#/components/schemas/VolumeDataSummary.ServiceAPI.VolumeView"}}
+                  volumes: {type: array, items: {$ref: "#/components/schemas/VolumeDataSummary.VolumeView"}}
                   volumes_links: {type: array, items: {$ref: "#/components/schemas/LinkView"}}
                 required: [volumes]
                 additionalProperties: false
@@ -5781,9 +5781,7 @@ components:
       additionalProperties: false
     CreateQosRequest.request:
       type: object
-      properties:
-        name: {type: string, minLength: 1, maxLength: 255}
-        consumer: {type: [string, "null"], enum: [both, front-end, back-end, null], not: {type: "null"}}
+      properties: {name: {type: string, minLength: 1, maxLength: 255}, consumer: {enum: [both, front-end, back-end, null], type: string}}
       required: [name]
       additionalProperties: {type: string}
     CreateTransferRequest.request:
@@ -6011,10 +6009,7 @@ components:
       required: [association_type, id, name]
       additionalProperties: false
     QosKeys: {type: object, properties: {consumer: {type: [string, "null"], enum: [both, front-end, back-end, null]}}, additionalProperties: {type: string}}
-    QosKeys.request:
-      type: object
-      properties: {consumer: {type: [string, "null"], enum: [both, front-end, back-end, null], not: {type: "null"}}}
-      additionalProperties: {type: string}
+    QosKeys.request: {type: object, properties: {consumer: {enum: [both, front-end, back-end, null], type: string}}, additionalProperties: {type: string}}
     QosSpecView:
       type: object
       properties:
@@ -6269,12 +6264,12 @@ components:
       required: [volume_id, access_mode, encrypted, discard, qos_specs]
       additionalProperties: false
     VolumeConnector.request: {type: object, properties: {host: {type: [string, "null"], maxLength: 255}, mountpoint: {type: [string, "null"], maxLength: 255}}}
-    VolumeDataSummary.ServiceAPI.BackupView:
+    VolumeDataSummary.BackupView:
       type: object
       properties: {id: {type: string}, name: {type: [string, "null"]}, links: {type: array, items: {$ref: "#/components/schemas/LinkView"}}}
       required: [id, name, links]
       additionalProperties: false
-    VolumeDataSummary.ServiceAPI.VolumeView:
+    VolumeDataSummary.VolumeView:
       type: object
       properties: {id: {type: string}, name: {type: [string, "null"]}, links: {type: array, items: {$ref: "#/components/schemas/LinkView"}}}
       required: [id, name, links]
@@ -6295,11 +6290,11 @@ components:
       required: [id, request_id, event_id, message_level, resource_type, resource_uuid, user_message, created_at, guaranteed_until, links]
       additionalProperties: false
     VolumeQuotaRequest.request: {type: object, properties: {id: {}, tenant_id: {}}, additionalProperties: {type: integer, minimum: -1, maximum: 2147483647}}
-    VolumeQuotaSet.ServiceAPI.VolumeQuotaUsage:
+    VolumeQuotaSet.Swift.Int: {type: object, properties: {id: {type: [string, "null"]}}, additionalProperties: {type: integer}}
+    VolumeQuotaSet.VolumeQuotaUsage:
       type: object
       properties: {id: {type: [string, "null"]}}
       additionalProperties: {$ref: "#/components/schemas/VolumeQuotaUsage"}
-    VolumeQuotaSet.Swift.Int: {type: object, properties: {id: {type: [string, "null"]}}, additionalProperties: {type: integer}}
     VolumeQuotaUsage:
       type: object
       properties: {limit: {type: integer}, in_use: {type: integer}, reserved: {type: integer}}

@@ -1,6 +1,6 @@
-"""`pages.py PROGRAM...`: the CPU time of a detailed page of 1,000 servers and of 1,000 ports, for several builds in turn.
+"""`pages.py PROGRAM...`: the CPU time of a detailed page of 1,000 servers and of 1,000 ports, build by build.
 
-Each has its own cloud on libvirt's test driver. The servers are copies of a real row; the ports are made through the API.
+Each has its own cloud on libvirt's test driver. The servers are copies of a real row.
 """
 
 import contextlib

@@ -4,7 +4,8 @@ package import ClusterMap
 /// The commands that manage a cluster and need no proxy, in the order of `ringfort --help`.
 package var clusterCommands: [any ParsableCommand.Type] {
     [
-        NodeCommand.self, DeviceCommand.self, StatusCommand.self, AlertCommand.self, EncryptionCommand.self, PolicyCommand.self,
+        NodeCommand.self, DeviceCommand.self, StatusCommand.self, AlertCommand.self, EncryptionCommand.self,
+        PolicyCommand.self,
         RebalanceCommand.self, WorkersCommand.self, ClockCommand.self, BenchCommand.self, BackupCommand.self,
         UserCommand.self,
         KeyCommand.self, RingCommand.self,

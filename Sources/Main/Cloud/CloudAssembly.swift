@@ -82,7 +82,9 @@ final class CloudAssembly: Sendable {
         movers = try parts.start("movers", pool: WorkerPool(named: "mover", threads: Transfers.most))
         let events = try parts.start("events") {
             try EventPost(host: places.host, world: world, logger: logger, settingsOf: proxy)
-        } stop: { $0.close() }
+        } stop: {
+            $0.close()
+        }
         let turns = try parts.start("imports", turnsNamed: "import")
         let pages = try parts.start("downloads", proxy.pages) { $0.close() }
         try parts.onStop("call handlers", calls.close)
@@ -92,7 +94,9 @@ final class CloudAssembly: Sendable {
             try IdentityService(
                 path: Self.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
                 ask: { [pages] in try pages.ask($0) }, trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
-        } stop: { $0.close() }
+        } stop: {
+            $0.close()
+        }
         let service = identity.service
         images = try afterIdentity.start("images") {
             try Self.openImages(
@@ -119,7 +123,9 @@ final class CloudAssembly: Sendable {
         try APIExport.writeIfRequested(services)
         directorySync = try parts.start("directory sync") {
             try identity.startDirectorySync(logger: logger)
-        } stop: { $0.stop() }
+        } stop: {
+            $0.stop()
+        }
 
         let apis = ServiceApplication(
             services, isEncrypted: member.certificates != nil, workers: workers, movers: movers,
@@ -134,10 +140,14 @@ final class CloudAssembly: Sendable {
                 store: StoreAccess(proxy: proxy, grants: grants, caller: service.caller),
                 directory: directory, hasOwnAuthority: places.encryption == .own, http: proxy.httpConfiguration,
                 group: group, logger: logger)
-        } stop: { $0.close() }
+        } stop: {
+            $0.close()
+        }
         (listener, virtualListener) = try parts.start("listener") {
             try Self.listen(on: places.listen, port: port, dashboard, proxy.httpConfiguration, group, logger)
-        } stop: { Self.drain($0, $1) }
+        } stop: {
+            Self.drain($0, $1)
+        }
         self.identity = identity
         self.events = events
         tokens = database == nil ? identity.tokens : AskedTokens(identity.tokens, workers: workers)
@@ -271,10 +281,14 @@ final class CloudAssembly: Sendable {
         proxy.users.trust(grants.added(to: tokens))
         try parts.start("host calls") {
             member.calls.use(services: calls)
-        } stop: { [member] in member.calls.use(services: nil) }
+        } stop: { [member] in
+            member.calls.use(services: nil)
+        }
         try parts.start("image sweep") {
             sweep(wasWell: true)
-        } stop: { [self] in isClosing.store(true, ordering: .relaxed) }
+        } stop: { [self] in
+            isClosing.store(true, ordering: .relaxed)
+        }
     }
 
     /// Serves the cloud port on this address too, and names it to clients.

@@ -62,7 +62,8 @@ final class S3ReplicationPut: S3DocumentRequest {
                 let starts = known.updated(to: rules.remoteDestinations, now: loop.timestamps.next())
                 let item = ObjectHead.Header(name: S3Item.replicationStarts, value: starts.stored)
                 let stored = Array(rules.document.written().readableBytesView)
-                change(S3Item.replication, stored, beside: starts == known ? [] : [item, peers.item(for: rules)]) { [self] in
+                change(S3Item.replication, stored, beside: starts == known ? [] : [item, peers.item(for: rules)]) {
+                    [self] in
                     guard !rules.remoteDestinations.isEmpty, loop.cluster.hasOtherProxies else {
                         return respond(.ok, headers())
                     }

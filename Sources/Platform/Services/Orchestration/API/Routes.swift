@@ -11,7 +11,9 @@ struct Routes {
         let open = [
             Route(.get, "/", .open, 300, run: versions),
             Route(.post, "/signals/{id}", .open, [200, .errors(401, 403, 413)], run: resources.signedSignal),
-            Route(.get, "/deployments/{id}", .open, [.returns("deployments"), .errors(401, 403)], run: resources.deployments),
+            Route(
+                .get, "/deployments/{id}", .open, [.returns("deployments"), .errors(401, 403)],
+                run: resources.deployments),
         ]
         return open + [lookups, templateRoutes, stackRoutes, resourceRoutes].joined().map(inProject)
     }
