@@ -54,7 +54,8 @@ struct AlertDecisionTests {
         var sender = try Sender()
         for _ in 0..<2 {
             sender.state.record(AlertMessage(), to: sender.channel, failure: "refused")
-            #expect(sender.run(sender.state.findings, rounds: 3) == [["+alert-channel-failing/hook"]])
+            let sent = (0..<3).flatMap { _ in sender.run(sender.state.findings, rounds: 1) }
+            #expect(sent == [["+alert-channel-failing/hook"]])
             #expect(sender.run(sender.state.findings, rounds: 1) == [])
         }
     }
