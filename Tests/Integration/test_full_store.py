@@ -10,7 +10,7 @@ from remotes import Site, add_remote, client, replicate, rule, versioned
 from ringfort import Store, ringfort
 from s3 import Bucket
 from test_join import eventually
-from test_s3_remote_faults import Relay
+from remotes import Relay
 from test_s3_uploads import Upload
 
 SIZE = 400 << 20

@@ -7,7 +7,7 @@ import subprocess
 import s3
 from ringfort import ringfort
 from test_identity import Cloud
-from test_s3_remote_faults import Relay
+from remotes import Relay
 from test_volumes import FIRST, SECOND, VolumeTestCase
 from volume_api import MIB, VolumeAPI
 
