@@ -45,6 +45,8 @@ class ReplicationTests(unittest.TestCase):
         return None
 
     def agree(self, numbers):
+        # On a busy machine this takes longer than the proxy keeps an idle connection.
+        self.client.close()
         deadline = time.monotonic() + AGREE_SECONDS
         while (left := self.disagreement(numbers)) is not None:
             self.assertLess(time.monotonic(), deadline, left)
