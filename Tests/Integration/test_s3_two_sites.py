@@ -62,7 +62,9 @@ class TwoSiteTests(TwoWayTestCase):
             self.drain(site)
         self.assertEqual([sorted(bodies(self.copy, key)) for key in ids], [[b"first", b"second"], [b"kept"]])
         self.assertEqual([bodies(self.bucket, key) for key in ids], [[b"first"], []])
-        self.assertEqual([current(self.bucket), current(self.copy)], [{"o": b"first"}] * 2)
+        self.assertEqual(current(self.bucket), {"o": b"first"})
+        # As at a one-way copy, a key's only version stays current.
+        self.assertEqual(current(self.copy), {"o": b"first", "theirs": b"kept"})
 
     def test_encrypted_versions_arrive_once_although_responses_are_lost(self):
         self.connect()
