@@ -9,7 +9,6 @@ import unittest.mock
 
 from alert_receivers import MailServer, Webhook
 from compute_api import ComputeAPI, ComputeCloud
-from mode import full_only
 from operating import Server, make_certificate, run, scratch_directory, use_small_rings
 from ringfort import Store, ringfort
 from test_cloud_postgresql import OnPostgreSQL
@@ -109,7 +108,6 @@ class StoreAlertTests(AlertTestCase):
         self.store.stop()
         self.assertLess(time.monotonic() - began, 15)
 
-    @full_only
     def test_a_silent_mail_server_times_out(self):
         self.alert(self.store, "add", "ops", *MailServer(self.addCleanup, MESSAGE=None).options, "--no-tls")
         self.alert(self.store, "test", fails="has not responded in time")
@@ -165,7 +163,6 @@ class ClusterAlertTests(AlertTestCase):
         self.expect("unused-disk", FIRING)
 
 
-@full_only
 class CloudAlertTests(OnPostgreSQL, AlertTestCase):
     # The schedules' health check has to run again within the rounds that resolve an alert.
     round_seconds = 4

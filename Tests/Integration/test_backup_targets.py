@@ -11,7 +11,6 @@ import botocore.exceptions
 import minio
 import test_s3_remote_minio
 from compute_api import ComputeAPI, ComputeCloud
-from mode import full_only
 from remotes import Site
 from ringfort import ringfort, ringfort_json
 from test_compute import ComputeTestCase, mapping
@@ -92,7 +91,6 @@ class BackupTargetTests(ComputeTestCase):
     def test_locked_backups_outlive_their_cloud_and_its_credentials(self):
         self.check_locks(Site(self.addCleanup), "vault")
 
-    @full_only
     @unittest.skipUnless(minio.PROGRAM, "needs minio")
     def test_minio_locks_them_too(self):
         self.check_locks(test_s3_remote_minio.MinIO(self.addCleanup), "safe")
