@@ -468,8 +468,10 @@ if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
         "Sources/Base/Messaging", "Sources/Base/AMQP", "Sources/Base/Addressing", "Tests/", "benchmarks/",
     ]
     let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups", "VolumeExport", "ObjectClient"]
+    let inWork = Context.environment["RINGFORT_UNOPTIMIZED"]?.split(separator: " ").map { String($0) } ?? []
     for target in package.targets where target.swiftSettings != nil {
-        let isOptimized = dataPaths.contains(target.name) || !unoptimized.contains { target.path?.hasPrefix($0) == true }
+        let handlesData = dataPaths.contains(target.name) || !unoptimized.contains { target.path?.hasPrefix($0) == true }
+        let isOptimized = handlesData && !inWork.contains(target.name)
         target.swiftSettings = settings + [.unsafeFlags(["-enable-testing", isOptimized ? "-O" : "-Onone"])]
         if ["Identity", "Main"].contains(target.name) {
             target.swiftSettings?.append(.define("RINGFORT_DEVELOPMENT_BUILD"))
