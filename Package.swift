@@ -246,7 +246,7 @@ let package = Package(
 
         target(
             "CloudBackups", "Platform/Libraries/CloudBackups",
-            ["JSON", "Daemon", "SQL", "PlatformKit", "VirtualDisk", "VolumeBackups", nioCore]),
+            ["JSON", "Encoding", "Cryptography", "Daemon", "SQL", "PlatformKit", "VirtualDisk", "VolumeBackups", nioCore]),
 
         target("OpenAPI", "Platform/Libraries/OpenAPI", ["JSON", "HTTPServer", "PlatformKit", nioCore]),
 

@@ -3003,6 +3003,25 @@ paths:
         "413": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/volumes/{id}/os-recover":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "volume:recover"
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {recover: {$ref: "#/components/schemas/RecoverVolumeRequest.request"}}, required: [recover]}}
+      responses:
+        "202": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v3/volumes/{id}/os-rewind":
     parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
     post:
@@ -5594,6 +5613,25 @@ paths:
         "413": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/{project}/volumes/{id}/os-recover":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "volume:recover"
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {recover: {$ref: "#/components/schemas/RecoverVolumeRequest.request"}}, required: [recover]}}
+      responses:
+        "202": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v3/{project}/volumes/{id}/os-rewind":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
     post:
@@ -6020,6 +6058,11 @@ components:
       required: [id, name, consumer, specs]
       additionalProperties: false
     ReadOnlyVolumeRequest.request: {type: object, properties: {readonly: {type: boolean}}, required: [readonly], additionalProperties: false}
+    RecoverVolumeRequest.request:
+      type: object
+      properties: {backup_id: {type: string, maxLength: 255}, skip_damaged: {type: boolean, default: false}}
+      required: [backup_id]
+      additionalProperties: false
     ReimageRequest.request:
       type: object
       properties: {image_id: {type: string}, reimage_reserved: {type: [boolean, "null"]}}

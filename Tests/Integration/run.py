@@ -23,13 +23,14 @@ NOT_IN_CI = (
     "test_systemd", "test_systemd_machines", "test_machines", "test_machine_faults", "test_machine_upgrade",
     "test_machine_hangs", "test_machine_links", "test_machine_losses", "test_machine_roles", "test_machine_debian",
     "test_network_hosts", "test_network_proxy_hosts", "test_containers", "test_guest_commands", "test_guest_cds",
+    "test_guest_recovery",
 )  # fmt: skip
 # CI runs these after `make test`, in this order. The first list guards stored data. Long files lead each list.
 GUARDING_DATA = (
     "test_torture", "test_erasure", "test_join", "test_disks", "test_rebalance", "test_encryption", "test_replication",
     "test_cloud_restore", "test_server_snapshots", "test_volume_export", "test_volume_nodes", "test_backup",
     "test_s3_remotes", "test_s3_remote_faults", "test_s3_remote_nodes", "test_s3_remote_minio", "test_s3_races",
-    "test_backup_targets",
+    "test_backup_targets", "test_cloud_recover",
     "test_reaper", "test_policies", "test_users", "test_tls", "test_operations", "test_sync", "test_s3_classes",
     "test_s3_lifecycle", "test_expiry", "test_stopped", "test_tombstones", "test_compression", "test_audit",
     "test_simulation_membership", "test_secrets", "test_image_stores", "test_cloud_postgresql", "test_cloud_locks",

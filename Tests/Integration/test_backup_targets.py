@@ -45,6 +45,8 @@ class BackupTargetTests(ComputeTestCase):
 
     def target(self, name, *options, cloud=None, fails=None):
         words = ("volume", "backup-target", "add", name, "--key-file", self.store.scratch / "key", *options)
+        # The tests count the objects of backups. test_cloud_recover.py covers the copies of the database.
+        words += ("--no-cloud-backups",)
         if fails:
             return self.fails(fails, *words, cloud=cloud)
         return ringfort(*words, "--data", (cloud or self.store).data)

@@ -27,6 +27,7 @@ NOT_RUN = {
     "three-machines.md": "It needs three machines. test_systemd_machines.py runs the same commands in containers.",
     "control-nodes.md": "It needs three nodes. test_control_nodes.py runs the same commands.",
     "backup-targets.md": "It needs a second store with object lock. test_backup_targets.py sets such a lock.",
+    "recovery.md": "It needs a second store and a second cloud. test_cloud_recover.py runs the same commands.",
     "quick-start.md": "It installs the clients from PyPI. The rest of the page is run.",
     "databases.md": "It builds the images from Debian's mirrors. The page is run from there on, on the tests' images.",
     "database-images.md": "It builds the images from Debian's mirrors. test_guest_databases.py boots such images.",

@@ -116,7 +116,7 @@ class ProtectionTests(ComputeTestCase):
         bucket("PUT", "/backups")
         secret.write_text(remote.credentials()["ST_KEY"])
         add = ("volume", "backup-target", "add", "offsite", "--s3", f"http://127.0.0.1:{remote.port}")
-        add += ("--bucket", "backups", "--user", "admin:admin", "--secret-file", secret)
+        add += ("--bucket", "backups", "--user", "admin:admin", "--secret-file", secret, "--no-cloud-backups")
 
         def stored():
             return {row["name"]: row["bytes"] for row in json.loads(bucket("GET", "/backups?format=json").body)}

@@ -1,6 +1,7 @@
 import Membership
 import SQL
 import Access
+import BlockStorage
 import ClusterMap
 import Daemon
 import Dashboard
@@ -209,6 +210,10 @@ final class CloudAssembly: Sendable {
     func changeMark() throws -> String {
         try ([images.changeMark()] + assemblies.map { try $0.changeMark() }).filter { !$0.isEmpty }.joined(
             separator: " ")
+    }
+
+    var backupTargets: BackupTargets? {
+        assemblies.lazy.compactMap { $0 as? BlockStorageAssembly }.first?.backupTargets
     }
 
     /// For `ringfort doctor`.

@@ -49,8 +49,13 @@ struct CloudAttempt: Sendable {
         } stop: {
             membership.close()
         }
-        health.watch(try parts.startTasks("backups") { try startBackups(of: cloud, tables) })
-        try parts.startChecks(cloud.healthChecks, on: health)
+        let copies = try cloud.backupTargets.map {
+            try tables.offsiteCopies(to: $0, in: proxy.cloudStores, clock: proxy.clock.forServices) {
+                proxy.cloudBackupDays
+            }
+        }
+        health.watch(try parts.startTasks("backups") { try startBackups(of: cloud, tables, copies) })
+        try parts.startChecks(cloud.healthChecks + [copies?.healthCheck].compactMap { $0 }, on: health)
         member.share(cloud.tokens)
         return CloudStart.Opened(cloud: cloud, parts: parts)
     }
@@ -79,11 +84,13 @@ struct CloudAttempt: Sendable {
                 + "start an empty cloud with `ringfort settings set cloud.backup-days 0`", waits: true)
     }
 
-    private func startBackups(of cloud: CloudAssembly, _ tables: CloudTables) throws -> [PeriodicTask] {
+    private func startBackups(of cloud: CloudAssembly, _ tables: CloudTables, _ copies: OffsiteCopies?) throws
+        -> [PeriodicTask]
+    {
         let schedule = BackupSchedule(
             world: .system(clock: proxy.clock.forServices), days: { proxy.cloudBackupDays },
             changeMark: { try cloud.changeMark() },
             backups: { try tables.backups(in: proxy.cloudStores, clock: proxy.clock.forServices) })
-        return try [schedule.chore].start(logger: logger)
+        return try [schedule.chore, copies?.chore].compactMap { $0 }.start(logger: logger)
     }
 }

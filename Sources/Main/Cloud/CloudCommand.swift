@@ -1,32 +1,39 @@
 import ArgumentParser
+import BlockStorage
 import CloudBackups
 import ControlNode
 import Glibc
 import JSON
+import Launch
 import Logging
 import NIOCore
 import PlatformKit
 import Proxy
 import SQL
+import VolumeBackups
 import VolumeExport
 
 /// `ringfort cloud`
 struct CloudCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cloud", abstract: "List, take and restore the backups of the OpenStack services' database.",
+        commandName: "cloud",
+        abstract: "Back the OpenStack services' database up, restore it, or recover a lost cloud.",
         discussion: """
             The nodes back the database up into the store every hour, and soon after servers, volumes or images \
             change. Run these commands on any running node with the OpenStack services.
             """,
-        subcommands: [List.self, Create.self, Restore.self])
+        subcommands: [List.self, Create.self, Restore.self, RecoverCommand.self])
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "backups", abstract: "List the backups, oldest first.")
 
         @OptionGroup var options: RunningStoreOptions
+        @Option(help: ArgumentHelp("List the copies at this backup target, of all clouds.", valueName: "name"))
+        var target: String?
 
         func run() throws {
+            if let target { return try reportingErrors { try list(at: target) } }
             let found = try withStores(options) { stores in
                 let archive = try stores.archive()
                 return try archive.names().map { (name: $0, bytes: (try? archive.manifest(of: $0))?.bytes) }
@@ -45,18 +52,48 @@ struct CloudCommand: ParsableCommand {
                         + (bytes.map(Terminal.size) ?? "unreadable"))
             }
         }
+
+        private func list(at name: String) throws {
+            guard let target = try BackupTargetCommand.targets(options.data).all().first(where: { $0.name == name })
+            else { throw CommandError("there is no backup target \(name)") }
+            let entries = try OffsiteArchive(target.endpoint).entries()
+            guard !options.json else {
+                let backups: [JSONValue] = entries.map {
+                    ["name": "\($0.name)".stored, "time": Moment.text($0.name.time).stored, "cloud": $0.cloud.stored]
+                }
+                return print((["backups": .array(backups)] as JSONValue).text)
+            }
+            guard !entries.isEmpty else { return print("The target has no backup of a cloud's database.") }
+            let own = try ClusterDirectory(options.data).open().clusterID
+            print("NAME".padded(33) + "TIME".padded(22) + "CLOUD")
+            for entry in entries {
+                let cloud = "\(entry.cloud.prefix(8))\(entry.cloud == own ? " (this one)" : "")"
+                print("\(entry.name)".padded(33) + Moment.text(entry.name.time).padded(22) + cloud)
+            }
+        }
     }
 
     struct Create: ParsableCommand {
-        static let configuration = CommandConfiguration(commandName: "backup", abstract: "Take a backup now.")
+        static let configuration = CommandConfiguration(
+            commandName: "backup", abstract: "Take a backup now, and copy it to the backup targets.")
 
         @OptionGroup var options: RunningStoreOptions
 
         func run() throws {
             let tables = try tables(options)
             guard try !tables.isEmptyServer() else { throw CommandError("the database is empty") }
-            let name = try withStores(options) { try tables.backups(in: $0).create(.manual) }
-            print(options.json ? (["name": "\(name)".stored] as JSONValue).text : "Took the backup \(name).")
+            let (name, copies) = try withStores(options) { stores in
+                let name = try tables.backups(in: stores).create(.manual)
+                // The nodes prune the copies.
+                let copies = try tables.offsiteCopies(to: BackupTargetCommand.targets(options.data), in: stores) { 0 }
+                return (name, try copies.copy(name))
+            }
+            copies.failures.forEach(ProgressLog().step)
+            let value: JSONValue = [
+                "name": "\(name)".stored, "targets": copies.targets.stored, "problems": copies.failures.stored,
+            ]
+            let copied = copies.targets.isEmpty ? "" : ", and copied it to \(copies.targets.joined(separator: ", "))"
+            print(options.json ? value.text : "Took the backup \(name)\(copied).")
         }
     }
 
@@ -155,7 +192,14 @@ struct CloudCommand: ParsableCommand {
         }
     }
 
-    private static func tables(_ options: RunningStoreOptions, server: String? = nil) throws -> CloudTables {
+    /// Turns what the services and the targets refuse into an error of the command.
+    static func reportingErrors<Result>(_ body: () throws -> Result) throws -> Result {
+        do { return try VolumeCommand.reportingFaults(body) } catch let error as BackupError {
+            throw CommandError(error.message)
+        }
+    }
+
+    static func tables(_ options: RunningStoreOptions, server: String? = nil) throws -> CloudTables {
         let directory = ClusterDirectory(options.data)
         guard let member = try MemberFile.open(directory), member.cloudPort != nil else {
             throw CommandError("run this command on a node with the OpenStack services")
@@ -167,7 +211,7 @@ struct CloudCommand: ParsableCommand {
         return tables
     }
 
-    private static func withStores<Result>(
+    static func withStores<Result>(
         _ options: RunningStoreOptions, _ body: (CloudTables.Stores) throws -> Result
     )
         throws -> Result

@@ -2,6 +2,7 @@ import NIOCore
 import BlockStorage
 import CloudBackups
 import Compute
+import Cryptography
 import Daemon
 import Databases
 import Identity
@@ -52,7 +53,7 @@ struct CloudTables: Sendable {
     let server: String?
 
     /// By the name of the file or schema, each before those that it uses.
-    private static func all(disks: @escaping @Sendable () -> [Int: any DiskStore]) -> [(
+    private func all(disks: @escaping @Sendable () -> [Int: any DiskStore]) -> [(
         name: String, tables: ServiceTables
     )] {
         [
@@ -66,7 +67,7 @@ struct CloudTables: Sendable {
             (MeteringAssembly.database, MeteringService.tables),
             (MeteringAssembly.relayDatabase, EventRelay.tables),
             ("images", ImagesService.tables),
-            ("identity", IdentityService.tables),
+            ("identity", IdentityService.tables(secrets: CloudAssembly.secrets(directory))),
         ]
     }
 
@@ -79,7 +80,7 @@ struct CloudTables: Sendable {
 
     /// Copies each file to the server, unless that has the service's tables.
     func moveFromFiles() throws {
-        for (name, tables) in Self.all(disks: { [:] }).reversed() {
+        for (name, tables) in all(disks: { [:] }).reversed() {
             let file = CloudAssembly.database(of: name, directory, server: nil)
             try Database.move(from: file, to: path(name), migrations: tables.migrations)
         }
@@ -87,13 +88,37 @@ struct CloudTables: Sendable {
 
     /// - Parameter clock: the node's own. A command goes by the node's file.
     func backups(in stores: Stores, clock: WallClock? = nil) throws -> CloudBackups {
-        let all = Self.all {
+        let all = self.all {
             Dictionary(stores.consistent.map { (Int($0), stores.open("volumes", $0)) }) { first, _ in first }
         }
         return CloudBackups(
             services: all.map { CloudBackups.Service($0.name, path: path($0.name), $0.tables) },
             archive: try stores.archive(), scratch: "\(CloudAssembly.directory(directory))/copies",
             world: .system(clock: clock ?? ClockFile(directory).clock))
+    }
+
+    /// What sends the backups to these targets.
+    func offsiteCopies(
+        to targets: BackupTargets, in stores: Stores, clock: WallClock? = nil, days: @escaping @Sendable () -> Int
+    ) throws -> OffsiteCopies {
+        let identity = try directory.open()
+        let purposes = all(disks: { [:] }).flatMap { $0.tables.recovery?.keyPurposes ?? [] }
+        let derived = Dictionary(purposes.map { ($0, [identity.accessKey.derive($0)]) }) { first, _ in first }
+        return OffsiteCopies(
+            cloud: identity.clusterID, days: days,
+            keys: {
+                var keys = derived
+                keys[IdentityRecovery.keyPurpose] = try IdentityRecovery.credentialKeys(
+                    in: CloudAssembly.secrets(directory))
+                return keys
+            },
+            targets: {
+                try targets.all().map { target in
+                    OffsiteCopies.Target(name: target.name, endpoint: target.endpoint, isDefault: target.isDefault) {
+                        try targets.lastChange(at: target.name)
+                    }
+                }
+            }, backups: { try backups(in: stores, clock: clock) })
     }
 }
 

@@ -17,7 +17,7 @@ struct BackupTargetCommand: ParsableCommand {
             """,
         subcommands: [Add.self, List.self, Remove.self])
 
-    fileprivate static func targets(_ data: String) throws -> BackupTargets {
+    static func targets(_ data: String) throws -> BackupTargets {
         let directory = ClusterDirectory(data)
         return try BackupTargets(
             database: VolumeCommand.database(in: directory), clusterKey: directory.open().accessKey)
@@ -41,38 +41,7 @@ struct BackupTargetCommand: ParsableCommand {
         @OptionGroup var location: DataOptions
         var data: String { location.path }
 
-        @Option(help: ArgumentHelp("The URL of an S3 endpoint.", valueName: "url"))
-        var s3: String?
-
-        @Option(
-            help: ArgumentHelp(
-                "The sign-in URL of a Swift endpoint: .../auth/v1.0, or Keystone's .../v3.", valueName: "url"))
-        var swift: String?
-
-        @Option(
-            help: ArgumentHelp("A mounted folder, such as an NFS share or a USB disk.", valueName: "path"),
-            completion: .directory)
-        var folder: String?
-
-        @Option(help: "The bucket or container.")
-        var bucket: String?
-
-        @Option(help: "The S3 access key, the Swift user, or the id of a Keystone application credential.")
-        var user: String?
-
-        @Option(help: "A file with the secret key or password.", completion: .file())
-        var secretFile: String?
-
-        @Option(
-            help: ArgumentHelp(
-                "Encrypt backups with the key in this file, which is created if the bucket has no key yet.",
-                discussion:
-                    "Backups of servers need it. Keep the file outside this cloud: a restore elsewhere needs it too.",
-                valueName: "file"), completion: .file())
-        var keyFile: String?
-
-        @Option(help: "The region: for S3 signatures (us-east-1), or in Keystone's catalog.")
-        var region: String?
+        @OptionGroup var address: TargetOptions
 
         @Flag(name: .customLong("default"), inversion: .prefixedNo, help: "Send backups that name no container here.")
         var isDefault: Bool?
@@ -92,24 +61,25 @@ struct BackupTargetCommand: ParsableCommand {
             transform: Period.init)
         var verifyEvery: Period?
 
+        @Flag(inversion: .prefixedNo, help: "Send copies of the cloud's database here, for `ringfort cloud recover`.")
+        var cloudBackups: Bool?
+
         @Flag(help: "Accept a new address that lacks some backups, or their locks.")
         var force = false
-
-        func validate() throws {
-            guard [s3, swift, folder].count(where: { $0 != nil }) <= 1 else { throw Self.noAddress }
-        }
-
-        private static let noAddress = ValidationError("Give one of --s3, --swift and --folder.")
 
         func run() throws {
             let targets = try BackupTargetCommand.targets(data)
             let old = try targets.all().first { $0.name == name }?.endpoint
             do {
-                var endpoint = try endpoint(replacing: old)
+                var endpoint = try address.endpoint(
+                    replacing: old, isReadOnly: isReadOnly ?? old?.isReadOnly ?? false, isForced: force)
+                if let lock { endpoint.lockSeconds = lock.seconds }
+                if let verifyEvery { endpoint.verifySeconds = verifyEvery.seconds }
+                if let cloudBackups { endpoint.takesCloudBackups = cloudBackups }
                 try endpoint.verify()
                 try endpoint.discoverLocks(warn: ProgressLog().step)
                 let move = try old?.hasAddress(of: endpoint) == false ? checkMove(to: endpoint, in: targets) : nil
-                endpoint.key = try key(for: endpoint, known: old?.key)
+                endpoint.key = try address.key(for: endpoint, known: old?.key)
                 try endpoint.verifyLocking()
                 try VolumeCommand.reportingFaults {
                     try targets.set(name, to: endpoint, isDefault: isDefault, move: move)
@@ -118,42 +88,6 @@ struct BackupTargetCommand: ParsableCommand {
                 throw CommandError(error.message)
             }
             print("\(old == nil ? "Added" : "Changed") backup target \(name).")
-        }
-
-        private func endpoint(replacing old: RemoteEndpoint?) throws -> RemoteEndpoint {
-            let isReadOnly = isReadOnly ?? old?.isReadOnly ?? false
-            let isFolder = folder != nil || s3 == nil && swift == nil && old?.api == .folder
-            var endpoint =
-                try isFolder
-                ? folderAddress(replacing: old, mayWrite: !isReadOnly)
-                : bucketAddress(replacing: old?.api == .folder ? nil : old)
-            endpoint.key = old?.key
-            endpoint.isReadOnly = isReadOnly
-            endpoint.hasLocks = old?.hasLocks == true && old?.hasAddress(of: endpoint) == true
-            endpoint.lockSeconds = lock == nil ? old?.lockSeconds : lock?.seconds
-            endpoint.verifySeconds = verifyEvery == nil ? old?.verifySeconds : verifyEvery?.seconds
-            return endpoint
-        }
-
-        private func folderAddress(replacing old: RemoteEndpoint?, mayWrite: Bool) throws -> RemoteEndpoint {
-            guard [bucket, user, secretFile, region].allSatisfy({ $0 == nil }) else {
-                throw ValidationError("A folder takes no --bucket, --user, --secret-file or --region.")
-            }
-            guard let path = folder ?? old?.url else { throw Self.noAddress }
-            // An empty mount point must not become the target.
-            if let old, !force, old.url.split(separator: "/") == path.split(separator: "/") { return old }
-            return try .folder(path, mayWrite: mayWrite)
-        }
-
-        private func bucketAddress(replacing old: RemoteEndpoint?) throws -> RemoteEndpoint {
-            guard let url = s3 ?? swift ?? old?.url else { throw Self.noAddress }
-            guard let bucket = bucket ?? old?.bucket, let user = user ?? old?.user,
-                let secret = try secretFile.map(Self.secret(in:)) ?? old?.secret
-            else { throw ValidationError("A new target needs --bucket, --user and --secret-file.") }
-            let api: RemoteEndpoint.API = s3 != nil ? .s3 : swift != nil ? .swift : old?.api ?? .s3
-            return try RemoteEndpoint(
-                api: api, url: url, bucket: bucket, user: user, secret: secret,
-                region: region ?? (api == old?.api ? old?.region : nil))
         }
 
         private func checkMove(to endpoint: RemoteEndpoint, in targets: BackupTargets) throws -> TargetMove {
@@ -170,45 +104,6 @@ struct BackupTargetCommand: ParsableCommand {
                 )
             }
             return move
-        }
-
-        private static func secret(in path: String) throws -> String {
-            guard let bytes = try FileOwner.asCaller({ try AtomicFile.read(path, limit: 4096) }) else {
-                throw CommandError("\(path) does not exist.")
-            }
-            let lines = String(decoding: bytes, as: UTF8.self).trimmingPrefix("\u{FEFF}").split(
-                whereSeparator: \.isNewline)
-            guard lines.count == 1, !bytes.contains(0) else {
-                throw CommandError("\(path) must hold one line of UTF-8 text.")
-            }
-            return String(lines[0])
-        }
-
-        /// Without a file, a target keeps the key that it has.
-        private func key(for endpoint: RemoteEndpoint, known: BackupKey?) throws -> BackupKey? {
-            let repository = endpoint.repository()
-            // Not as the caller, whom NFS may keep out.
-            let hasKey = try keyFile != nil && EncryptedRepository.exists(in: repository)
-            guard keyFile == nil || hasKey || !endpoint.isReadOnly else {
-                throw CommandError("The target has no encrypted backups, and is read-only.")
-            }
-            let file = try keyFile.map { path in
-                try FileOwner.asCaller {
-                    try BackupKeyFile.open(path) { !hasKey }
-                }
-            }
-            guard let key = file?.key ?? known else {
-                ProgressLog().step(
-                    "Without --key-file, volume backups are not encrypted, and server backups are refused.")
-                return nil
-            }
-            try EncryptedRepository(repository, key: key).claim()
-            if let keyFile, file?.isNew == true {
-                ProgressLog().step(
-                    "Wrote a new key to \(keyFile). Keep a copy outside this cloud: without it, nobody can read the backups once the cloud is lost."
-                )
-            }
-            return key
         }
     }
 
@@ -240,6 +135,7 @@ struct BackupTargetCommand: ParsableCommand {
                     let notes = [
                         isDefault ? "default" : nil, endpoint.key == nil ? nil : "encrypted",
                         endpoint.isReadOnly ? "read-only" : nil,
+                        endpoint.takesCloudBackups ? nil : "no cloud backups",
                         endpoint.lockSeconds.map { "locks for \(Terminal.duration(Int64($0)))" },
                         endpoint.verifySeconds.map { "verified every \(Terminal.duration(Int64($0)))" },
                     ]
@@ -254,6 +150,7 @@ struct BackupTargetCommand: ParsableCommand {
                     "bucket": .string(endpoint.bucket), "user": .string(endpoint.user), "default": .bool(isDefault),
                     "encrypted": .bool(endpoint.key != nil), "read_only": .bool(endpoint.isReadOnly),
                     "lock_seconds": endpoint.lockSeconds.stored, "verify_seconds": endpoint.verifySeconds.stored,
+                    "cloud_backups": .bool(endpoint.takesCloudBackups),
                 ]
             }
             print(JSONValue.array(views).text)

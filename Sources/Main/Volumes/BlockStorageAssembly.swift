@@ -63,6 +63,8 @@ final class BlockStorageAssembly: ServiceAssembly {
 
     var healthChecks: [HealthCheck] { blockStorage.healthChecks }
 
+    var backupTargets: BackupTargets { blockStorage.backupTargets }
+
     func changeMark() throws -> String { try blockStorage.changeMark() }
 }
 

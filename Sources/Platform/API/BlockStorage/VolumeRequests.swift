@@ -213,3 +213,14 @@ package struct DiskExchange: Document {
         self.isExchanged = isExchanged
     }
 }
+
+/// Gives a volume that has no disk the contents that a backup has of it.
+package struct RecoverVolumeRequest: Document {
+    package static let envelope: Envelope = "recover"
+
+    /// Of the volume, or of its server.
+    @Field(.maxLength(255)) package var backupID: String
+    package var skipDamaged = false
+
+    package init() {}
+}

@@ -10,9 +10,12 @@ package struct ServiceTables: Sendable {
     package var prepare: Step = { _, _ in }
     /// Brings in what must not go back in time. All else is restored as the backup has it.
     package let merge: Step
+    /// Without one, the tables are neither copied to backup targets nor recovered from there.
+    package let recovery: RecoverySteps?
 
-    package init(migrations: [String], merge: @escaping Step) {
+    package init(migrations: [String], recovery: RecoverySteps? = nil, merge: @escaping Step) {
         self.migrations = migrations
+        self.recovery = recovery
         self.merge = merge
     }
 }

@@ -14,6 +14,8 @@ package struct BackupArchive: Sendable {
             let name: String
             /// The SHA-256 of each chunk.
             var chunks: [String] = []
+
+            var chunkNames: [String] { chunks.indices.map { "\(name)-\($0)" } }
         }
 
         static let currentVersion = 1
@@ -67,7 +69,7 @@ package struct BackupArchive: Sendable {
         }
         guard let json,
             let manifest = try? ValueDecoder.decode(Manifest.self, from: json, named: "", source: .lenientRequest)
-        else { throw damaged(name) }
+        else { throw Self.damaged(name) }
         return manifest
     }
 
@@ -96,12 +98,22 @@ package struct BackupArchive: Sendable {
         guard let manifest = try manifest(of: name) else {
             throw Failure(description: "there is no backup \(name): `ringfort cloud backups` lists them")
         }
-        for file in manifest.files {
+        try Self.unpack(manifest.files, of: name, to: directory) { try chunk($0, of: name, manifest) }
+    }
+
+    /// A chunk as it is stored, by its name within the backup.
+    func chunk(_ chunk: String, of name: BackupName, _ manifest: Manifest) throws -> [UInt8]? {
+        try store.get("chunks/\(name)/\(manifest.attempt)/\(chunk)").map { Array($0.readableBytesView) }
+    }
+
+    static func unpack(
+        _ files: [Manifest.File], of name: BackupName, to directory: String, chunk: (String) throws -> [UInt8]?
+    ) throws {
+        for file in files {
             guard !file.name.contains("/") else { throw damaged(name) }
             try ScratchFolder.write("\(directory)/\(file.name).db", pieces: file.chunks.count) { number in
-                guard let stored = try store.get("chunks/\(name)/\(manifest.attempt)/\(file.name)-\(number)"),
-                    let hash = ChunkHash(hex: file.chunks[number]),
-                    let piece = try? Chunk.decode(Array(stored.readableBytesView), expecting: hash)
+                guard let stored = try chunk("\(file.name)-\(number)"), let hash = ChunkHash(hex: file.chunks[number]),
+                    let piece = try? Chunk.decode(stored, expecting: hash)
                 else { throw damaged(name) }
                 return piece
             }
@@ -137,7 +149,7 @@ package struct BackupArchive: Sendable {
         return names
     }
 
-    private func damaged(_ name: BackupName) -> Failure {
+    static func damaged(_ name: BackupName) -> Failure {
         Failure(description: "the backup \(name) is damaged. Choose another from `ringfort cloud backups`")
     }
 }

@@ -27,8 +27,8 @@ package struct CloudBackups: Sendable {
     }
 
     package let archive: BackupArchive
-    private let services: [Service]
-    private let scratch: String
+    let services: [Service]
+    let scratch: String
     let world: World
 
     /// - Parameters:

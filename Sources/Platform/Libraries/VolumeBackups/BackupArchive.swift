@@ -30,6 +30,13 @@ package struct BackupArchive: Sendable {
         try repository.get(manifests + backup).map { try BackupManifest(decoding: $0) }
     }
 
+    /// The ids of the backups that the repository lists.
+    package func backups() throws -> Set<String> {
+        var ids: Set<String> = []
+        try repository.forEachPage(prefix: manifests) { ids.formUnion($0) }
+        return ids
+    }
+
     /// Backs up `source`. Ranges that have not changed since the backup `parent` are not read, if the repository still
     /// lists their chunks. Safe to repeat.
     package func create(

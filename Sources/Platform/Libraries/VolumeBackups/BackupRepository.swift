@@ -27,7 +27,7 @@ extension BackupRepository {
     package func replace(_ name: String, _ bytes: [UInt8]) throws { try put(name, bytes) }
 
     /// Calls `body` with each page of names, without their prefix.
-    func forEachPage(prefix: String, _ body: ([String]) throws -> Void) throws {
+    package func forEachPage(prefix: String, _ body: ([String]) throws -> Void) throws {
         var marker = ""
         while true {
             let names = try list(prefix: prefix, after: marker)

@@ -27,6 +27,8 @@ package struct RemoteEndpoint: Equatable, Sendable {
     package var hasLocks = false
     /// How often backups are read back.
     package var verifySeconds: Int?
+    /// Whether it gets copies of the cloud's database.
+    package var takesCloudBackups = true
 
     /// What `lockSeconds` and `verifySeconds` can be.
     package static let periods = 10...(3650 * 86_400)
@@ -71,6 +73,7 @@ package struct RemoteEndpoint: Equatable, Sendable {
         hasLocks = json["has_locks"] == .bool(true)
         lockSeconds = json["lock_seconds"]?.integer
         verifySeconds = json["verify_seconds"]?.integer
+        takesCloudBackups = json["cloud_backups"] != .bool(false)
     }
 
     /// With the secret.
@@ -84,6 +87,7 @@ package struct RemoteEndpoint: Equatable, Sendable {
             JSONMember("read_only", .bool(isReadOnly)), JSONMember("has_locks", .bool(hasLocks)),
             JSONMember("lock_seconds", lockSeconds.map { .integer($0) } ?? .null),
             JSONMember("verify_seconds", verifySeconds.map { .integer($0) } ?? .null),
+            JSONMember("cloud_backups", .bool(takesCloudBackups)),
         ]
         return .object(fields.map { JSONMember($0, $1.map { .string($0) } ?? .null) } + settings)
     }

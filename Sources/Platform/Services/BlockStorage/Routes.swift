@@ -53,6 +53,7 @@ struct Routes {
             Route(.put, "/volumes/{id}", .member("volume:update"), run: handlers.update),
             Route(.delete, "/volumes/{id}", .member("volume:delete"), 202, run: handlers.delete(_:_:)),
             Route("/volumes/{id}/action", .reader("volume:get"), actions: actions),
+            RecoveryHandler(context: context).route,
         ]
             + MetadataHandlers<Volume>(context: context).routes(
                 "/volumes/{id}", read: .reader("volume:get_volume_metadata"),

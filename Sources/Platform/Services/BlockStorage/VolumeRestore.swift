@@ -10,7 +10,9 @@ extension BlockStorageService {
             VolumeRestore(
                 merge: merge, restoration: restoration, libraries: stores().mapValues { DiskLibrary(store: $0) })
         }
-        var tables = ServiceTables(migrations: Schema.migrations) { try restore($0, $1).run() }
+        var tables = ServiceTables(migrations: Schema.migrations, recovery: VolumeRecovery.steps) {
+            try restore($0, $1).run()
+        }
         tables.prepare = { try restore($0, $1).noteLoss() }
         return tables
     }

@@ -2,8 +2,34 @@ package import PlatformKit
 import SQL
 
 extension DatabaseService {
+    /// A new cloud gets the backups, from which users create the instances again.
+    private static var recovery: RecoverySteps {
+        var steps = RecoverySteps(tables: ["quota", "datastore", "datastore_version", "configuration_group", "backup"])
+        steps.prepare = { merge, recovery in
+            try recovery.identify("datastore", where: "old.name = new.name", in: merge)
+            try recovery.identify(
+                "datastore_version", where: "old.name = new.name AND old.datastore_name = new.datastore_name", in: merge
+            )
+        }
+        steps.select = { merge, recovery in
+            try merge.define("kept", as: recovery.backups)
+            try merge.rows.run(
+                "DELETE FROM backup WHERE status <> 'completed' OR ifnull(volume_backup_id, '') NOT IN kept")
+            try recovery.count("backup", as: "database backups", in: merge)
+            for (test, detail) in [
+                ("IN", "register the database images, and create it again from its backup"),
+                ("NOT IN", "it has no backup at the target"),
+            ] {
+                let query =
+                    "SELECT id, name FROM instance WHERE id \(test) (SELECT instance_id FROM backup) ORDER BY name"
+                try recovery.note(.skipped, "database instance", each: query, in: merge, detail)
+            }
+        }
+        return steps
+    }
+
     /// Instances and their backups stay as they are now.
-    package static let tables = ServiceTables(migrations: Schema.migrations) { merge, restoration in
+    package static let tables = ServiceTables(migrations: Schema.migrations, recovery: recovery) { merge, restoration in
         for table in ["datastore", "datastore_version", "configuration_group"] { try merge.unite(table) }
         try restoration.keepWork(in: merge)
         for (table, kind) in [("instance", "database instance"), ("backup", "database backup")] {

@@ -7,8 +7,11 @@ extension IdentityService {
 
     /// Users, projects and roles go back, but for the newer projects that own something which stays. The catalog and the
     /// keys stay as they are now, and tokens that have been revoked stay so.
-    package static var tables: ServiceTables {
-        var tables = ServiceTables(migrations: Schema.migrations, merge: merge)
+    ///
+    /// - Parameter secrets: the directory of the keys with which this cloud encrypts credentials.
+    package static func tables(secrets: String) -> ServiceTables {
+        let recovery = IdentityRecovery(secrets: secrets).steps
+        var tables = ServiceTables(migrations: Schema.migrations, recovery: recovery, merge: merge)
         tables.prepare = { merge, restoration in
             let admin =
                 "SELECT id FROM project WHERE is_domain = 0 ORDER BY name = 'admin' AND domain_id = 'default' DESC"

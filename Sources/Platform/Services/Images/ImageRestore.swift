@@ -2,8 +2,18 @@ package import PlatformKit
 import SQL
 
 extension ImagesService {
+    private static var recovery: RecoverySteps {
+        var steps = RecoverySteps(tables: [])
+        steps.select = { merge, recovery in
+            let images =
+                "SELECT id, name FROM image WHERE is_deleted = 0 AND \(Recovery.isNew(in: "image")) ORDER BY name"
+            try recovery.note(.skipped, "image", each: images, in: merge, "upload it again to create servers from it")
+        }
+        return steps
+    }
+
     /// Images stay as they are now. Metadata definitions go back.
-    package static let tables = ServiceTables(migrations: Schema.migrations) { merge, restoration in
+    package static let tables = ServiceTables(migrations: Schema.migrations, recovery: recovery) { merge, restoration in
         let before = try merge.texts("SELECT id FROM image WHERE is_deleted = 0")
         let parts = ["property", "tag", "member", "location", "task"].map { (table: $0, column: "image_id") }
         let images = try merge.unite("image", with: parts)

@@ -7,8 +7,28 @@ package struct KeyManagerService: Sendable {
     package let service: Service
 
     /// Secrets stay as they are now, and those that only the backup has come back.
-    package static let tables = ServiceTables(migrations: Schema.migrations) { merge, _ in
+    package static let tables = ServiceTables(migrations: Schema.migrations, recovery: recovery) { merge, _ in
         for table in [Secret.table, Container.table] { try merge.unite(table) }
+    }
+
+    private static let keyPurpose = "key manager"
+
+    private static var recovery: RecoverySteps {
+        var steps = RecoverySteps(tables: ["quota", Secret.table, Container.table])
+        steps.keyPurposes = [keyPurpose]
+        steps.prepare = { merge, recovery in
+            for var secret in try Secret.all(in: merge.rows) {
+                let project = recovery.renamed[secret.projectID] ?? secret.projectID
+                secret.sealedPayload = try secret.sealedPayload.map {
+                    try recovery.reencrypt(
+                        $0, for: keyPurpose, context: secret.sealingContext(in: secret.projectID),
+                        newContext: secret.sealingContext(in: project))
+                }
+                try secret.update(in: merge.rows)
+            }
+        }
+        steps.select = { try $1.count(Secret.table, as: "secrets", in: $0) }
+        return steps
     }
 
     /// `database` is the path of a file or the URL of a PostgreSQL schema.
@@ -18,7 +38,7 @@ package struct KeyManagerService: Sendable {
     ) throws {
         let context = Context(
             database: try Database(path: path, migrations: Schema.migrations),
-            box: SealedBox(key: clusterKey.derive("key manager")), world: world)
+            box: SealedBox(key: clusterKey.derive(Self.keyPurpose)), world: world)
         let own =
             SecretRoutes(context: context).all + SecretMetadataRoutes(context: context).all
             + ContainerRoutes(context: context).all + QuotaRoutes(context: context).all

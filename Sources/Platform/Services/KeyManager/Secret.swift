@@ -77,5 +77,7 @@ struct Secret: Item {
 
     static let tooLarge = Fault(413, "A payload has at most \(maxPayloadBytes) bytes.")
 
-    private var sealingContext: [UInt8] { Array("\(projectID) \(id)".utf8) }
+    func sealingContext(in project: String) -> String { "\(project) \(id)" }
+
+    private var sealingContext: [UInt8] { Array(sealingContext(in: projectID).utf8) }
 }

@@ -4,7 +4,8 @@ import SQL
 
 extension NetworkingService {
     /// Everything goes back, but for the ports of servers and what stacks own, with all that those need.
-    package static let tables = ServiceTables(migrations: Schema.migrations) { merge, restoration in
+    package static let tables = ServiceTables(migrations: Schema.migrations, recovery: NetworkRecovery.steps) {
+        merge, restoration in
         var restore = try NetworkRestore(merge)
         try restore.run(restoration)
         try merge.usePresent(["agent", "balancer_process", "listener_traffic"])

@@ -52,7 +52,7 @@ package struct RewindClient {
     }
 
     /// Turns `10m ago` into a time. The service checks everything else.
-    private static func absolute(_ time: String) -> String {
+    static func absolute(_ time: String) -> String {
         guard time.hasSuffix(" ago"), let seconds = Quantities.wholeSeconds(String(time.dropLast(4))) else {
             return time
         }

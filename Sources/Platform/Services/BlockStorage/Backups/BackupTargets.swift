@@ -33,9 +33,7 @@ package struct BackupTargets: Sendable {
     package func set(_ name: String, to endpoint: RemoteEndpoint, isDefault wanted: Bool?, move: TargetMove? = nil)
         throws
     {
-        guard (1...64).contains(name.utf8.count),
-            name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
-        else { throw Fault.invalid("A target's name has 1 to 64 letters, digits, dots, dashes and underscores.") }
+        try Self.requireValid(name: name)
         let sealed = ByteText.base64(try box.seal(endpoint.json.encoded, context: Array(name.utf8)))
         try database.write { rows in
             if let old = try? Row.find(name, in: rows).map(open) {
@@ -56,6 +54,12 @@ package struct BackupTargets: Sendable {
         }
     }
 
+    package static func requireValid(name: String) throws {
+        guard (1...64).contains(name.utf8.count),
+            name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) })
+        else { throw Fault.invalid("A target's name has 1 to 64 letters, digits, dots, dashes and underscores.") }
+    }
+
     /// Looks for a target's backups at another address.
     package func checkMove(of name: String, to endpoint: RemoteEndpoint) throws -> TargetMove {
         try TargetMove(database.read { try Self.backups(at: name, in: $0) }, to: endpoint, world: .system())
@@ -74,6 +78,19 @@ package struct BackupTargets: Sendable {
     package func all() throws -> [(name: String, endpoint: RemoteEndpoint, isDefault: Bool)] {
         try database.read { try Row.all(where: "1 = 1 ORDER BY id", in: $0) }.map {
             ($0.id, try open($0), $0.isDefault)
+        }
+    }
+
+    /// When one of a target's complete backups last changed, in microseconds since 1970; `nil` if it has none.
+    package func lastChange(at name: String) throws -> Int64? {
+        try database.read { rows in
+            try [Backup.table, RestorePoint.table].compactMap { table in
+                let query = """
+                    SELECT max(coalesce(updated_at, created_at)) AS last FROM \(table)
+                    WHERE json_contains(archive, ?) AND status NOT IN ('creating', 'deleting', 'error')
+                    """
+                return try rows.row(query, [.text(["target": name].stored.text)])?.integer("last")
+            }.max()
         }
     }
 
@@ -102,4 +119,9 @@ package struct BackupTargets: Sendable {
         let plain = try box.open(ByteText.bytes(base64: row.sealedEndpoint.utf8) ?? [], context: Array(row.id.utf8))
         return try RemoteEndpoint(JSONValue(parsing: plain))
     }
+}
+
+extension BlockStorageService {
+    /// The targets, on the service's own connections.
+    package var backupTargets: BackupTargets { context.backupTargets }
 }

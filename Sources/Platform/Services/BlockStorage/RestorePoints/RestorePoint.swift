@@ -5,6 +5,13 @@ import ServiceAPI
 
 /// A snapshot or a backup of all disks of a server. It depends on none of their volumes.
 struct RestorePoint: Resource {
+    /// What a user has said about a volume.
+    struct Label: StoredValue {
+        let name, description: String?
+        let metadata: [String: String]
+        let typeName: String
+    }
+
     /// One of the disks.
     struct Part: StoredValue {
         /// In a backup, the id of its manifest.
@@ -19,6 +26,8 @@ struct RestorePoint: Resource {
         var snapshot: Disk?
         /// The disk that the snapshot is of.
         var origin: Disk?
+        /// `nil` for a disk of the server's flavor, and if 0.11 or earlier has made it.
+        var label: Label?
 
         func existingSnapshot() throws -> Disk {
             guard let snapshot else { throw Fault.conflict("The snapshot of volume \(volumeID) was never taken.") }

@@ -43,6 +43,12 @@ struct RestorePointCreation {
         var part = RestorePoint.Part(
             id: change.newID(), volumeID: volume.id, size: volume.size, typeID: volume.typeID,
             bootable: volume.bootable, imageMetadata: volume.imageMetadata, origin: disk)
+        if volume.projectID != VolumeClient.serverDiskProject {
+            part.label = .init(
+                name: volume.name, description: volume.description,
+                metadata: volume.metadata.filter { !$0.key.hasPrefix("ringfort:") },
+                typeName: try VolumeType.of(volume, in: change.rows).name)
+        }
         if backup != nil || request.time != nil { part.snapshot = change.newDisk(in: disk.backend) }
         guard let source = try backup?.part(of: pair.sourceID) else { return part }
         part.size = source.size

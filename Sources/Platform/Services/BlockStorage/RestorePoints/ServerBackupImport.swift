@@ -49,13 +49,8 @@ struct ServerBackupImport: Sendable {
     {
         try context.write(expecting: [RestorePoint.lock(record.id)]) { change in
             guard try RestorePoint.find(record.id, in: change) == nil else { return }
-            let point = RestorePoint(
-                id: record.id, projectID: try call.projectID, userID: call.userID, name: record.name ?? record.id.text,
-                description: record.description, kind: .backup, serverID: record.serverID,
-                serverName: record.serverName, server: record.server, parts: record.parts,
-                size: record.parts.map(\.size).reduce(0, +), archive: archive, status: .available, isTaken: true,
-                createdAt: max(0, record.createdAt), updatedAt: change.now,
-                lockedUntil: lockEnd.map { $0 * Moment.perSecond })
+            let point = record.point(
+                of: call.userID, in: try call.projectID, at: archive, lockEnd: lockEnd, now: change.now)
             try point.insert(in: change.rows)
             try change.notify("import.end", of: point)
         }

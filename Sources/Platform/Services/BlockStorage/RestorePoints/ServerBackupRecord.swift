@@ -37,6 +37,17 @@ struct ServerBackupRecord: StoredValue {
         }
     }
 
+    /// Its row in another cloud. `lockEnd` is in seconds since 1970.
+    func point(of user: String, in project: String, at archive: ArchiveLocation, lockEnd: Int64?, now: Int64)
+        -> RestorePoint
+    {
+        RestorePoint(
+            id: id, projectID: project, userID: user, name: name ?? id.text, description: description, kind: .backup,
+            serverID: serverID, serverName: serverName, server: server, parts: parts,
+            size: parts.map(\.size).reduce(0, +), archive: archive, status: .available, isTaken: true,
+            createdAt: max(0, createdAt), updatedAt: now, lockedUntil: lockEnd.map { $0 * Moment.perSecond })
+    }
+
     static func read(_ id: RestorePointID, from repository: any BackupRepository) throws -> ServerBackupRecord {
         let damaged = BackupError.damaged("The record of backup \(id.text.prefix(100)) is missing or damaged.")
         guard UUIDText.isOne(id.text), let bytes = try repository.get(folder + id.text),

@@ -133,9 +133,25 @@ struct VolumeCreation {
         let part = try point.part(of: disk.volumeID)
         volume.bootable = part.bootable
         volume.imageMetadata = part.imageMetadata
+        var typeID = part.typeID
+        if let label = part.label, volume.name.nonEmpty == nil {
+            try adopt(label, &volume)
+            if try VolumeType.find(typeID, in: change.rows) == nil {
+                typeID = (try? VolumeType.find(label.typeName, for: call, in: change.rows).id) ?? typeID
+            }
+        }
         return Source(
             contents: try point.archive.map { .backup(part.id, $0) } ?? .snapshot(part.existingSnapshot()),
-            minSize: part.size, defaultSize: part.size, typeID: part.typeID, backend: part.snapshot?.backend)
+            minSize: part.size, defaultSize: part.size, typeID: typeID, backend: part.snapshot?.backend)
+    }
+
+    /// Beside its original, a copy stays nameless: clients find volumes by their names and properties.
+    private func adopt(_ label: RestorePoint.Label, _ volume: inout Volume) throws {
+        let values = [.text(volume.projectID), SQLValue(label.name)]
+        guard try Volume.count(where: "project_id = ? AND name = ?", values, in: change.rows) == 0 else { return }
+        volume.name = label.name
+        volume.description = label.description
+        volume.metadata.merge(label.metadata) { own, _ in own }
     }
 
     /// The compute service rescues a server with its image even after that has been deleted.

@@ -27,12 +27,16 @@ struct ServerDescription: StoredValue {
         let networkID: NetworkID
         let isSecured: Bool
         let groups: [Group]
+        /// `nil` if 0.11 or earlier has made it.
+        var networkName: String?
     }
 
     let flavorName: String
     /// See `Flavor.reducedSizes`.
     let reducedSizes: String?
     let vcpus, ram: Int
+    /// `nil` if 0.11 or earlier has made it.
+    let flavorSpecs: [String: String]?
     let imageID: ImageID?
     let image: BootImage
     let description, keyName, keyType, publicKey: String?
@@ -49,6 +53,7 @@ struct ServerDescription: StoredValue {
         self.ports = ports
         flavorName = server.flavor.name
         reducedSizes = server.flavor.reducedSizes
+        flavorSpecs = server.flavor.specs
         vcpus = server.flavor.vcpus
         ram = server.flavor.ram
         imageID = server.imageID
@@ -115,7 +120,8 @@ extension Context {
                 let groups = try port.securityGroups.compactMap { try client.find(SecurityGroupView.self, $0) }
                 return ServerDescription.Port(
                     networkID: port.networkID, isSecured: port.portSecurityEnabled,
-                    groups: groups.map { .init(id: $0.id, name: $0.name) })
+                    groups: groups.map { .init(id: $0.id, name: $0.name) },
+                    networkName: try client.find(NetworkView.self, port.networkID)?.name)
             }
         } catch let fault as Fault where fault.status >= 500 { return nil }
     }

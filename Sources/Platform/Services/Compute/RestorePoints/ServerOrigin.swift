@@ -50,6 +50,10 @@ struct ServerOrigin {
         let given = body.server
         server.imageID = past.imageID
         server.image = try DiskPlan(context: context, call: call).bootImage(past.image.properties, server.flavor)
+        // Without its TPM, a guest cannot unlock its disks.
+        for name in ["tpm_version", "tpm_model"] where server.flavor.specs["hw:\(name)"] == nil {
+            if let value = past.flavorSpecs?["hw:\(name)"] { server.image.properties["hw_\(name)"] = value }
+        }
         server.image.use(diskBus: past.image.diskBus, cdromBus: past.image.cdromBus)
         server.disks = try past.disks.map(point.copy)
         let rootSize = server.flavor.disk
@@ -65,14 +69,16 @@ struct ServerOrigin {
         server.publicKey = past.publicKey
     }
 
-    /// The one of the same name, or else the smallest that is large enough. It is reduced as before, if it can be.
+    /// The one of the same name, or else the smallest that is large enough, with the same extra specs if there is one.
+    /// It is reduced as before, if it can be.
     private func flavor() throws -> Flavor {
         let visible = Flavor.visible(to: call)
         let flavors = try context.read {
             try Flavor.all(where: "\(visible.sql) ORDER BY ram, vcpus, disk, id", visible.values, in: $0)
         }
         .filter { $0.vcpus >= past.vcpus && $0.ram >= past.ram }
-        guard let flavor = flavors.first(where: { $0.name == past.flavorName }) ?? flavors.first else {
+        let alike = flavors.first { $0.specs == past.flavorSpecs } ?? flavors.first
+        guard let flavor = flavors.first(where: { $0.name == past.flavorName }) ?? alike else {
             throw Fault.invalid("No flavor has \(past.vcpus) vCPUs and \(past.ram) MiB, as the server had. Name one.")
         }
         guard let sizes = past.reducedSizes else { return flavor }
@@ -82,14 +88,23 @@ struct ServerOrigin {
     }
 
     private func networks() throws -> Either<[CreateServerRequest.Network], CreateServerRequest.NetworkChoice>? {
-        let client = context.networks(as: try call.user, call.id)
-        guard
-            try past.networks.isEmpty || past.networks.contains(where: { try client.find(NetworkView.self, $0) == nil })
-        else {
-            return .first(past.networks.map { CreateServerRequest.Network(uuid: $0) })
+        let found = try past.networks.compactMap(counterpart)
+        guard found.isEmpty || found.count < past.networks.count else {
+            return .first(found.map { CreateServerRequest.Network(uuid: $0) })
         }
         guard call.minor >= 37 else { return nil }
         return .second(past.networks.isEmpty ? .unconnected : .auto)
+    }
+
+    /// The same network, or else the only one of that name that the project has or may share.
+    private func counterpart(of network: NetworkID) throws -> NetworkID? {
+        let (client, project) = (context.networks(as: try call.user, call.id), try call.projectID)
+        guard try client.find(NetworkView.self, network) == nil else { return network }
+        guard let name = past.ports?.first(where: { $0.networkID == network })?.networkName, !name.isEmpty else {
+            return nil
+        }
+        let named = try client.list(NetworkView.self) { $0.name = name }.filter { $0.projectID == project || $0.shared }
+        return named.count == 1 ? named[0].id : nil
     }
 
     /// Gives each new port the groups of the old port on its network, unless the request names groups.
@@ -105,7 +120,9 @@ struct ServerOrigin {
         var names: Set<String> = []
         for index in server.interfaces.indices where !server.interfaces[index].isPreexisting {
             let network = server.interfaces[index].networkID
-            let old = unused.firstIndex { $0.networkID == network }.map { unused.remove(at: $0) }
+            let old = try unused.firstIndex { try counterpart(of: $0.networkID) == network }.map {
+                unused.remove(at: $0)
+            }
             if old?.isSecured == false { server.interfaces[index].hasPortSecurity = false }
             let groups = try (old?.groups ?? shared).compactMap(counterpart)
             server.interfaces[index].securityGroupIDs = Set(groups.map(\.id)).sorted()

@@ -73,11 +73,14 @@ enum PortNames {
     }
 
     private static func reachesOutside(_ network: NetworkView, _ tx: Transaction) throws -> Bool {
-        if network.isExternal || network.segment.physicalNetwork != nil { return true }
-        return try tx.count(
-            "router",
-            "gateway_port_id IS NOT NULL AND id IN (SELECT device_id FROM port WHERE device_owner = ? AND network_id = ?)",
-            DeviceOwner.interface, network.id) > 0
+        if network.segment.physicalNetwork != nil { return true }
+        if network.isExternal { return !network.common.tags.contains(NetworkRecovery.drillTag) }
+        let hasWayOut = """
+            id IN (SELECT device_id FROM port WHERE device_owner = ? AND network_id = ?) AND EXISTS (
+                SELECT 1 FROM port WHERE port.id = router.gateway_port_id AND NOT EXISTS (
+                    SELECT 1 FROM link WHERE source_id = port.network_id AND relation = 'tags' AND target = ?))
+            """
+        return try tx.count("router", hasWayOut, DeviceOwner.interface, network.id, NetworkRecovery.drillTag) > 0
     }
 
     /// The addresses of a name, or the name behind an IPv4 reverse name.

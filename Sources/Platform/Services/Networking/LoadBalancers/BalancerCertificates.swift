@@ -11,6 +11,7 @@ import ServiceAPI
 ///
 /// A listener or pool keeps encrypted copies, so it depends neither on the secrets nor on that user afterwards.
 struct BalancerCertificates: Sendable {
+    static let keyPurpose = "load balancer certificates"
     private static let maxPerRequest = 100
     /// Encrypted keys take up to a second each.
     private static let maxTime = Duration.seconds(30)
@@ -21,7 +22,7 @@ struct BalancerCertificates: Sendable {
     init(_ keyManager: (service: LocalService, clusterKey: ClusterKey)?, monotonic: MonotonicClock) {
         self.monotonic = monotonic
         self.keyManager = keyManager.map {
-            ($0.service, SealedBox(key: $0.clusterKey.derive("load balancer certificates")))
+            ($0.service, SealedBox(key: $0.clusterKey.derive(Self.keyPurpose)))
         }
     }
 

@@ -1,0 +1,178 @@
+import ArgumentParser
+import BlockStorage
+import CloudBackups
+import CloudCommands
+import Glibc
+import JSON
+import Launch
+import LocalNode
+import PlatformKit
+import Proxy
+import VolumeBackups
+
+/// `ringfort cloud recover`
+struct RecoverCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "recover", abstract: "Give a new cloud the projects, networks and servers of a lost one.",
+        discussion: """
+            Prints its plan, adds what the lost cloud had to this one, restores the disks and starts the servers. If it \
+            is interrupted or something fails, run it again. A target that this cloud lacks is added.
+
+            Example:
+              ringfort cloud recover offsite --drill --key-file backup.key \\
+                  --s3 https://s3.example.com --bucket backups --user ACCESS_KEY --secret-file secret.txt
+            """)
+
+    @Argument(help: "The name of the backup target in this cloud.") var target: String
+    @OptionGroup var options: RunningStoreOptions
+    @Flag(help: "Practise: connect no network to the outside, pause the schedules, and only read the target.")
+    var drill = false
+    @Flag(help: "Only print the plan.") var dryRun = false
+    @Flag(help: "Do not ask at a terminal.") var yes = false
+    @Option(
+        help: ArgumentHelp(
+            "Use no backup after this time, such as 2030-01-31T14:05:00Z or '2d ago'.", valueName: "time"))
+    var at: String?
+    @Option(help: ArgumentHelp("Which lost cloud, if the target has several.", valueName: "id")) var cloud: String?
+    @Flag(help: "Restore zeros in place of damaged chunks, and name their ranges.") var skipDamaged = false
+    @Flag(help: "Make a new plan, which also brings back what has been deleted since the last recovery.")
+    var again = false
+    @OptionGroup(title: "A new target") var address: TargetOptions
+
+    func run() throws {
+        // Suspended with Ctrl-Z, it would keep every write of the cloud waiting.
+        signal(SIGTSTP, SIG_IGN)
+        try CloudCommand.reportingErrors {
+            let latest = try at.map(RecoveryClient.instant)
+            let tables = try CloudCommand.tables(options)
+            let session = try CloudSession.signIn(openrcIn: options.data)
+            try CloudCommand.withStores(options) { stores in
+                let backups = try tables.backups(in: stores)
+                let previous = try RecoveryRecord.read(from: backups.archive)
+                var record = try continued(previous) ?? begin(backups, stores, until: latest, after: previous)
+                guard !dryRun else { return RecoveryReport(record, asJSON: options.json).printEnd(nil) }
+                let results = try RecoveryClient(session, log: ProgressLog(), skipsDamaged: skipDamaged).run(
+                    record.plan)
+                record.isComplete = !results.contains { $0.state == .failed }
+                try record.write(to: backups.archive)
+                RecoveryReport(record, asJSON: options.json).printEnd(results)
+                guard record.isComplete else { throw ExitCode.failure }
+            }
+        }
+    }
+
+    /// The recovery whose rows this cloud has already.
+    private func continued(_ previous: RecoveryRecord?) throws -> RecoveryRecord? {
+        guard let previous else { return nil }
+        guard previous.isDrill == drill else {
+            throw CommandError(
+                previous.isDrill
+                    ? "this cloud has the isolated networks of a drill. Give --drill, or recover on a new cloud"
+                    : "this cloud has been recovered in earnest, and its networks lead out. Practise on a new cloud")
+        }
+        guard !again else { return nil }
+        guard previous.target == target, previous.cloud.hasPrefix(cloud ?? "") else {
+            throw CommandError(
+                "this cloud has been recovered by `\(previous.command)`. Give --again for another source")
+        }
+        if at != nil { ProgressLog().step("The plan is that of the first run. Give --again for a new one.") }
+        RecoveryReport(previous, asJSON: options.json).printPlan(isRepeated: true)
+        return previous
+    }
+
+    private func begin(
+        _ backups: CloudBackups, _ stores: CloudTables.Stores, until latest: Int64?, after previous: RecoveryRecord?
+    ) throws -> RecoveryRecord {
+        let identity = try ClusterDirectory(options.data).open()
+        var place = try RecoveryTarget(named: target, address, among: BackupTargetCommand.targets(options.data))
+        let recovery = CloudRecovery(backups, from: try OffsiteArchive(place.readOnly), clusterKey: identity.accessKey)
+        let source = try recovery.choose(
+            among: recovery.candidates(of: cloud, besides: identity.clusterID, until: (latest ?? .max) / Moment.second))
+        var request = Recovery.Request()
+        request.target = target
+        request.endpoint = place.readOnly.json
+        request.isDrill = drill
+        request.latest = latest ?? .max
+        request.storagePolicies = Set(stores.policies().flatMap { [$0.name] + $0.aliases }.map { $0.lowercased() })
+        request.previous = previous?.plan
+        let changes = try drill ? place.makeReadOnly() : place.inherit(source.manifest.target)
+        let planned = try recovery.plan(source, request)
+        RecoveryReport(planned, asJSON: options.json).printPlan(target: changes)
+        guard !dryRun else { return planned }
+        if !yes { try RecoveryClient.confirm(drill ? "Begin the drill?" : "Is the lost cloud off for good?") }
+        try place.save()
+        return try recovery.addRows(source, request)
+    }
+}
+
+/// The target of a recovery, and the settings that it is to get. Only `save` changes anything, here or there.
+private struct RecoveryTarget {
+    private let name: String
+    private let targets: BackupTargets
+    private var endpoint: RemoteEndpoint
+    private var isDefault: Bool?
+    private(set) var readOnly: RemoteEndpoint
+
+    init(named name: String, _ address: TargetOptions, among targets: BackupTargets) throws {
+        let old = try targets.all().first { $0.name == name }?.endpoint
+        guard old != nil || address.namesAddress else {
+            throw CommandError("there is no backup target \(name). Give its address with --s3, --swift or --folder")
+        }
+        try BackupTargets.requireValid(name: name)
+        readOnly = try address.endpoint(replacing: old, isReadOnly: true)
+        guard old?.hasAddress(of: readOnly) ?? true else {
+            throw CommandError("the backup target \(name) has another address. Choose another name")
+        }
+        try readOnly.verify()
+        try readOnly.discoverLocks(warn: ProgressLog().step)
+        guard address.keyFile != nil || old?.key != nil else {
+            throw CommandError("give the target's key with --key-file")
+        }
+        readOnly.key = try address.key(for: readOnly, known: old?.key)
+        self.name = name
+        self.targets = targets
+        endpoint = readOnly
+        endpoint.isReadOnly = old?.isReadOnly ?? false
+    }
+
+    /// These two return what they change, for the plan.
+    mutating func makeReadOnly() throws -> [String] {
+        guard try endpoint.isReadOnly || targets.lastChange(at: name) == nil else {
+            throw CommandError("this cloud backs up to \(name). For a drill, give the same address another name")
+        }
+        endpoint.isReadOnly = true
+        isDefault = false
+        return ["is read-only"]
+    }
+
+    mutating func inherit(_ former: OffsiteArchive.Manifest.Target) throws -> [String] {
+        guard !endpoint.isReadOnly else { return ["is read-only, so schedules cannot back up to it"] }
+        var changes: [String] = []
+        if former.isDefault, try !targets.all().contains(where: \.isDefault) {
+            isDefault = true
+            changes.append("is the default")
+        }
+        if endpoint.lockSeconds == nil, let seconds = former.lockSeconds, RemoteEndpoint.periods.contains(seconds) {
+            if endpoint.hasLocks { endpoint.lockSeconds = seconds }
+            changes.append(
+                endpoint.hasLocks ? "locks backups for \(Terminal.duration(Int64(seconds)))" : "no longer locks backups"
+            )
+        }
+        if endpoint.verifySeconds == nil, let seconds = former.verifySeconds, RemoteEndpoint.periods.contains(seconds) {
+            endpoint.verifySeconds = seconds
+            changes.append("is verified every \(Terminal.duration(Int64(seconds)))")
+        }
+        return changes
+    }
+
+    func save() throws {
+        do {
+            try endpoint.verify()
+            try endpoint.verifyLocking()
+        } catch BackupError.refused(let reason) {
+            throw CommandError(
+                "\(reason) If the target cannot be written, add it with `backup-target add --read-only`.")
+        }
+        try targets.set(name, to: endpoint, isDefault: isDefault)
+    }
+}

@@ -1,0 +1,82 @@
+import CloudBackups
+import JSON
+import Launch
+import LocalNode
+import PlatformKit
+
+/// What `ringfort cloud recover` prints. With `--json`, the plan goes to standard error, and one document follows.
+struct RecoveryReport {
+    private let record: RecoveryRecord
+    private let isJSON: Bool
+
+    init(_ record: RecoveryRecord, asJSON isJSON: Bool) {
+        self.record = record
+        self.isJSON = isJSON
+    }
+
+    /// - Parameter changes: how the target's settings change.
+    func printPlan(target changes: [String] = [], isRepeated: Bool = false) {
+        let plan = record.plan
+        let time = BackupName(record.backup).map { Moment.text($0.time) } ?? record.backup
+        say(
+            "\(isRepeated ? "Continuing the" : "Plan for the") \(record.isDrill ? "drill" : "recovery") of the cloud "
+                + "\(record.cloud.prefix(8)), as it was at \(time).")
+        if !changes.isEmpty { say("The backup target \(record.target) \(changes.joined(separator: ", ")).") }
+        if !record.isDrill, !isRepeated {
+            say("The lost cloud must stay off: two clouds that prune the same backups damage them.")
+        }
+        list("Added:", plan.counts.reversed().map { "\($0.kind): \($0.count)" })
+        let disks = Dictionary(grouping: plan.volumes, by: \.serverID)
+        list(
+            "Restored:",
+            plan.servers.map { server in
+                let size = disks[server.id, default: []].map(\.size).reduce(0, +)
+                return line("server", server.id, server.name, "\(size) GiB, from the backup \(server.backup)")
+            } + disks[nil, default: []].map { line("volume", $0.id, $0.name, "\($0.size) GiB") })
+        for (outcome, heading) in [
+            (RecoveryPlan.Note.Outcome.substituted, "Substitutions:"), (.skipped, "Not recovered:"),
+        ] {
+            list(heading, plan.notes.filter { $0.outcome == outcome }.map { line($0.kind, $0.id, $0.name, $0.detail) })
+        }
+        say("")
+    }
+
+    /// - Parameter results: `nil` after a dry run.
+    func printEnd(_ results: [RecoveryClient.Result]?) {
+        guard !isJSON else {
+            let value: JSONValue = [
+                "cloud": record.cloud.stored, "backup": record.backup.stored, "drill": .bool(record.isDrill),
+                "plan": record.plan.stored, "results": results.stored, "complete": .bool(record.isComplete),
+            ]
+            return print(value.text)
+        }
+        guard let results else { return say("Nothing has been changed.") }
+        for result in results {
+            say(
+                line(
+                    result.kind, result.id, result.name, result.state.rawValue + (result.detail.map { ": \($0)" } ?? "")
+                ))
+        }
+        say(
+            record.isComplete
+                ? "The \(record.isDrill ? "drill" : "recovery") is complete."
+                : "Remove the causes, or delete what has failed, and repeat `\(record.command)`. "
+                    + "With --skip-damaged, it restores the rest of a damaged backup.")
+    }
+
+    private func line(_ kind: String, _ id: String, _ name: String, _ detail: String) -> String {
+        [kind, name, id.isEmpty ? "" : "(\(id))"].filter { !$0.isEmpty }.joined(separator: " ") + ": \(detail)"
+    }
+
+    private func list(_ heading: String, _ lines: [String]) {
+        guard !lines.isEmpty else { return }
+        for line in ["", heading] + lines.map({ "  \($0)" }) { say(line) }
+    }
+
+    /// Names are users' text.
+    private func say(_ line: String) {
+        guard !isJSON else { return ProgressLog().step(line) }
+        print(line.printable)
+        Terminal.flush()
+    }
+}

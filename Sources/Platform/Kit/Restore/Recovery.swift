@@ -1,0 +1,170 @@
+package import Cryptography
+import Encoding
+package import JSON
+package import SQL
+
+/// What the services tell each other, and the operator, while the rows of a lost cloud are added to those of a new one.
+///
+/// See Documentation/decisions/0067-a-recovery-keeps-ids.md.
+package final class Recovery {
+    /// What is to be recovered, and where to.
+    package struct Request {
+        /// The target's name in this cloud and in the lost one.
+        package var target = "", formerTarget = ""
+        /// The target's address, credentials and key, as it stores them.
+        package var endpoint = JSONValue.null
+        package var isDrill = false
+        /// Later backups are not restored. In microseconds since 1970.
+        package var latest = Int64.max
+        /// The keys with which the lost cloud has encrypted columns, by their purpose.
+        package var formerKeys: [String: [[UInt8]]] = [:]
+        /// The names and aliases of this store's policies, in lower case.
+        package var storagePolicies: Set<String> = []
+        /// The plan of the previous recovery on this cloud.
+        package var previous: RecoveryPlan?
+
+        package init() {}
+    }
+
+    /// The backup that a server is recovered from.
+    package struct ServerBackup {
+        package let id, title: String
+        /// The compute service's description of the server.
+        package var server: JSONValue
+        /// In GiB, by the id of the volume.
+        package let sizes: [String: Int]
+
+        package init(id: String, title: String, server: JSONValue, sizes: [String: Int]) {
+            self.id = id
+            self.title = title
+            self.server = server
+            self.sizes = sizes
+        }
+    }
+
+    package let request: Request
+    package let world: World
+    package var plan = RecoveryPlan()
+    /// The ids of the lost cloud that stand for something which this one has, such as its administrator.
+    package var renamed: [String: String] = [:]
+    /// By the id of the server.
+    package var serverBackups: [String: ServerBackup] = [:]
+    /// The ids of all backups that the target has, of servers and of volumes.
+    package var backups: Set<String> = []
+    /// The ids of the lost cloud's projects.
+    package var projects: Set<String> = []
+    /// By the id of the network.
+    package var mtus: [String: Int] = [:]
+    /// The ids of the ports that recovered servers have.
+    package var ports: Set<String> = []
+    /// By the id of the volume: the recovered server that has it, and whether it is a disk of its flavor.
+    package var disks: [String: (server: String, isLocal: Bool)] = [:]
+    private let clusterKey: ClusterKey
+
+    package init(_ request: Request, clusterKey: ClusterKey, world: World) {
+        self.request = request
+        self.clusterKey = clusterKey
+        self.world = world
+    }
+
+    /// Tells the operator that a resource differs from the lost cloud's, or is not recovered.
+    package func note(_ outcome: RecoveryPlan.Note.Outcome, _ kind: String, id: String, name: String, _ detail: String)
+    {
+        plan.notes.append(RecoveryPlan.Note(outcome: outcome, kind: kind, id: id, name: name, detail: detail))
+    }
+
+    /// The same for each row of a query for `id` and `name`.
+    package func note(
+        _ outcome: RecoveryPlan.Note.Outcome, _ kind: String, each query: String, in merge: TableMerge, _ detail: String
+    ) throws {
+        for row in try merge.rows.rows(query) {
+            note(outcome, kind, id: row.text("id") ?? "", name: row.text("name") ?? "", detail)
+        }
+    }
+
+    /// Tells the operator how many rows of a table are added.
+    package func count(_ table: String, as kinds: String, where condition: String = "1", in merge: TableMerge) throws {
+        let query = "SELECT count(*) AS n FROM main.\(table) WHERE \(Self.isNew(in: table)) AND \(condition)"
+        let count = Int(try merge.rows.row(query)?.integer("n") ?? 0)
+        if count > 0 { plan.counts.append(RecoveryPlan.Count(kind: kinds, count: count)) }
+    }
+
+    /// The condition for rows that this cloud does not have.
+    package static func isNew(in table: String) -> String { "id NOT IN (SELECT id FROM present.\(table))" }
+
+    /// Takes each row for the present one that it meets a condition with. That names them `old` and `new`.
+    ///
+    /// Only for random ids, because they are then replaced wherever they occur.
+    package func identify(_ table: String, where condition: String, in merge: TableMerge) throws {
+        for row in try merge.rows.rows("SELECT old.id AS old, new.id AS new \(Self.pairs(in: table, condition))") {
+            if let old = row.text("old") { renamed[old] = row.text("new") }
+        }
+    }
+
+    /// Renames the rows whose name a different present row has, among those that meet a condition on `old` and `new`.
+    package func avoidNames(in table: String, as kind: String, where scope: String = "1", in merge: TableMerge) throws {
+        let clashes = "SELECT DISTINCT old.id, old.name " + Self.pairs(in: table, "old.name = new.name AND \(scope)")
+        let taken = "SELECT 1 FROM main.\(table) WHERE name = ?1 UNION SELECT 1 FROM present.\(table) WHERE name = ?1"
+        for row in try merge.rows.rows(clashes) {
+            let former = row.text("name") ?? ""
+            var name = "\(former)-recovered"
+            while try merge.rows.row(taken, [.text(name)]) != nil { name += "-again" }
+            try merge.rows.run("UPDATE main.\(table) SET name = ? WHERE id = ?", [.text(name), row["id"]])
+            note(.substituted, kind, id: row.text("id") ?? "", name: former, "is named \(name), as its name is taken")
+        }
+    }
+
+    private static func pairs(in table: String, _ condition: String) -> String {
+        "FROM main.\(table) AS old, present.\(table) AS new WHERE old.\(isNew(in: table)) AND \(condition) ORDER BY 1"
+    }
+
+    /// Encrypts a Base64 value of the lost cloud with this cloud's key for the same purpose.
+    package func reencrypt(_ text: String, for purpose: String, context: String, newContext: String? = nil) throws
+        -> String
+    {
+        guard let key = request.formerKeys[purpose]?.first, key.count == 32,
+            let plain = try? SealedBox(key: key).open(
+                ByteText.bytes(base64: text.utf8) ?? [], context: Array(context.utf8))
+        else { throw Fault.conflict("The cloud's backup has a value that its key for \(purpose) does not decrypt.") }
+        let box = SealedBox(key: clusterKey.derive(purpose))
+        let encrypted = try box.seal(plain, context: Array((newContext ?? context).utf8))
+        return String(decoding: ByteText.base64(encrypted), as: UTF8.self)
+    }
+
+    /// Replaces the renamed ids in all columns but `archive`, which names objects at a target.
+    package func applyRenames(to tables: [String], in merge: TableMerge) throws {
+        for table in tables {
+            for column in try merge.texts("SELECT name FROM pragma_table_info(?, 'main')", [.text(table)])
+            where column != "archive" {
+                let update = """
+                    UPDATE OR REPLACE main."\(table)" SET "\(column)" = replace("\(column)", ?1, ?2)
+                    WHERE typeof("\(column)") = 'text' AND instr("\(column)", ?1) > 0
+                    """
+                for (old, new) in renamed { try merge.rows.run(update, [.text(old), .text(new)]) }
+            }
+        }
+    }
+
+    /// The same in a value.
+    package func applyingRenames(to value: JSONValue) throws -> JSONValue {
+        try JSONValue(parsing: Array(renamed.reduce(value.text) { $0.replacing($1.key, with: $1.value) }.utf8))
+    }
+}
+
+/// A service's part in a recovery. Each step works on the lost cloud's rows, with the present ones at hand.
+package struct RecoverySteps: Sendable {
+    package typealias Step = @Sendable (TableMerge, Recovery) throws -> Void
+
+    /// The tables whose rows are added. Present rows prevail, and all other tables stay as they are.
+    package let tables: [String]
+    /// The purposes of the keys that `Recovery.reencrypt` needs.
+    package var keyPurposes: [String] = []
+    /// Runs after that of the services which this one uses, and may add to `Recovery.renamed`.
+    package var prepare: Step = { _, _ in }
+    /// Runs once those ids are replaced, before that of the services which this one uses.
+    package var select: Step = { _, _ in }
+    /// Runs once the present rows have been added.
+    package var finish: Step = { _, _ in }
+
+    package init(tables: [String]) { self.tables = tables }
+}

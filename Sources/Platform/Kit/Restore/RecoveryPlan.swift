@@ -1,0 +1,53 @@
+/// What a recovery adds to a new cloud, and the work that remains once the rows are there.
+package struct RecoveryPlan: StoredValue {
+    /// How many resources of a kind are added.
+    package struct Count: StoredValue {
+        package let kind: String
+        package let count: Int
+    }
+
+    /// A resource that is not as it was.
+    package struct Note: StoredValue {
+        package enum Outcome: String, StoredValue, CaseIterable { case substituted, skipped }
+
+        package let outcome: Outcome
+        package let kind, id, name, detail: String
+    }
+
+    /// A server, which is shelved until its disks are restored.
+    package struct Server: StoredValue {
+        package let id, name, backup: String
+        package let wasRunning: Bool
+
+        package init(id: String, name: String, backup: String, wasRunning: Bool) {
+            self.id = id
+            self.name = name
+            self.backup = backup
+            self.wasRunning = wasRunning
+        }
+    }
+
+    /// A volume, which is in the status `error` until it is restored.
+    package struct Volume: StoredValue {
+        /// The backup is of the volume, or of its server.
+        package let id, name, backupID: String
+        package let serverID: String?
+        /// In GiB.
+        package let size: Int
+
+        package init(id: String, name: String, backupID: String, serverID: String?, size: Int) {
+            self.id = id
+            self.name = name
+            self.backupID = backupID
+            self.serverID = serverID
+            self.size = size
+        }
+    }
+
+    package var counts: [Count] = []
+    package var notes: [Note] = []
+    package var servers: [Server] = []
+    package var volumes: [Volume] = []
+
+    package init() {}
+}

@@ -1,0 +1,53 @@
+import JSON
+import NIOCore
+package import PlatformKit
+import VirtualDisk
+
+/// The last recovery on this cloud. It is stored once the rows are there, so that a repeated command adds none again.
+package struct RecoveryRecord: StoredValue {
+    private static let object = "recovery"
+    private static let currentVersion = 1
+
+    private var version = currentVersion
+    package let target: String
+    /// The id of the lost cluster, and the name of its backup.
+    package let cloud, backup: String
+    package let isDrill: Bool
+    package let plan: RecoveryPlan
+    /// Whether nothing of the plan is left to do.
+    package var isComplete = false
+    /// The clouds whose place the lost one had taken.
+    let earlierClouds: [String]
+
+    init(target: String, cloud: String, backup: String, isDrill: Bool, plan: RecoveryPlan, earlierClouds: [String]) {
+        self.target = target
+        self.cloud = cloud
+        self.backup = backup
+        self.isDrill = isDrill
+        self.plan = plan
+        self.earlierClouds = earlierClouds
+    }
+
+    /// The clouds whose backups nobody needs once this cloud has its own.
+    var predecessors: [String] { isComplete && !isDrill ? earlierClouds + [cloud] : [] }
+
+    package var command: String { "ringfort cloud recover \(target)\(isDrill ? " --drill" : "")" }
+
+    /// `nil` if there has been no recovery.
+    package static func read(from archive: BackupArchive) throws -> RecoveryRecord? {
+        guard let bytes = try archive.store.get(object) else { return nil }
+        let json = try JSONValue(parsing: bytes.readableBytesView)
+        guard json["version"]?.integer == currentVersion else {
+            throw BackupArchive.Failure(description: "a later version of Ringfort has begun a recovery on this cloud")
+        }
+        return try ValueDecoder.decode(Self.self, from: json, named: "recovery", source: .lenientRequest)
+    }
+
+    package func write(to archive: BackupArchive) throws {
+        let (text, old) = (ByteBuffer(string: stored.text), try archive.store.get(Self.object))
+        guard
+            try archive.store.put(Self.object, text, if: old.map { .unchanged($0) } ?? .absent)
+                || archive.store.get(Self.object) == text
+        else { throw BackupArchive.Failure(description: "another recovery is running on this cloud") }
+    }
+}

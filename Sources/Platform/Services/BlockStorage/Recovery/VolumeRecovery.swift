@@ -1,0 +1,125 @@
+import JSON
+import PlatformKit
+import SQL
+import ServiceAPI
+
+/// Adds a lost cloud's volume types and backups, and without their disks the volumes that have a backup at the target.
+struct VolumeRecovery {
+    static var steps: RecoverySteps {
+        var steps = RecoverySteps(tables: [
+            "quota", "qos_spec", VolumeType.table, "type_access", "default_type", Volume.table, Backup.table,
+            RestorePoint.table, ServerWindow.table,
+        ])
+        steps.prepare = { merge, recovery in
+            try VolumeRecovery(merge: merge, recovery: recovery).matchTypes()
+            try RecoveredBackups(merge, recovery).reconcile()
+        }
+        steps.select = { try VolumeRecovery(merge: $0, recovery: $1).selectVolumes() }
+        return steps
+    }
+
+    /// A backup's copy of a volume.
+    private struct Copy {
+        let backupID: String
+        let size: Int
+        let time: Int64
+    }
+
+    let merge: TableMerge
+    let recovery: Recovery
+
+    /// An operator substitutes a type by creating one with its name first.
+    private func matchTypes() throws {
+        try recovery.identify("qos_spec", where: "old.name = new.name", in: merge)
+        try recovery.identify(VolumeType.table, where: "old.name = new.name", in: merge)
+        for var type in try VolumeType.all(where: Recovery.isNew(in: VolumeType.table), in: merge.rows) {
+            func note(_ detail: String) {
+                recovery.note(.substituted, "volume type", id: type.id.text, name: type.name, detail)
+            }
+            if recovery.renamed[type.id.text] != nil {
+                note("is this cloud's type of that name")
+            } else if let policy = type.specs[Backends.policySpec],
+                !recovery.request.storagePolicies.contains(policy.lowercased())
+            {
+                note("uses the default storage policy, as this store has no policy \(policy)")
+                type.specs[Backends.policySpec] = nil
+                try type.update(in: merge.rows)
+            }
+        }
+    }
+
+    private func selectVolumes() throws {
+        try addReplacedDisks()
+        let newest = try newestCopies()
+        for var volume in try Volume.all(where: "1 ORDER BY created_at, id", in: merge.rows) {
+            let server = recovery.disks[volume.id.text]?.server
+            let isHidden =
+                volume.projectID == VolumeClient.serverDiskProject || DatabaseProject.owner(of: volume.projectID) != nil
+            let isUsers = !isHidden && volume.status != .deleting
+            guard let copy = server.flatMap({ copy(of: volume.id, with: $0) }) ?? (isUsers ? newest[volume.id] : nil)
+            else {
+                if isUsers {
+                    recovery.note(
+                        .skipped, "volume", id: volume.id.text, name: volume.name ?? "",
+                        "it has no backup at the target")
+                }
+                try volume.delete(in: merge.rows)
+                continue
+            }
+            volume.size = max(volume.size, copy.size)
+            volume.disk = nil
+            volume.snapshotID = nil
+            volume.sourceVolid = nil
+            volume.migrationStatus = nil
+            try volume.settle(as: .error, in: merge.rows)
+            try volume.update(in: merge.rows)
+            // The disks of a server must all be of one backup, also if an earlier recovery has restored only some.
+            let isPresent = try merge.rows.row("SELECT 1 FROM present.volume WHERE id = ?", [volume.id.sql]) != nil
+            let earlier = isPresent ? recovery.request.previous?.volumes.first { $0.id == volume.id.text } : nil
+            recovery.plan.volumes.append(
+                earlier
+                    ?? .init(
+                        id: volume.id.text, name: volume.name ?? "", backupID: copy.backupID, serverID: server,
+                        size: volume.size))
+        }
+        try merge.define("kept", as: recovery.plan.servers.map(\.id))
+        try merge.rows.run("DELETE FROM server_window WHERE id NOT IN kept")
+        try recovery.count(RestorePoint.table, as: "server backups", in: merge)
+        try recovery.count(Backup.table, as: "volume backups", in: merge)
+    }
+
+    private func copy(of volume: VolumeID, with server: String) -> Copy? {
+        guard let backup = recovery.serverBackups[server], let size = backup.sizes[volume.text] else { return nil }
+        return Copy(backupID: backup.id, size: size, time: 0)
+    }
+
+    /// Among the backups of volumes and of servers that are not known to be damaged.
+    private func newestCopies() throws -> [VolumeID: Copy] {
+        let ofVolumes = try Backup.all(where: "damage IS NULL", in: merge.rows).map {
+            ($0.volumeID, Copy(backupID: $0.id.text, size: $0.size, time: $0.dataTimestamp))
+        }
+        let ofServers = try RestorePoint.all(where: "status <> 'damaged'", in: merge.rows).flatMap { point in
+            point.parts.map { ($0.volumeID, Copy(backupID: point.id.text, size: $0.size, time: point.createdAt)) }
+        }
+        return Dictionary((ofVolumes + ofServers).filter { $0.1.time <= recovery.request.latest }) {
+            $0.time > $1.time ? $0 : $1
+        }
+    }
+
+    /// A rebuild or a resize after the backup has deleted their rows.
+    private func addReplacedDisks() throws {
+        for (id, disk) in recovery.disks where try Volume.find(VolumeID(id), in: merge.rows) == nil {
+            guard let backup = recovery.serverBackups[disk.server],
+                let point = try RestorePoint.find(RestorePointID(backup.id), in: merge.rows)
+            else { continue }
+            let part = try point.part(of: VolumeID(id))
+            let hasType = try VolumeType.find(part.typeID, in: merge.rows) != nil
+            try Volume(
+                id: part.volumeID, projectID: disk.isLocal ? VolumeClient.serverDiskProject : point.projectID,
+                userID: point.userID, name: disk.isLocal ? "\(disk.server) recovered" : part.label?.name,
+                size: part.size,
+                status: .error, typeID: hasType ? part.typeID : VolumeType.defaultID, createdAt: point.createdAt
+            ).insert(in: merge.rows)
+        }
+    }
+}

@@ -1,0 +1,76 @@
+import PlatformKit
+import SQL
+
+/// Adds a lost cloud's domains, projects, users and credentials. The catalog and the administrator are the new cloud's.
+package struct IdentityRecovery: Sendable {
+    /// Names the keys of `credentialKeys` among those of a backup.
+    package static let keyPurpose = "identity credentials"
+
+    /// The directory of this cloud's keys.
+    let secrets: String
+
+    /// The keys in a directory, as a recovery needs them.
+    package static func credentialKeys(in directory: String) throws -> [[UInt8]] {
+        try FernetKeys.files(in: directory).values.map(\.text)
+    }
+
+    var steps: RecoverySteps {
+        var steps = RecoverySteps(tables: [
+            "project", "project_tag", "user", "user_group", "membership", "role", "implied_role", "assignment",
+            "credential", "application_credential", "application_credential_role", "application_credential_rule",
+            "access_rule", "trust", "trust_role", "registered_limit", "project_limit", "old_password", "password_rule",
+            "identity_provider", "mapping", "federation_protocol", "openid_client", "federated_user",
+            "expiring_membership", "consumer", "oauth_token", "oauth_token_role", "domain_option", "configured_domain",
+        ])
+        steps.prepare = { merge, recovery in
+            try identifyBuiltIn(merge, recovery)
+            try reencrypt(merge, recovery)
+            recovery.projects = Set(try merge.texts("SELECT id FROM project WHERE is_domain = 0"))
+        }
+        steps.select = { merge, recovery in
+            let sameDomain = "old.domain_id IS new.domain_id"
+            // A namesake in the new cloud may be somebody else, and must not get their rights.
+            for (table, kind) in [("project", "project"), ("user", "user"), ("user_group", "group")] {
+                try recovery.avoidNames(in: table, as: kind, where: sameDomain, in: merge)
+            }
+            try recovery.avoidNames(
+                in: "application_credential", as: "application credential", where: "old.user_id = new.user_id",
+                in: merge)
+            try recovery.count("project", as: "domains", where: "is_domain = 1", in: merge)
+            try recovery.count("project", as: "projects", where: "is_domain = 0", in: merge)
+            try recovery.count("user", as: "users", in: merge)
+            try recovery.count("user_group", as: "groups", in: merge)
+        }
+        return steps
+    }
+
+    private func identifyBuiltIn(_ merge: TableMerge, _ recovery: Recovery) throws {
+        let namesake = "old.name = new.name AND old.domain_id IS new.domain_id"
+        try recovery.identify("role", where: namesake, in: merge)
+        try recovery.identify("service", where: "old.type = new.type AND old.name = new.name", in: merge)
+        let isBuiltIn = "\(namesake) AND old.domain_id = 'default' AND old.name = "
+        try recovery.identify("project", where: isBuiltIn + "'service'", in: merge)
+        try recovery.identify("user", where: isBuiltIn + "'admin'", in: merge)
+        for id in try merge.texts("SELECT id FROM user WHERE name = 'admin'") where recovery.renamed[id] != nil {
+            recovery.note(.substituted, "user", id: id, name: "admin", "is this cloud's admin, with its password")
+        }
+    }
+
+    private func reencrypt(_ merge: TableMerge, _ recovery: Recovery) throws {
+        let former = (recovery.request.formerKeys[Self.keyPurpose] ?? []).compactMap(FernetKey.init)
+        let own = try FernetKeys(directory: secrets)
+        let columns = [
+            ("credential", "blob", "1"), ("openid_client", "client_secret", "1"), ("consumer", "secret", "1"),
+            ("oauth_token", "secret", "1"), ("domain_option", "value", "name = 'password'"),
+        ]
+        for (table, column, condition) in columns {
+            for row in try merge.rows.rows("SELECT rowid AS n, \(column) AS text FROM \(table) WHERE \(condition)") {
+                // What the lost cloud could not decrypt stays as unreadable as it was.
+                guard let text = row.text("text"), let opened = former.compactMap({ $0.open(text.utf8) }).first
+                else { continue }
+                let encrypted = try own.seal(opened.message, now: recovery.world.now / 1_000_000)
+                try merge.rows.run("UPDATE \(table) SET \(column) = ? WHERE rowid = ?", [.text(encrypted), row["n"]])
+            }
+        }
+    }
+}

@@ -1,0 +1,141 @@
+import JSON
+import PlatformKit
+import SQL
+import ServiceAPI
+
+/// Adds a lost cloud's networks, with all that is on them, to those of a new cloud.
+struct NetworkRecovery {
+    /// On an external network of a drill. Its guests' DNS queries stay in the cloud.
+    static let drillTag = "ringfort:drill"
+
+    private static let resources = [
+        "network", "subnet", "port", "subnetpool", "address_scope", "router", "floatingip", "port_forwarding",
+        "security_group", "security_group_rule", "default_security_group_rule", "address_group", "rbac_policy",
+        "qos_policy", "bandwidth_limit_rule", "dscp_marking_rule", "trunk", "loadbalancer", "listener", "pool",
+        "member",
+        "healthmonitor", "l7policy", "l7rule",
+    ]
+
+    static var steps: RecoverySteps {
+        var steps = RecoverySteps(tables: resources + ["allocation", "link", "quota"])
+        steps.keyPurposes = [BalancerCertificates.keyPurpose]
+        steps.prepare = { try NetworkRecovery($0, $1).prepare() }
+        steps.select = { try NetworkRecovery($0, $1).select() }
+        steps.finish = { merge, recovery in
+            try RecoveredAddresses(NetworkRecovery(merge, recovery)).assign()
+            // The next reconciler compares everything.
+            try merge.rows.run("DELETE FROM pending")
+            try merge.rows.run("DELETE FROM lease WHERE name = ?", [.text(NetworkingService.leaseName)])
+        }
+        return steps
+    }
+
+    let merge: TableMerge
+    let recovery: Recovery
+    let tx: Transaction
+
+    private init(_ merge: TableMerge, _ recovery: Recovery) {
+        self.merge = merge
+        self.recovery = recovery
+        tx = Transaction(
+            rows: merge.rows, project: "", isAdmin: true, readsAll: true, now: recovery.world.now / Moment.second,
+            publisher: "network", world: recovery.world)
+    }
+
+    private func prepare() throws {
+        try merge.usePresent(["agent"])
+        try dropWhatHostsAndDatabasesHad()
+        try RecoveredNetworks(self).place()
+        for table in ["listener", "pool"] {
+            for row in try merge.rows.rows("SELECT id, certificates FROM \(table) WHERE certificates IS NOT NULL") {
+                var copies: [String: String] = try row.value("certificates")
+                for (key, copy) in copies {
+                    copies[key] = try recovery.reencrypt(copy, for: BalancerCertificates.keyPurpose, context: key)
+                }
+                try merge.rows.run(
+                    "UPDATE \(table) SET certificates = ? WHERE id = ?", [.text(copies.stored.text), row["id"]])
+            }
+        }
+    }
+
+    /// The ports of HAProxy come back with its hosts, and what database instances have with the instances.
+    private func dropWhatHostsAndDatabasesHad() throws {
+        let hidden = "LIKE '\(DatabaseProject.prefix)%'"
+        var gone = try Self.resources.flatMap { try merge.texts("SELECT id FROM \($0) WHERE project_id \(hidden)") }
+        try merge.define("gone", as: gone)
+        gone += try merge.texts(
+            "SELECT id FROM port WHERE device_id IN gone OR device_owner = ?", [.text(DeviceOwner.proxy)])
+        gone += try merge.texts("SELECT id FROM rbac_policy WHERE target_tenant \(hidden)")
+        try merge.define("gone", as: gone)
+        try deleteGone(from: "main")
+        try merge.rows.run("DELETE FROM port_forwarding WHERE internal_port_id IN gone")
+        try merge.rows.run(
+            "UPDATE floatingip SET port_id = NULL, fixed_ip_address = NULL, router_id = NULL WHERE port_id IN gone")
+    }
+
+    /// Deletes the resources of the temporary table `gone` in one of the copies.
+    func deleteGone(from copy: String) throws {
+        for (table, column) in Self.resources.map({ ($0, "id") }) + [("link", "source_id"), ("allocation", "port_id")] {
+            try merge.rows.run("DELETE FROM \(copy).\(table) WHERE \(column) IN gone")
+        }
+    }
+
+    private func select() throws {
+        try merge.define("attached", as: recovery.ports)
+        try merge.rows.run(
+            """
+            UPDATE port SET device_id = '', device_owner = '' WHERE device_owner LIKE 'compute:%' AND id NOT IN attached
+            """)
+        try merge.rows.run(
+            """
+            UPDATE port SET status = 'DOWN', binding_host_id = '', binding_vif_type = 'unbound', inactive_host = NULL,
+                observed_address = NULL
+            WHERE binding_host_id <> ''
+            """)
+        try replaceDefaults()
+        let sameGrant = ["object_id", "action", "target_tenant"].map { "new.\($0) = rbac_policy.\($0)" }
+        try merge.rows.run(
+            """
+            DELETE FROM main.rbac_policy
+            WHERE EXISTS (SELECT 1 FROM present.rbac_policy AS new WHERE \(sameGrant.joined(separator: " AND ")))
+            """)
+        try RecoveredAddresses(self).releaseContested()
+        for (table, kinds) in [
+            ("network", "networks"), ("router", "routers"), ("security_group", "security groups"),
+            ("floatingip", "floating IPs"), ("loadbalancer", "load balancers"),
+        ] {
+            try recovery.count(table, as: kinds, in: merge)
+        }
+    }
+
+    /// A cloud or a project has one of each. What the new cloud has made by itself, and not used, gives way.
+    private func replaceDefaults() throws {
+        try merge.rows.run("DELETE FROM present.default_security_group_rule WHERE created_at LIKE '1970%'")
+        let isDefault = "name = '\(SecurityGroups.defaultName)'"
+        let unused = try merge.texts(
+            """
+            SELECT id FROM present.security_group AS new WHERE \(isDefault) AND id NOT IN (SELECT id FROM main.security_group)
+                AND project_id IN (SELECT project_id FROM main.security_group WHERE \(isDefault))
+                AND id NOT IN (SELECT target FROM present.link UNION SELECT object_id FROM present.rbac_policy)
+                AND NOT EXISTS (
+                    SELECT 1 FROM present.security_group_rule WHERE remote_group_id = new.id AND security_group_id <> new.id
+                        OR security_group_id = new.id AND created_at > new.created_at)
+            """)
+        try merge.define("gone", as: unused)
+        let rules = try merge.texts("SELECT id FROM present.security_group_rule WHERE security_group_id IN gone")
+        try merge.define("gone", as: unused + rules)
+        try deleteGone(from: "present")
+        let sameProject = "old.project_id = new.project_id"
+        try recovery.avoidNames(in: "security_group", as: "security group", where: sameProject, in: merge)
+        for (table, flag, scope) in [
+            ("network", "is_default", "1"), ("network", "is_automatic", sameProject),
+            ("subnetpool", "is_default", "old.ip_version = new.ip_version"), ("qos_policy", "is_default", sameProject),
+        ] {
+            try merge.rows.run(
+                """
+                UPDATE main.\(table) AS old SET \(flag) = 0
+                WHERE EXISTS (SELECT 1 FROM present.\(table) AS new WHERE new.\(flag) = 1 AND \(scope))
+                """)
+        }
+    }
+}
