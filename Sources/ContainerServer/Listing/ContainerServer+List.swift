@@ -92,19 +92,18 @@ struct ListingPage {
     /// Live rows and tombstones have indices of their own: a page of each, merged.
     private mutating func fillWithDeleted(from log: DeviceLog, _ start: ScanStart) throws(DeviceLogError) {
         var rows: [(name: [UInt8], encoded: ByteBuffer)] = []
+        var end = self.end()
         for kind in [RowKind.live, .deleted] {
             var page = ListingPage(list)
             // With an end, since a visit stops only at a row of its kind: where none was deleted that would be none.
-            try log.scan(
-                list.table.key, kind: kind, from: start, until: list.endMarker.isEmpty ? nil : list.endMarker,
-                reverse: list.reverse
-            ) { name, row in
+            try log.scan(list.table.key, kind: kind, from: start, until: end, reverse: list.reverse) { name, row in
                 page.visit(name, row) { name, row, _ in
                     var encoded = ByteBuffer()
                     Self.encode(name, row, deleted: kind == .deleted, into: &encoded)
                     rows.append(([UInt8](name), encoded))
                 }
             }
+            if page.count == list.limit { end = rows.last?.name }
         }
         rows.sort { left, right in
             list.reverse
@@ -141,6 +140,13 @@ struct ListingPage {
         }
         guard let upper else { return .first }
         return .after(upper)
+    }
+
+    /// A name that is past the page, by its end marker or its prefix, whichever comes first.
+    private func end() -> [UInt8]? {
+        let pastPrefix = list.reverse ? Array(list.prefix.dropLast()) : ListingPage.successor(of: list.prefix) ?? []
+        let ends = [list.endMarker, pastPrefix].filter { !$0.isEmpty }.sorted { $0.lexicographicallyPrecedes($1) }
+        return list.reverse ? ends.last : ends.first
     }
 
     private mutating func visit(

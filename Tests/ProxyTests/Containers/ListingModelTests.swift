@@ -113,6 +113,22 @@ import Testing
         try await cluster.stop()
     }
 
+    /// As in a queue: more deleted rows than a batch holds, of which one replica has missed a few.
+    @Test func runsOfDeletedRowsHideWhatAReplicaStillLists() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        var names: [String] = []
+        for number in 1000..<1250 {
+            let row: Row = ("a\(number)", 2, number % 80 != 0)
+            let missing = number % 120 == 0 || number % 110 == 0 ? number % 3 : nil
+            if !row.deleted { names.append(row.name) }
+            if let missing, row.deleted { await Self.write((row.name, 1, false), to: missing, of: cluster) }
+            for replica in 0..<3 where replica != missing { await Self.write(row, to: replica, of: cluster) }
+        }
+        await checkPaging(cluster, names, seed: 0)
+        try await cluster.stop()
+    }
+
     private func checkPaging(_ cluster: TestCluster, _ names: [String], seed: UInt64) async {
         for delimiter in ["", "/", "a/"] {
             for reverse in [false, true] {

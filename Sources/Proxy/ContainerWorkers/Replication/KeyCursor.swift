@@ -50,6 +50,7 @@ final class KeyCursor {
     /// Names are read first: a version exists before its key points to it.
     private var listings: [Listing]
     private var partial: KeyRows?
+    private let isOneKey: Bool
 
     static let maxVersions = 100_000
     private static let page = 256
@@ -57,6 +58,7 @@ final class KeyCursor {
     /// - Parameter key: the only key to read; `nil` for all of `keys`.
     init(_ link: ReplicationLink, key: [UInt8]? = nil, keys: KeyRange = KeyRange()) {
         self.link = link
+        isOneKey = key != nil
         let table = link.table.address(0)
         let receipts = Receipt.prefix(of: link.destination)
         let start = key.map { VersionName.prefix(of: $0) } ?? [0]
@@ -107,13 +109,15 @@ final class KeyCursor {
     }
 
     private func fill(_ index: Int, then: @escaping ReplicationCallback<[KeyRows]>) {
-        link.list(listings[index].query) { [self] result in
-            result.orFail(then) { page in
-                listings[index].rows = page.rows.compactMap(listings[index].keyed)[...]
-                listings[index].hasMore = page.next != nil
-                listings[index].query.marker = page.next ?? []
+        let query = listings[index].query
+        let listed: ReplicationCallback<[TableRow]> = { [self] result in
+            result.orFail(then) { rows in
+                listings[index].rows = rows.compactMap(listings[index].keyed)[...]
+                listings[index].hasMore = rows.count >= query.limit
+                listings[index].query.marker = rows.last?.name ?? []
                 link.loop.turns.take { [self] in next(then: then) }
             }
         }
+        if isOneKey { link.listFew(query, then: listed) } else { link.list(query) { listed($0.map(\.rows)) } }
     }
 }

@@ -72,8 +72,8 @@ final class KeyReplication {
     /// If the key's last version was deleted meanwhile, the bucket may be gone too. A receipt would bring it back.
     private func withdrawIfDeleted(then: @escaping (Bool) -> Void) {
         guard hasStored, history.versions.last?.isUnderKey != true else { return then(false) }
-        link.list(ListTable(table: link.table.address(0), limit: 1, prefix: VersionName.prefix(of: key))) { [self] in
-            guard case .success(let page) = $0, page.rows.isEmpty else { return then(false) }
+        link.listFew(ListTable(table: link.table.address(0), limit: 1, prefix: VersionName.prefix(of: key))) { [self] in
+            guard case .success(let rows) = $0, rows.isEmpty else { return then(false) }
             link.loop.forEach(history.receipts[...]) { [self] entry, next in
                 discard("uploadId", entry.receipt.upload) { [self] _ in store(nil, of: entry.id, then: next) }
             } then: { _ in

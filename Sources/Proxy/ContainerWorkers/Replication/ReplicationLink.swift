@@ -125,6 +125,11 @@ struct ReplicationLink {
         TablePage.read(loop, table, query) { then($0.mapError { ReplicationFailure($0) }) }
     }
 
+    /// See `TablePage.readFew`.
+    func listFew(_ query: ListTable, then: @escaping ReplicationCallback<[TableRow]>) {
+        TablePage.readFew(loop, table, query) { then($0.mapError { ReplicationFailure($0) }) }
+    }
+
     /// Yields `nil` if there is no such object.
     func find(_ name: [UInt8], then: @escaping ReplicationCallback<(reply: ObjectReply, head: ObjectHead)?>) {
         target(name).orFail(then) { place in

@@ -10,6 +10,8 @@ struct StatusUpdate {
     let name: [UInt8]
     /// At the link's own destination.
     let state: Receipt.State
+    /// The version as it was read for its transfer.
+    var known: StoredVersion?
 
     /// The other destinations that the version is due at.
     var others: [ReplicationLink] {
@@ -49,7 +51,21 @@ struct StatusUpdate {
         }
     }
 
+    /// Usually nothing has changed since the transfer. If a client has changed something, that is newer and stays.
     private func write(_ status: ReplicationStatus?, then: @escaping ReplicationCallback<Void>) {
+        // Other destinations write the status too, at the same timestamp.
+        guard let known, let status, known.head.replicationStatus == .pending, status != .pending, !version.isUnderKey,
+            !known.place.isEventual, link.rules.remoteDestinations.count == 1, link.rules.rules(for: key).isEmpty
+        else { return readAndWrite(status, then: then) }
+        ObjectChanges.write(
+            link.loop, known.place, known.head.with(S3Item.replication, status.stored),
+            base: known.reply.dataTimestamp, at: known.reply.timestamp.next.next
+        ) { outcome in
+            if case .stored? = outcome { then(.success(())) } else { readAndWrite(status, then: then) }
+        }
+    }
+
+    private func readAndWrite(_ status: ReplicationStatus?, then: @escaping ReplicationCallback<Void>) {
         link.find(name) { result in
             result.orFail(then) { found in
                 guard let (reply, object) = found, object.replicationStatus != status,

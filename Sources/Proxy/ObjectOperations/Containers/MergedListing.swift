@@ -5,6 +5,7 @@ import StorageWire
 /// A page put together from the rows of replicas that differ: of each name the newest row counts, and a deleted one hides older ones.
 ///
 /// Rows are fetched without a delimiter, because two replicas may disagree on whether anything is left below a prefix.
+/// Deleted rows are fetched only from a name that some replicas list and others do not: a queue can have millions of them.
 /// Keeps itself until it has answered. Bound to its event loop.
 package final class MergedListing: DeadlineQueue.Entry {
     /// One of the tables whose rows are merged: during a split, the old one and a new one.
@@ -38,6 +39,8 @@ package final class MergedListing: DeadlineQueue.Entry {
     private let endMarker: [UInt8]
     /// Rows that each replica is asked for. It starts small for a small page.
     private var batch: Int
+    /// Whether the current pages include deleted rows.
+    private var fetchesDeleted: Bool
     private var entries = ByteBuffer()
     private var count = 0
     /// The last common prefix. The next batch may begin inside it.
@@ -65,6 +68,7 @@ package final class MergedListing: DeadlineQueue.Entry {
         let bounded = query.within(range)
         (marker, endMarker) = (bounded.marker, bounded.endMarker)
         batch = min(query.limit + 64, Self.maxBatch)
+        fetchesDeleted = query.includesDeleted || tables.count > 1
     }
 
     static func run(
@@ -95,7 +99,7 @@ package final class MergedListing: DeadlineQueue.Entry {
         for (index, (table, device)) in replicas.enumerated() where completion != nil {
             let rows = ListTable(
                 table: tables[table].target.address(device), limit: batch, marker: marker, endMarker: endMarker,
-                prefix: query.prefix, reverse: query.reverse, includesDeleted: true)
+                prefix: query.prefix, reverse: query.reverse, includesDeleted: fetchesDeleted)
             fanOut.ask(.listTable(rows), device: device, index: index, timeout: loop.limits.readTimeout)
         }
     }
@@ -137,7 +141,6 @@ package final class MergedListing: DeadlineQueue.Entry {
             return finish(.failure(StorageFailure(.unreachable, "no majority for a listing")))
         }
         merge(pages.compactMap { $0 })
-        batch = Self.maxBatch
         run()
     }
 
@@ -160,22 +163,38 @@ package final class MergedListing: DeadlineQueue.Entry {
         // Behind the end of a partial page nothing is known of that replica.
         let bound = pages.filter(\.isPartial).compactMap(\.rows.last?.name).min(by: precedes)
         var places = Array(repeating: 0, count: pages.count)
+        var deleted = 0
         while count < query.limit, let row = Self.newest(of: pages, at: places, precedes: precedes) {
             if let bound, precedes(bound, row.name) { break }
+            var holders = 0
             for index in pages.indices where places[index] < pages[index].rows.count {
-                if pages[index].rows[places[index]].name == row.name { places[index] += 1 }
+                guard pages[index].rows[places[index]].name == row.name else { continue }
+                places[index] += 1
+                holders += 1
             }
+            if row.deleted { deleted += 1 }
             if row.deleted && !query.includesDeleted || collapsed.map({ row.name.starts(with: $0) }) ?? false {
                 continue
             }
+            guard fetchesDeleted || holders == pages.count else { return fetchDeleted(from: row.name) }
+            marker = row.name
             collapsed = take(row) ?? collapsed
         }
         guard let bound, count < query.limit else { return finish(.success((count, entries))) }
+        if deleted > batch / 2 { fetchesDeleted = query.includesDeleted || tables.count > 1 }
+        batch = Self.maxBatch
         marker = bound
         if let collapsed, !query.reverse, bound.starts(with: collapsed) {
             // On from behind what was collapsed. No name has the byte 255, which is not UTF-8.
             marker = collapsed + [255]
         }
+    }
+
+    /// A replica that does not list this name may have deleted it, or may never have had it.
+    private func fetchDeleted(from name: [UInt8]) {
+        fetchesDeleted = true
+        let before = query.reverse ? name + [0] : name.predecessor
+        if marker.isEmpty || precedes(marker, before) { marker = before }
     }
 
     /// Of the first name at these places the newest row; a deletion wins over a write of the same time.

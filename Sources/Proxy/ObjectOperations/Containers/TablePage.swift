@@ -27,18 +27,35 @@ struct TablePage: Sendable {
             switch outcome {
             case .unavailable(let failure): completion(.failure(failure))
             case .page(let state, let count, let entries):
-                var rows: [TableRow] = []
-                rows.reserveCapacity(count)
-                let isReadable = ListingEntry.forEach(in: entries) { entry in
-                    if case .row(let row) = entry { rows.append(row) }
-                }
-                guard isReadable else {
-                    return completion(.failure(StorageFailure(.corrupt, "a listing can't be read")))
-                }
                 completion(
-                    .success(TablePage(state: state, rows: rows, next: count < query.limit ? nil : rows.last?.name)))
+                    rows(count, in: entries).map {
+                        TablePage(state: state, rows: $0, next: count < query.limit ? nil : $0.last?.name)
+                    })
             }
         }
+    }
+
+    /// Reads a few rows of a container that is being written. Its replicas then hardly ever have the same digest, so
+    /// this asks all of them for the rows at once.
+    static func readFew(
+        _ loop: ProxyLoop, _ table: TableTarget, _ query: ListTable,
+        completion: @escaping (Result<[TableRow], StorageFailure>) -> Void
+    ) {
+        func readShards() { read(loop, table, query) { completion($0.map(\.rows)) } }
+        guard loop.shards[table.hash] == nil else { return readShards() }
+        MergedListing.run(loop, [MergedListing.Table(table)], query) { result in
+            if case .failure(.fenced) = result { return readShards() }
+            completion(result.flatMap { rows($0.0, in: $0.1) })
+        }
+    }
+
+    private static func rows(_ count: Int, in entries: ByteBuffer) -> Result<[TableRow], StorageFailure> {
+        var rows: [TableRow] = []
+        rows.reserveCapacity(count)
+        let isReadable = ListingEntry.forEach(in: entries) { entry in
+            if case .row(let row) = entry { rows.append(row) }
+        }
+        return isReadable ? .success(rows) : .failure(StorageFailure(.corrupt, "a listing can't be read"))
     }
 }
 

@@ -98,7 +98,7 @@ package enum ObjectChanges {
     }
 
     /// `nil` when the body has changed since it was read.
-    private static func write(
+    static func write(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ head: ObjectHead, base: Timestamp, at timestamp: Timestamp?,
         completion: @escaping (Outcome?) -> Void
     ) {

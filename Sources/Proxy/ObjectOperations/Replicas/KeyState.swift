@@ -48,12 +48,11 @@ struct KeyState {
         if head.currentVersion == nil { underKey = StoredVersion(id: id, place: key, reply: reply, head: head) }
     }
 
-    private static func newestIDs(_ loop: ProxyLoop, _ key: ObjectTarget, then: @escaping StorageCallback<[VersionID]>)
-    {
+    static func newestIDs(_ loop: ProxyLoop, _ key: ObjectTarget, then: @escaping StorageCallback<[VersionID]>) {
         let table = TableTarget(cluster: loop.cluster, account: key.account, container: key.container)
         let query = ListTable(table: table.address(0), limit: maxCandidates, prefix: VersionName.prefix(of: key.object))
-        TablePage.read(loop, table, query) { result in
-            then(result.map { page in page.rows.compactMap { VersionName.decode($0.name)?.id } })
+        TablePage.readFew(loop, table, query) { result in
+            then(result.map { rows in rows.compactMap { VersionName.decode($0.name)?.id } })
         }
     }
 

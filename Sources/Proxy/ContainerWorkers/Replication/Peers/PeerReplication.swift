@@ -74,9 +74,9 @@ final class PeerReplication {
     /// If the key's last version was deleted meanwhile, the bucket may be gone too. A receipt would bring it back.
     private func withdrawIfDeleted(then: @escaping (Bool) -> Void) {
         guard !stored.isEmpty, !history.versions.contains(where: \.isUnderKey) else { return then(false) }
-        link.list(ListTable(table: link.table.address(0), limit: 1, prefix: VersionName.prefix(of: peer.key))) {
+        link.listFew(ListTable(table: link.table.address(0), limit: 1, prefix: VersionName.prefix(of: peer.key))) {
             [self] in
-            guard case .success(let page) = $0, page.rows.isEmpty else { return then(false) }
+            guard case .success(let rows) = $0, rows.isEmpty else { return then(false) }
             link.loop.forEach(Array(stored.keys)[...]) { [self] id, next in
                 link.store(nil, of: peer.key, id, then: next)
             } then: { _ in
@@ -217,8 +217,10 @@ final class PeerReplication {
         }
         stored[listed.id] = receipt
         guard !version.head.isReplica else { return link.store(receipt, of: peer.key, listed.id, then: then) }
-        StatusUpdate(link: link, key: peer.key, version: listed, name: version.place.object, state: receipt.state)
-            .run(storing: { [self] in link.store(receipt, of: peer.key, listed.id, then: $0) }, then: then)
+        StatusUpdate(
+            link: link, key: peer.key, version: listed, name: version.place.object, state: receipt.state, known: version
+        )
+        .run(storing: { [self] in link.store(receipt, of: peer.key, listed.id, then: $0) }, then: then)
     }
 
     // MARK: Deletions
