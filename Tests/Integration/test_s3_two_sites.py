@@ -316,3 +316,22 @@ class FastClockTests(TwoWayTestCase):
         self.bucket.delete_object(Key="deleted", VersionId=old)
         self.converge()
         self.assertEqual([current(self.bucket), current(self.copy)], [{"o": b"last"}] * 2)
+
+    def test_deleting_an_old_version_at_once_undeletes_nothing(self):
+        self.connect()
+        old = {key: self.put(key) for key in ("plain", "conditional", "overwritten", "rewritten")}
+        for key in old:
+            self.copy.put_object(Key=key, Body=b"from the future")
+        self.converge()
+        self.put("overwritten")
+        for key in old:
+            self.bucket.delete_object(Key=key, **({"IfMatch": "*"} if key == "conditional" else {}))
+        old["rewritten"] = self.put("rewritten")
+        for key, version in old.items():
+            self.bucket.delete_object(Key=key, VersionId=version)
+        self.assertEqual(current(self.bucket), {})
+        self.converge()
+        self.assertEqual([current(self.bucket), current(self.copy)], [{}] * 2)
+        self.put("plain", b"again")
+        self.converge()
+        self.assertEqual([current(self.bucket), current(self.copy)], [{"plain": b"again"}] * 2)

@@ -57,7 +57,12 @@ final class ReservedDeletion {
         guard condition.allows(object, reply) else { return end(.refused(S3Error(.preconditionFailed))) }
         if !isUnversioned, target.versioning == .kept {
             guard object.currentVersion != nil || kept == reply.timestamp else { return keep() }
-            return mark(target.newVersionID(at: held.timestamp), held)
+            return target.newMarkerID(loop, at: held.timestamp, over: object.currentVersion) { [self] result in
+                switch result {
+                case .failure(let failure): end(.unavailable(failure))
+                case .success(let id): mark(id, held)
+                }
+            }
         }
         guard !ObjectRemoval.isLocked(object, target, isBypassing, loop) else {
             return end(.refused(S3Error(.accessDenied)))

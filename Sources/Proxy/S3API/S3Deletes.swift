@@ -177,7 +177,7 @@ struct S3Deletion {
             else { return then(nil) }
             ObjectRemoval.find(loop, target.version(id)) { found in
                 guard case .found(let reply, let object) = found else { return again(nil) }
-                // Its delete marker has a lower id if it came from a site whose clock is ahead.
+                // It has expired, or has arrived while a client deleted the key.
                 guard undeletes || object.recordedPointer != .nothing else { return then(nil) }
                 var version = CurrentVersion(id, object)
                 version.modified = object.modified(reply.timestamp)

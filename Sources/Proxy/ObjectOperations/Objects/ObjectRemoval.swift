@@ -197,7 +197,20 @@ enum ObjectRemoval {
     private static func mark(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ found: Found, completion: @escaping (Outcome) -> Void
     ) {
-        let id = target.newVersionID(at: loop.timestamps.next(after: found.timestamp))
+        var current: VersionID?
+        if case .found(_, let object) = found { current = object.currentVersion }
+        target.newMarkerID(loop, at: loop.timestamps.next(after: found.timestamp), over: current) { result in
+            switch result {
+            case .failure(let failure): completion(.unavailable(failure))
+            case .success(let id): mark(loop, target, found, as: id, completion: completion)
+            }
+        }
+    }
+
+    private static func mark(
+        _ loop: ProxyLoop, _ target: ObjectTarget, _ found: Found, as id: VersionID,
+        completion: @escaping (Outcome) -> Void
+    ) {
         DeletionMark.write(loop, target.version(id)) { failure in
             if let failure { return completion(.unavailable(failure)) }
             NameRemoval.run(loop, target, ifLeadsTo: nil) { failure, _ in
@@ -232,7 +245,9 @@ enum DeletionMark {
     static func finish(
         _ loop: ProxyLoop, _ object: ObjectTarget, _ id: VersionID, completion: @escaping (StorageFailure?) -> Void
     ) {
-        object.tell(.deletionMark, about: EventSource.Subject(version: id), at: id.timestamp, loop) { failure in
+        // The id can be ahead of the clock, and the event of the next write must come after this one.
+        let time = min(id.timestamp, loop.timestamps.next())
+        object.tell(.deletionMark, about: EventSource.Subject(version: id), at: time, loop) { failure in
             guard failure == nil, id.isNull else { return completion(failure) }
             NullVersion.replace(loop, object, before: id.timestamp, then: completion)
         }

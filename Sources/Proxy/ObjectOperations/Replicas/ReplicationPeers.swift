@@ -59,4 +59,26 @@ extension ObjectTarget {
         let marked = VersionID(Timestamp(rawValue: time.rawValue | 1 << (Timestamp.tieBreakBits - 1)))
         return isSecondSite && !marked.isNull ? marked : VersionID(time)
     }
+
+    /// The id of a new delete marker. It is above the versions that came from a site whose clock is ahead, because
+    /// the highest id becomes current again whenever a version is deleted by its id.
+    ///
+    /// - Parameter current: what the key points to. Only a bucket with peers pays for a look at the other versions.
+    func newMarkerID(
+        _ loop: ProxyLoop, at time: Timestamp, over current: VersionID?, then: @escaping StorageCallback<VersionID>
+    ) {
+        func id(above others: [VersionID?]) -> VersionID {
+            let own = newVersionID(at: time)
+            guard let last = others.compactMap({ $0?.timestamp }).max(), last >= own.timestamp else { return own }
+            return VersionID(VersionID(last.next).isNull ? last.next.next : last.next)
+        }
+        guard events?.deletionDestinations(of: object).isEmpty == false else {
+            return then(.success(id(above: [current])))
+        }
+        KeyState.newestIDs(loop, self) { result in
+            // A write that has begun here meanwhile stays above the marker.
+            let now = loop.timestamps.next().ticks
+            then(result.map { id(above: [current, $0.first { $0.timestamp.ticks > now }]) })
+        }
+    }
 }
