@@ -103,6 +103,7 @@ struct BackupHandlers: Sendable {
             metadata: request.metadata, dataTimestamp: snapshot?.createdAt ?? change.now,
             createdAt: change.now)
         backup.zone = request.availabilityZone ?? volume.zone
+        try backup.requireEffectiveProtection(context.world)
         guard request.incremental else { return backup }
         let earlier = try Backup.all(
             where:
@@ -121,7 +122,12 @@ struct BackupHandlers: Sendable {
     }
 
     func update(_ call: Call, _ request: Deferred<UpdateRequest<Backup>>) throws -> BackupSummary {
-        try context.write { BackupSummary(try $0.update(call, request), call) }
+        try context.write { change in
+            let wasProtected = try call.find(Backup.self, in: change).isProtected
+            let backup = try change.update(call, request)
+            if !wasProtected { try backup.requireEffectiveProtection(context.world) }
+            return BackupSummary(backup, call)
+        }
     }
 
     func delete(_ call: Call, isForced: Bool) throws -> NoContent {
