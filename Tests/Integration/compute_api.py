@@ -24,9 +24,10 @@ class ComputeCloud(Cloud):
         super().__init__()
         self.arguments += ["--host-name", "one"]
 
-    def sql(self, statement, *values):
-        """Runs a statement on the compute service's tables, for states that the API cannot bring about."""
-        with contextlib.closing(sqlite3.connect(self.data / "cloud/compute.db", 60, isolation_level=None)) as database:
+    def sql(self, statement, *values, service="compute"):
+        """Runs a statement on a service's tables, for states that the API cannot bring about."""
+        path = self.data / f"cloud/{service}.db"
+        with contextlib.closing(sqlite3.connect(path, 60, isolation_level=None)) as database:
             return database.execute(statement, values).fetchall()
 
 

@@ -86,9 +86,12 @@ class BackupTargetTests(ComputeTestCase):
         response = self.admin("GET", "/volume/v3/backups/detail")
         return [one for one in response["backups"] if one["container"] == target]
 
-    def await_finding(self, text):
-        doctor = ("doctor", "--data", self.store.data)
-        eventually(lambda: text in ringfort(*doctor, check=False).stdout, f"doctor says: {text}", 60, pause=1)
+    def await_finding(self, text, without=None):
+        def is_reported():
+            report = ringfort("doctor", "--data", self.store.data, check=False).stdout
+            return text in report and not (without and without in report)
+
+        eventually(is_reported, f"doctor says: {text}", 60, pause=1)
 
     def test_locked_backups_outlive_their_cloud_and_its_credentials(self):
         self.check_locks(Site(self.addCleanup), "vault")
@@ -218,8 +221,14 @@ class BackupTargetTests(ComputeTestCase):
         self.backup("create", "rotting", "first", "--target", "nfs")
         self.schedule("rotting", "--volume", "rotting", "--target", "nfs")()
         max(folder.glob("**/chunks/*"), key=lambda file: file.stat().st_size).write_bytes(b"rot")
+        ringfort("workers", "pause", "volume-backup-verifier", "--data", self.store.data)
         self.target("nfs", "--verify-every", "10s")
-        self.await_finding("These backups are damaged: first")
+        self.store.sql(
+            "UPDATE backup SET created_at = created_at - 100000000 WHERE container = 'nfs'", service="volumes"
+        )
+        self.await_finding("The verification of backups at target nfs is overdue")
+        ringfort("workers", "resume", "volume-backup-verifier", "--data", self.store.data)
+        self.await_finding("These backups are damaged: first", without="target nfs is overdue")
         self.assertIn("is damaged", self.volume_backups("nfs")[0]["fail_reason"])
 
         restore = ("server", "backup", "restore", "rotting", "first", "--disk", "vdb", "--new-volume", "rest")

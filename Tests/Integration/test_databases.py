@@ -7,7 +7,9 @@ import os
 import re
 import shlex
 import sqlite3
+import time
 import unittest
+from unittest import mock
 
 import isolation
 import ringfort
@@ -320,6 +322,20 @@ class DatabaseTests(DatabaseTestCase):
         ]  # fmt: skip
         for name, given, says in refused:
             self.refused(422, "POST", "configurations", group(name, given), says=says)
+
+    def test_a_schedule_covers_all_databases_of_its_project(self):
+        def schedule(*words):
+            name = self.user.cloud.name
+            own = {"OS_USERNAME": name, "OS_PROJECT_NAME": name, "OS_PASSWORD": "secret"}
+            with mock.patch.dict(os.environ, self.store.variables() | own):
+                ringfort.ringfort("schedule", *words)
+
+        hour_ago = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
+        schedule("add", "all", "--backup", "--all-databases", "--at", hour_ago, "--keep-last", 1)
+        instance = self.user.create(flavorRef=self.small)
+        schedule("run", "all")
+        backups = self.user("GET", "backups")["backups"]
+        self.assertEqual([(one["instance_id"], one["status"]) for one in backups], [(instance, "COMPLETED")])
 
     def test_backups_and_usage(self):
         access = {"allowed_cidrs": ["192.0.2.0/24"]}

@@ -243,25 +243,26 @@ class ProtectionTests(ComputeTestCase):
         changed = {"name": "new", "all": True, "tag": None, "keep": {"last": 1, "daily": 1}}
         self.assertEqual(self.command("schedule", "resume", "new"), {**first, **changed})
 
-    def test_a_schedule_stays_with_its_target(self):
+    def test_a_schedule_for_all_volumes_stays_with_its_target(self):
         cloud, remote = ComputeCloud().start(), Store().start()
         self.addCleanup(cloud.remove)
         self.addCleanup(remote.remove)
         remote.client()("PUT", "/backups")
         secret, api = remote.scratch / "secret", ComputeAPI(cloud, cloud.cloud_port)
         secret.write_text(remote.credentials()["ST_KEY"])
-        api.new_volume(name="ledger")
+        first = api.new_volume()
+        api.new_user().new_volume()
         add = ("volume", "backup-target", "add", "offsite", "--data", cloud.data)
         place = ("--s3", f"http://127.0.0.1:{remote.port}", "--bucket", "backups")
         at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
-        self.command(
-            "schedule", "add", "s", "--backup", "--volume", "ledger", "--at", at, "--keep-last", 3, cloud=cloud
-        )
+        self.command("schedule", "add", "s", "--backup", "--all-volumes", "--at", at, "--keep-last", 3, cloud=cloud)
+        later = api.new_volume()
         for options in ((*place, "--user", "admin:admin", "--secret-file", secret, "--default"), ["--no-default"]):
             ringfort(*add, *options)
             self.command("schedule", "run", "s", cloud=cloud)
         backups = api("GET", "/volume/v3/backups/detail")["backups"]
-        self.assertEqual([backup["container"] for backup in backups], ["offsite"] * 2)
+        found = [(backup["volume_id"], backup["container"]) for backup in backups]
+        self.assertCountEqual(found, [(first, "offsite"), (later, "offsite")] * 2)
 
     def test_a_restored_port_has_only_its_own_security_groups(self):
         user = self.user
@@ -367,6 +368,9 @@ class ProtectionTests(ComputeTestCase):
         visitor.do(page(), "Back up")
         for title in ("Verify", "Restore", "Restore as a new server", "Restore a disk as a volume"):
             visitor.do(backup(), title)
+        for title, is_protected in ("Protect", True), ("Remove protection", False):
+            visitor.do(backup(), title)
+            self.assertEqual(self.user("GET", "os-server-backups")["backups"][0]["protected"], is_protected)
         visitor.do(page("disks"), "Grow root disk", size=2)
         page()
         for one in self.user("GET", "servers")["servers"]:
