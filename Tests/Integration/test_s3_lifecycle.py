@@ -102,8 +102,9 @@ class LifecycleTests(unittest.TestCase):
         self.assertEqual(bucket.get_bucket_encryption()["ServerSideEncryptionConfiguration"], default)
 
     def test_what_is_old_goes(self):
-        # Shortly before a midnight, so that a day later all of it is due.
-        self.start(-(int(time.time()) % DAY + 200) if time.time() % DAY < DAY - 300 else -DAY)
+        # At noon, so that no day ends while the test runs. All of it is due from the second midnight on.
+        noon = DAY // 2 - int(time.time()) % DAY
+        self.start(noon)
         plain = Bucket(self.s3, "plain")
         plain.create_bucket()
         for key in ("old/a", "old/big", "tagged/a", "tagged/b", "kept"):
@@ -142,7 +143,7 @@ class LifecycleTests(unittest.TestCase):
         time.sleep(3)
         self.assertEqual((len(self.keys("plain")), len(self.versions())), (5, 7))
         self.store.kill()
-        self.start(DAY)
+        self.start(noon + 2 * DAY)
         ringfort("clock", "confirm", "--data", self.store.data)
         self.until(lambda: self.keys("plain"), ["kept", "old/big", "tagged/b"])
         self.until(lambda: self.s3.list_multipart_uploads(Bucket="plain").get("Uploads", []), [])
@@ -216,6 +217,9 @@ class LifecycleTests(unittest.TestCase):
         self.store.kill()
         self.start(DAY)
         ringfort("clock", "confirm", "--data", self.store.data)
+        # A sweep before the confirmation leaves some parts, and is followed by a rest of 99 times its duration.
+        self.assertEqual(self.store.stop(), 0)
+        self.start(DAY)
         used = sum(len(bodies[key]) for key in ("small", "stays"))
         self.until(lambda: int(self.store.client()("HEAD", "/moving").headers["X-Container-Bytes-Used"]), used)
 
