@@ -49,7 +49,11 @@ def upload(clients: list[Client], bucket: str, count: int, size: int, rate: floa
 def arrivals(client: Client, bucket: str, count: int) -> dict[str, float]:
     """Waits for so many keys. A Swift listing has the time at which each was written at this site."""
     deadline = time.monotonic() + TIMEOUT_SECONDS
-    while int(client("HEAD", f"/{bucket}").headers["X-Container-Object-Count"]) < count:
+    # The last key first, because a count of a bucket that is being written reads all its rows.
+    while (
+        client("HEAD", f"/{bucket}/{count - 1:08}").status != 200
+        or int(client("HEAD", f"/{bucket}").headers["X-Container-Object-Count"]) < count
+    ):
         if time.monotonic() > deadline:
             sys.exit("the backlog does not drain")
         time.sleep(0.2)
