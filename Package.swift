@@ -232,7 +232,7 @@ let package = Package(
         target(
             "Dashboard", "Platform/Services/Dashboard",
             [
-                "JSON", "Encoding", "Cryptography", "Daemon", "HTTPServer", "HTTPClient", "PlatformKit",
+                "JSON", "Encoding", "Cryptography", "Access", "Daemon", "HTTPServer", "HTTPClient", "PlatformKit",
                 "DashboardAssets", "S3Protocol", "Tar", nioCore, logging,
                 .product(name: "Mustache", package: "swift-mustache"),
             ]),
@@ -444,6 +444,7 @@ let package = Package(
             ["Storage", "StorageWire", "Ring", nioCore, .product(name: "NIOEmbedded", package: "swift-nio")]),
         tests("VirtualDiskTests", ["VirtualDisk", "Daemon", "Ring", nioCore]),
         tests("AlertTests", ["OperatorTools", "PlatformKit"]),
+        tests("AuditLogTests", ["OperatorTools", "PlatformKit", "Access", "Daemon", "JSON", "LocalNode", logging]),
         tests("SetupTests", ["Setup"]),
         tests("CommandTests", ["CommandKit", "LocalNode", "ClusterCommands", "CloudCommands", arguments]),
         tests("LaunchTests", ["Launch", "JSON", "PlatformKit", "ServiceAPI"]),

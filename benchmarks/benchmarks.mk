@@ -2,7 +2,7 @@
 .PHONY: bench-network bench-compute bench-failover bench-databases bench-metering bench-orchestration bench
 .PHONY: bench-cluster bench-listings bench-s3 bench-compression bench-s3-peers bench-builds bench-images bench-volumes
 .PHONY: bench-replication
-.PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-s3-daily bench-commands
+.PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-s3-daily bench-commands bench-audit
 
 # New ports on a real OVN, against ovn-nbctl and at two sizes; then load balancers. As root. `make bench-network ARGS="--ports 2000"`.
 bench-network: release
@@ -70,6 +70,11 @@ bench-scale: release
 bench-s3: release
 	scripts/install-dependencies peers
 	.venv/bin/python benchmarks/S3/bench.py $(ARGS)
+
+# A node's CPU time for changes and object requests, with and without the audit log.
+bench-audit: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Audit/bench.py $(ARGS)
 
 # `ringfort cp`, `sync` and `ls` beside s5cmd, and `server list`. `make bench-commands ARGS="--peers DIRECTORY"`.
 bench-commands: release

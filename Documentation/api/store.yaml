@@ -6,6 +6,8 @@ info:
 servers: [{url: "/store"}]
 security: [{token: []}]
 paths:
+  "/v1/audit-records":
+    get: {x-rule: "store:list_audit_records", x-roles: [member, system-reader]}
   "/v1/devices/{id}/replacement":
     parameters: [{$ref: "#/components/parameters/id"}]
     post: {x-rule: "store:replace_device", x-roles: [admin]}

@@ -64,7 +64,7 @@ struct Ringfort: ParsableCommand {
             var command = try parseWithEnvironment()
             // Before any thread is started: threads inherit the mask. Other commands end with Ctrl-C, as everybody expects.
             if command is any ServingCommand { SignalWaiter.blockSignals() }
-            try command.run()
+            try CommandAudit.run(&command)
         } catch { exit(withError: error) }
     }
 

@@ -47,7 +47,7 @@ OTHERS_IN_CI = (
     "test_image_cache", "test_kubernetes", "test_launch", "test_ldap", "test_network_reconciler", "test_options",
     "test_outbound", "test_placement", "test_s3_commands", "test_s3_notifications", "test_settings",
     "test_object_commands", "test_server_commands", "test_login", "test_stack_servers", "test_stack_types",
-    "test_dashboard_operator", "test_manual_certificate", "test_alerts",
+    "test_dashboard_operator", "test_manual_certificate", "test_alerts", "test_audit_log",
 )  # fmt: skip
 AFTER_MAKE_TEST = GUARDING_DATA + OTHERS_IN_CI
 # They keep every core busy or measure response times.
@@ -120,6 +120,8 @@ def run(name, port_ranges, max_seconds):
         environment = {"RINGFORT": str(PROGRAM), **os.environ, "RINGFORT_TEST_PORTS": ports}
         environment |= {"RINGFORT_TEST_SEED": str(SEED), "RINGFORT_TEST_CHEAP_PASSWORDS": "1"}
         environment["RINGFORT_TEST_TRAP_BLOCKING"] = "1"
+        # Tests count objects and bytes, which must not depend on whether a minute has passed.
+        environment.setdefault("RINGFORT_TEST_AUDIT_SECONDS", "86400")
         environment["RINGFORT_TEST_RESPONSES"] = responses.name
         process = subprocess.Popen(command, cwd=HERE, env=environment, stdout=output, stderr=output)
         _, status, usage = os.wait4(process.pid, 0)

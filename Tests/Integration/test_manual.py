@@ -122,6 +122,12 @@ class HowToTests(unittest.TestCase):
         self.start()
         self.assertIn("hello\n", self.follow("Documentation/object-commands.md"))
 
+    def test_audit_log(self):
+        self.start_and_sign_in()
+        printed = self.follow("Documentation/audit-log.md")
+        self.assertRegex(printed, r"PutObject +success +contracts/lease.txt")
+        self.assertIn("Nothing was removed or altered.", printed)
+
     def test_quick_start(self):
         printed = self.follow("Documentation/quick-start.md")
         self.assertEqual(printed.count("meow\n"), 2, printed)

@@ -39,7 +39,7 @@ struct UserCommand: ParsableCommand {
     }
 
     /// ACCOUNT:USER taken apart.
-    struct Name: ExpressibleByArgument {
+    struct Name: ExpressibleByArgument, CustomStringConvertible {
         var account: [UInt8]
         var user: [UInt8]
 
@@ -51,6 +51,7 @@ struct UserCommand: ParsableCommand {
         }
 
         var text: String { String(decoding: account + [UInt8(ascii: ":")] + user, as: UTF8.self) }
+        var description: String { text }
     }
 
     struct Add: ParsableCommand {

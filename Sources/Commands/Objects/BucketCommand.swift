@@ -52,7 +52,7 @@ struct BucketCommand: ParsableCommand {
 
     struct Change: EndpointCommand {
         static let configuration = CommandConfiguration(
-            commandName: "set", abstract: "Change a bucket's versioning, quotas or public reading.",
+            commandName: "set", abstract: "Change a bucket's versioning, quotas, auditing or public reading.",
             discussion: "Example: ringfort bucket set photos --quota 10GiB --public on")
 
         @Argument(help: "The bucket's name.", completion: .buckets, transform: bucket(named:)) var name: S3Location
@@ -61,7 +61,7 @@ struct BucketCommand: ParsableCommand {
 
         func validate() throws {
             guard !settings.isEmpty else {
-                throw ValidationError("Give --versioning, --public, --quota or --max-objects.")
+                throw ValidationError("Give --versioning, --public, --quota, --max-objects or --audit-objects.")
             }
         }
 
@@ -159,6 +159,8 @@ struct BucketCommand: ParsableCommand {
             add("Quota", "quota", usage.maxBytes, isSize: true)
             add("Objects", "objects", usage.objects, isSize: false)
             add("Max objects", "max_objects", usage.maxObjects, isSize: false)
+            let isAudited = usage.auditsObjects
+            rows.append(("Audited", isAudited ? "on" : "off", JSONMember("audit_objects", .bool(isAudited))))
         }
         if json { return print(JSONValue.object(rows.map(\.member)).text) }
         for row in rows { print(row.label.padded(13) + row.text.escapedForTerminal) }

@@ -96,6 +96,7 @@ struct DoctorCommand: ParsableCommand {
             return try ClusterHealth(map: map, nodes: nodes, data: options.data).findings
                 + PolicyGaps(map: map, client: client).findings(nodes: nodes, users: users, data: options.data)
                 + ReplicationHealth.findings(map: map, data: options.data)
+                + AuditClient(client, in: directory).findings(of: nodes.filter { $0.status != nil }.map(\.node))
         }
     }
 }

@@ -1,4 +1,5 @@
 import ClusterMap
+import OperatorTools
 import Proxy
 
 /// What the proxies of a cluster go by, besides the rings.
@@ -21,6 +22,15 @@ struct ClusterSettings: Equatable {
 
 extension ClusterMap {
     var proxySettings: ClusterSettings { ClusterSettings(values: settings, proxies: nodes.count(where: \.role.hasAPI)) }
+
+    var auditSettings: AuditSettings {
+        get throws {
+            func text(_ setting: Setting) -> String { settings[setting.rawValue] ?? setting.standard }
+            return try AuditSettings(
+                requests: text(.auditRequests), days: text(.auditDays), sync: text(.auditSync),
+                forward: text(.auditForward))
+        }
+    }
 }
 
 /// The settings of a running proxy. They are made anew only when they have changed: what they count goes on.
@@ -31,7 +41,7 @@ struct SettingsInForce {
 
     /// Gives them to an event loop. The one setting that new clusters begin with leaves requests on their short path.
     func apply(to loop: ProxyLoop) {
-        let hasOthers = values.values.keys.contains { $0 != Setting.swiftEnforcesPolicies.rawValue }
+        let hasOthers = values.values.keys.contains { $0 != Setting.swiftEnforcesPolicies.rawValue && !$0.hasPrefix("audit.") }
         loop.settings = hasOthers ? settings : nil
         loop.swiftEnforcesPolicies = settings?.swiftEnforcesPolicies ?? false
     }

@@ -8,9 +8,12 @@ import NIOCore
 struct Frontend: Sendable {
     let settings: FrontendSettings
     let recorder: RequestRecorder
+    /// `nil` in a process without a cluster map.
+    let audit: (any AuditSink)?
     private let logger: Logger
 
-    init(_ settings: FrontendSettings, process: ServerProcess) throws {
+    init(_ settings: FrontendSettings, audit: (any AuditSink)? = nil, process: ServerProcess) throws {
+        self.audit = audit
         self.settings = settings
         logger = process.logger
         let accessLog: AccessLogFile?

@@ -25,6 +25,7 @@ final class Member: Sendable {
     private let listener: StorageServer
     let certificates: ClientCertificates?
     let frontend: Frontend
+    let auditJournal: AuditJournal
     private let nodes = NodeTable()
     private let running = Mutex<Running?>(nil)
     /// The version of the map that everything works with.
@@ -55,7 +56,11 @@ final class Member: Sendable {
         self.identity = identity
         logger = process.logger
         eventLoop = process.group.next()
-        frontend = try Frontend(places.frontend, process: process)
+        auditJournal = try parts.start("audit journal") {
+            try AuditJournal(
+                AuditFolder(directory, logger: process.logger), clock: process.clock.forServices, workers: process.workers)
+        } stop: { $0.close() }
+        frontend = try Frontend(places.frontend, audit: auditJournal, process: process)
         let credentials = try identity.wireCredentials()
         try parts.onStop("status files") {
             unlink(directory.file("node.json"))

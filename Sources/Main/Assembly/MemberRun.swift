@@ -31,6 +31,7 @@ struct MemberRun {
         for name in CommandEnvironment.unknownVariables(for: Ringfort.nodeCommands) {
             process.logger.warning("Ignoring an unknown environment variable", metadata: ["name": "\(name)"])
         }
+        let audit = try parts.start("audit log") { try AuditService.start(of: member, process: process) } stop: { $0.close() }
         try member.serve(places, replication: replication, isFounding: isFounding, process: process, parts: parts)
         try parts.start("link checks") {
             places.peerKey == nil ? [] : PeerLinkCheck(member: member, logger: process.logger).start()
@@ -42,7 +43,7 @@ struct MemberRun {
             storagePort: member.storagePort)
         try address.write(to: member.directory)
         // Before the cloud, which may wait for its database.
-        let alerts = try parts.start("alerts") { try startAlerts(at: address, health) } stop: { $0.close() }
+        let alerts = try parts.start("alerts") { try startAlerts(at: address, health, audit) } stop: { $0.close() }
         if let proxy = member.proxy {
             let ready = ReadyLine(
                 listen: places.listen, port: proxy.listener.address.port ?? places.port, data: data,
@@ -71,10 +72,10 @@ struct MemberRun {
         withExtendedLifetime(member) { parts.stop() }
     }
 
-    private func startAlerts(at address: NodeFile, _ health: HealthMonitor?) throws -> AlertService {
+    private func startAlerts(at address: NodeFile, _ health: HealthMonitor?, _ audit: AuditService) throws -> AlertService {
         try AlertService(
             directory: member.directory, identity: member.identity, membership: member.map, address: address,
-            calls: member.calls.own, health: health, logger: process.logger
+            calls: member.calls.own, health: health, audit: audit, logger: process.logger
         ) { [data = member.directory.path] in try ReplicationHealth.examine(map: $0, data: data) }
     }
 

@@ -23,6 +23,7 @@ extension ChangeChecks {
         if let problem = Setting.problems(in: values).first { throw MapRefusal(problem) }
         // Proxies would have to go on without them.
         do { _ = try SettingsInForce(map.proxySettings) } catch { throw MapRefusal("\(error)") }
+        do { _ = try map.auditSettings } catch { throw MapRefusal("\(error)") }
     }
 }
 

@@ -68,7 +68,7 @@ final class ProxyAssembly: Sendable {
             seed: (
                 try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(),
                 try RandomBytes.makeUInt64()
-            ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking)
+            ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking, audit: frontend.audit)
         self.api = api
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey)
         let digestLanes = DigestLanes(

@@ -131,7 +131,7 @@ final class CloudAssembly: Sendable {
         let apis = ServiceApplication(
             services, isEncrypted: member.certificates != nil, workers: workers, movers: movers,
             logger: logger, recorder: proxy.frontend.recorder, publicURL: places.frontend.cloudOrigin,
-            responseLog: APIExport.responseLog, tell: events.tell)
+            responseLog: APIExport.responseLog, audit: proxy.frontend.audit, tell: events.tell)
         let application = try HypervisorAssembly.addConsoles(
             to: HealthEndpoint(before: apis, monitor: health), among: assemblies, directory: directory,
             workers: workers, logger: logger)

@@ -14,12 +14,15 @@ final class StoreAdministration: ServiceAssembly {
     private let traffic: TrafficHistory
     /// Its own threads, because a node that is down takes seconds to time out.
     private let requests: WorkerPool
+    private let auditRecords: AuditRecordHandlers
 
     init(_ context: ServiceContext, parts: Parts) throws {
         let traffic = TrafficHistory()
         self.context = context
         self.traffic = traffic
         requests = try parts.start("requests", pool: WorkerPool(named: "store status", threads: 2))
+        auditRecords = AuditRecordHandlers(
+            context, threads: try parts.start("audit searches", pool: WorkerPool(named: "audit search", threads: 2)))
         let sampler = Chore("traffic", everySeconds: TrafficHistory.interval) { [registry = context.proxy.registry] _ in
             traffic.add(metrics: registry.render())
         }
@@ -37,6 +40,7 @@ final class StoreAdministration: ServiceAssembly {
             Route("POST", "/v1/join-tokens", Rule("store:create_join_token"), invite),
             Route("PUT", "/v1/nodes/{node}/maintenance", Rule("store:update_node"), setMaintenance),
             Route("POST", "/v1/devices/{id}/replacement", Rule("store:replace_device"), replaceDevice),
+            auditRecords.route,
         ]
         var service = Service(
             name: "store", routes: routes, caller: context.caller, challenge: { _ in "Keystone" },
@@ -48,6 +52,7 @@ final class StoreAdministration: ServiceAssembly {
                 ]
             })
         service.workers = requests
+        service.slowQueue = { [auditRecords] route, _ in auditRecords.queue(for: route) }
         return [service]
     }
 

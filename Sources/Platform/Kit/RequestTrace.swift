@@ -6,7 +6,7 @@ import Synchronization
 
 /// Collects what metrics and logs need to know about one request while it passes from thread to thread.
 final class RequestTrace: Sendable {
-    private struct State {
+    struct State {
         var api = "cloud"
         var operation = "Other"
         /// Whether the route takes a password or another credential instead of a token.
@@ -17,11 +17,13 @@ final class RequestTrace: Sendable {
         /// A response whose body is being sent.
         var stream: (status: UInt16, requestID: String, length: Int64)?
         var isRecorded = false
+        var caller: Caller?
+        var subject = Subject()
     }
 
     private let recorder: RequestRecorder
     private let began = NIODeadline.now()
-    private let state = Mutex(State())
+    let state = Mutex(State())
 
     init(_ recorder: RequestRecorder) { self.recorder = recorder }
 
@@ -34,7 +36,14 @@ final class RequestTrace: Sendable {
         }
     }
 
-    func note(_ caller: Caller?) { state.withLock { $0.user = caller?.user.name } }
+    func note(_ caller: Caller?) {
+        state.withLock { state in
+            state.user = caller?.user.name
+            state.caller = caller
+        }
+    }
+
+    func note(body: JSONValue, for route: Route) { state.withLock { $0.subject = Subject(body, for: route) } }
 
     func note(_ event: Event) {
         guard event.type == "identity.authenticate" else { return }
@@ -45,6 +54,7 @@ final class RequestTrace: Sendable {
     func note(_ reply: Reply) {
         state.withLock { state in
             if state.isSignIn { state.user = reply.body?["token"]?["user"]?["name"]?.string }
+            state.subject.note(response: reply.body)
         }
     }
 

@@ -1,4 +1,4 @@
-import Access
+package import Access
 package import Daemon
 package import HTTPServer
 package import JSON
@@ -33,6 +33,8 @@ package struct Service: Sendable {
     package var slowQueue: @Sendable (Route, Call) throws -> RequestQueue? = { _, _ in nil }
     /// What others are to hear when a change has succeeded.
     package var events: @Sendable (Route, Call, Reply) -> [Event] = { _, _, _ in [] }
+    /// Whether the audit log records a route's requests even if they are not refused.
+    package var isAudited: @Sendable (Route) -> Bool = { $0.method != "GET" && $0.method != "HEAD" }
     /// How its documents are read and written.
     package internal(set) var dialect = Dialect()
     /// Of what `render` returns, where it is known.
@@ -65,6 +67,7 @@ package final class ServiceApplication: HTTPApplication {
     private let tell: @Sendable (Event, _ service: String) -> Void
     let recorder: RequestRecorder?
     private let responseLog: ResponseLog?
+    private let audit: (any AuditSink)?
     private let publicURL: String?
     /// By service. Requests that need no token or have no route wait apart, so that they cannot crowd out the others.
     private let queues: [String: (signedIn: RequestQueue, open: RequestQueue)]
@@ -84,12 +87,13 @@ package final class ServiceApplication: HTTPApplication {
     package init(
         _ services: [Service], isEncrypted: Bool, workers: WorkerPool, movers: WorkerPool, logger: Logger,
         recorder: RequestRecorder? = nil, publicURL: String? = nil, clock: MonotonicClock = .system,
-        responseLog: ResponseLog? = nil,
+        responseLog: ResponseLog? = nil, audit: (any AuditSink)? = nil,
         tell: @escaping @Sendable (Event, _ service: String) -> Void = { _, _ in }
     ) {
         self.tell = tell
         self.recorder = recorder
         self.responseLog = responseLog
+        self.audit = audit
         self.publicURL = publicURL
         self.movers = movers
         self.isEncrypted = isEncrypted
@@ -148,9 +152,14 @@ package final class ServiceApplication: HTTPApplication {
         guard let name = target.path.first, let (service, router) = services[name], let queue = queues[name] else {
             return then(Response(Fault(404, "The resource could not be found."), nil))
         }
-        let then: @Sendable (Response) -> Void = { [responseLog, then] response in
+        let then: @Sendable (Response) -> Void = { [responseLog, audit, then] response in
             if let route { responseLog?.append(response, to: head, by: route, of: service) }
-            then(response)
+            guard let audit, audit.isEnabled, let route,
+                var record = trace?.auditRecord(of: response, to: head, at: target, by: route, of: service)
+            else { return then(response) }
+            record.address = address?.ipAddress
+            // Only a success waits for its record, and that comes from a worker thread.
+            audit.add(record, mayBlock: true) { then(response) }
         }
         let refuse: @Sendable (any Error) -> Void = { [self] in then(refusal($0, head, target, service)) }
         // Where no token is needed passwords are proved, which takes long: few threads do that, and the others go on.
@@ -289,6 +298,7 @@ package final class ServiceApplication: HTTPApplication {
             trace?.note($0)
             tell($0, name)
         }
+        trace?.note(body: json, for: route)
         if let caller { try route.rule.authorize(caller, call) }
         return (route, call)
     }

@@ -21,6 +21,7 @@ package final class Gateway: Sendable {
     let issuerKeys = IssuerKeys()
     let storedDocuments: StoredDocumentReports
     let accessLog = AccessLog()
+    let audit: (any AuditSink)?
     package let metrics: ProxyMetrics
     package let logger: Logger
     /// Whether each request leaves a line in the log.
@@ -37,8 +38,9 @@ package final class Gateway: Sendable {
     package init(
         users: UserDirectory, constraints: Constraints, metrics: ProxyMetrics, logger: Logger,
         timestamps: TimestampSource, version: String, seed: (UInt64, UInt64, UInt64, UInt64), publicURL: String? = nil,
-        nodesLacking: VersionCheck? = nil
+        nodesLacking: VersionCheck? = nil, audit: (any AuditSink)? = nil
     ) {
+        self.audit = audit
         self.nodesLacking = nodesLacking
         self.publicURL = publicURL.map { Array($0.utf8) }
         self.users = users

@@ -150,6 +150,12 @@ final class S3Call: APICall {
         authenticationFailure.map { ($0.code.rawValue, $0.user) }
     }
 
+    override func changesConfiguration(_ request: GatewayRequest) -> Bool { isConfigurationChange(request) }
+
+    override func complete(_ record: inout AuditRecord, of request: GatewayRequest) {
+        addDetails(to: &record, of: request)
+    }
+
     override var accessDetails: AccessDetails {
         AccessDetails(
             hidesQuery: signed?.isPresigned ?? false, subresource: S3Operation.part(parameters).map { "\($0)" },

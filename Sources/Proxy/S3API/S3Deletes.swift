@@ -349,6 +349,10 @@ final class S3ObjectsDelete: S3DocumentRequest {
     private func answer(_ items: [Item], _ results: [Result<S3Deletion.Done, S3Error>], _ isQuiet: Bool) {
         var xml = XMLWriter("DeleteResult", capacity: 128 + items.count * 128)
         for (item, result) in zip(items, results) {
+            let status = if case .failure(let error) = result { UInt16(error.status) } else { UInt16(200) }
+            if let facts, facts.auditsObjects || status == 403 {
+                audit(part: facts.head.container + [UInt8(ascii: "/")] + item.key, status: status, isObject: true)
+            }
             switch result {
             case .success(let deletion):
                 guard !isQuiet else { continue }

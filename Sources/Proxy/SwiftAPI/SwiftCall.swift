@@ -107,6 +107,40 @@ final class SwiftCall: APICall {
         return (known == nil ? "unknown user" : "wrong key", known)
     }
 
+    override func changesConfiguration(_ request: GatewayRequest) -> Bool {
+        switch request.endpoint {
+        case .auth: true
+        case .account, .container: request.head.method != .get && request.head.method != .head && !(request is FormPost)
+        case .info, .healthcheck, .object: false
+        }
+    }
+
+    override func complete(_ record: inout AuditRecord, of request: GatewayRequest) {
+        if request is BulkDelete { record.action = "BulkDelete" }
+        if request is ArchivePut { record.action = "ExtractArchive" }
+        // Their status is 200 whatever has become of the names, even for a sender without any right.
+        if request is BulkDelete || request is ArchivePut, !record.isAuthenticated, record.result == .success {
+            record.result = .unknown
+        }
+        if request is FormPost { record.action = "FormPost" }
+        if case .auth = request.endpoint {
+            record.project = record.user.map { String($0.prefix { $0 != ":" }) }
+        } else if record.resource == nil {
+            record.resource = String(
+                decoding: request.head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") }, as: UTF8.self)
+        } else if changesConfiguration(request) {
+            // Only their names: some hold keys.
+            let starts: [StaticString] = ["x-container-", "x-account-", "x-remove-", "x-versions-", "x-history-"]
+            var names: [String] = []
+            request.head.forEachField { name, _ in
+                if starts.contains(where: { name.hasPrefixIgnoringCase($0) }) {
+                    names.append(String(decoding: name, as: UTF8.self).lowercased())
+                }
+            }
+            record.detail = names.joined(separator: ",")
+        }
+    }
+
     override var accessDetails: AccessDetails { AccessDetails(hidesQuery: temporaryURL != nil) }
 }
 

@@ -1,7 +1,7 @@
 import HTTPClient
 import LocalNode
 
-/// A bucket's quotas and usage. S3 has no requests for them, so this uses the Swift API of the same endpoint.
+/// A bucket's quotas, usage and auditing. S3 has no requests for them, so this uses the Swift API of the same endpoint.
 package struct BucketQuota {
     /// What a quota counts.
     package enum Measure: String {
@@ -16,7 +16,10 @@ package struct BucketQuota {
         package let bytes, objects, maxBytes, maxObjects: Int?
         /// Whether the container's read ACL admits anonymous requests.
         let isPublic: Bool
+        package let auditsObjects: Bool
     }
+
+    private static let auditHeader = "X-Container-Meta-Audit-Objects"
 
     private let client: S3Client
     private let url: String
@@ -51,12 +54,21 @@ package struct BucketQuota {
         return Usage(
             bytes: number("X-Container-Bytes-Used"), objects: number("X-Container-Object-Count"),
             maxBytes: number(Measure.bytes.header), maxObjects: number(Measure.objects.header),
-            isPublic: grants.contains { $0.hasPrefix(".r:") && !$0.hasPrefix(".r:-") })
+            isPublic: grants.contains { $0.hasPrefix(".r:") && !$0.hasPrefix(".r:-") },
+            auditsObjects: ["true", "1", "yes", "on", "t", "y"].contains(
+                response.header(Self.auditHeader)?.lowercased()))
     }
 
     /// Sets a quota, or removes it for `nil`.
     package func set(_ measure: Measure, to limit: Int64?) throws {
-        let response = try S3Failure.ignoring(404) { try send("POST", [(measure.header, limit.map { "\($0)" } ?? "")]) }
+        try set(measure.header, to: limit.map { "\($0)" } ?? "")
+    }
+
+    /// Whether the audit log records the reads and writes of objects.
+    package func setAuditsObjects(_ isOn: Bool) throws { try set(Self.auditHeader, to: isOn ? "true" : "") }
+
+    private func set(_ header: String, to value: String) throws {
+        let response = try S3Failure.ignoring(404) { try send("POST", [(header, value)]) }
         guard response != nil else { throw CommandError("this account has no such bucket") }
     }
 

@@ -40,7 +40,7 @@ package final class AlertService: Sendable {
     /// Starts the rounds, and serves `AlertCalls`.
     package init(
         directory: ClusterDirectory, identity: ClusterIdentity, membership: MapService, address: NodeFile,
-        calls: CallTable, health: HealthMonitor?, logger: Logger,
+        calls: CallTable, health: HealthMonitor?, audit: AuditService, logger: Logger,
         examineReplication: @escaping @Sendable (ClusterMap) throws -> [Finding]
     ) throws {
         self.directory = directory
@@ -54,6 +54,7 @@ package final class AlertService: Sendable {
             MachineHealth(directory: directory, process: getpid())
                 .findings(
                     member: try MemberFile.open(directory), devices: membership.map?.devices(of: membership.nodeID))
+                + audit.findings
         }
         replication = BackgroundCheck("replication", every: Self.interval * 4) {
             try membership.map.map(examineReplication) ?? []

@@ -1,3 +1,4 @@
+package import Access
 package import Daemon
 package import HTTPServer
 
@@ -9,6 +10,8 @@ package struct DashboardConfiguration: Sendable {
     let recorder: RequestRecorder
     let identity: IdentityAccess
     let store: StoreAccess
+    /// Takes the dashboard's own refusals. All else that it does is recorded by the APIs that it calls.
+    package var audit: (any AuditSink)?
     /// The certificate of the cluster's authority as PEM, if that has issued this node's.
     package var authority: [UInt8]?
     /// The origin at which browsers reach the cloud port, if it was configured.

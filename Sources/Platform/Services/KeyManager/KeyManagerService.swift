@@ -54,6 +54,10 @@ package struct KeyManagerService: Sendable {
             challenge: { _ in "Keystone" },
             fault: { FaultView(code: Int($0.status), title: $1, description: $0.message) })
         service.versions = Microversions(of: "key-manager", Versions.known)
+        // Both can return a secret's payload.
+        service.isAudited = { [changes = service.isAudited] route in
+            changes(route) || route.path == "/v1/secrets/{id}" || route.path == "/v1/secrets/{id}/payload"
+        }
         self.service = service
     }
 }

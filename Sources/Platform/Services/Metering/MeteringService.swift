@@ -162,13 +162,18 @@ package struct MeteringService: Sendable {
             name: "metric", routes: routes.joined().map(Self.speakingJSON) + report.routes, dialect: .metering,
             caller: configuration.caller, challenge: { _ in "Keystone" }, fault: { MetricFaultView($0, title: $1) })
         service.errors = [406, 415]
+        service.isAudited = { [changes = service.isAudited] route in
+            changes(route) && !route.path.hasPrefix("/v1/search/") && !route.path.hasPrefix("/v1/aggregat")
+        }
         return service
     }
 
     private var alarming: Service {
         let routes = AlarmDiscovery.routes + AlarmHandlers(database: archive.database, actions: actions).routes
-        return Service(
+        var service = Service(
             name: "alarming", routes: routes, dialect: .metering, caller: configuration.caller,
             challenge: { _ in "Keystone" }, fault: { fault, _ in AlarmFaultView(fault) })
+        service.isAudited = { [changes = service.isAudited] in changes($0) && !$0.path.hasPrefix("/v2/query/") }
+        return service
     }
 }

@@ -49,6 +49,7 @@ extension GatewayRequest {
     ) {
         let then = loop.settings == nil ? then : governed(place, action, length: length, then)
         func reached(_ result: Result<ContainerFacts, OperationError>) {
+            if case .success(let facts) = result, facts.auditsObjects { audit(reaching: place, to: action) }
             let target = result.flatMap { facts in
                 self.target(place.object, in: facts).map { .success($0) } ?? .failure(OperationError(.unavailable))
             }

@@ -112,6 +112,12 @@ class APICall {
     /// Why the request's credentials were refused, and whose they claimed to be.
     func failedSignIn(of request: GatewayRequest, status: UInt16) -> (reason: String, user: [UInt8]?)? { nil }
 
+    /// Whether the request signs in, or changes anything but objects. The audit log records all of those.
+    func changesConfiguration(_ request: GatewayRequest) -> Bool { false }
+
+    /// Adds what only the API knows to an audit record.
+    func complete(_ record: inout AuditRecord, of request: GatewayRequest) {}
+
     /// The API's fields in a bucket's access log.
     var accessDetails: AccessDetails { AccessDetails() }
 }

@@ -58,6 +58,8 @@ class GatewayRequest: HTTPRequestHandler {
     var objectSize: UInt64?
     private var bodyLength: Int64 = 0
     private var isNoted = false
+    /// Whether the request has its audit record, or needs none.
+    final var isAuditDecided = false
 
     required init(
         gateway: Gateway, loop: ProxyLoop, head: RequestHead, exchange: HTTPExchange, transactionID: [UInt8],
@@ -110,6 +112,12 @@ class GatewayRequest: HTTPRequestHandler {
         // The server leaves it out, as RFC 9110 8.6 has it; clients of OpenStack Swift have always seen it.
         if status == .noContent { headers.append("Content-Length", "0") }
         noteAccess(status: status.rawValue, bytes: head.method == .head ? 0 : Int64(body?.readableBytes ?? 0))
+        if status.rawValue < 400, isAudited(status: status.rawValue) { return respondAfterAudit(status, headers, body: body) }
+        send(status, headers, body: body)
+    }
+
+    /// The last step of `respond`.
+    final func send(_ status: HTTPStatus, _ headers: ResponseHeaders, body: ByteBuffer?) {
         if !call.finishEarlyResponse(with: body) { exchange.respond(status, headers: headers, body: body) }
         note(status: status.rawValue)
     }
@@ -122,6 +130,7 @@ class GatewayRequest: HTTPRequestHandler {
         var headers = headers
         call.finishHeaders(&headers, of: self)
         bodyLength = head.method == .head ? 0 : contentLength ?? 0
+        audit(status: status.rawValue)
         exchange.start(status, headers: headers, contentLength: contentLength)
     }
 
@@ -160,6 +169,7 @@ class GatewayRequest: HTTPRequestHandler {
     private func note(status: UInt16) {
         guard !isNoted else { return }
         isNoted = true
+        audit(status: status)
         let elapsed = NIODeadline.now() - began
         gateway.metrics.answered(head.method, status: status, nanoseconds: UInt64(clamping: elapsed.nanoseconds))
         record(status: status, nanoseconds: UInt64(clamping: elapsed.nanoseconds))

@@ -29,6 +29,8 @@ package final class ContainerFacts: Sendable {
     let encryption: Encryption?
     /// Where requests are written down, if anywhere.
     let logging: LoggingConfiguration?
+    /// Whether the audit log records the reads and writes of objects.
+    let auditsObjects: Bool
     /// Who hears of what happens to objects; `nil`: nobody.
     var notifications: NotificationRules? { notificationsItem?.value }
     /// To which other buckets new objects are copied.
@@ -65,6 +67,7 @@ package final class ContainerFacts: Sendable {
         websiteItem = ParsedOnce(S3Item.website, of: head) { $0.website }
         encryption = head.encryption
         logging = head.logging
+        auditsObjects = head.value(of: "X-Container-Meta-Audit-Objects")?.isTrueValue ?? false
         notificationsItem = ParsedOnce(S3Item.notifications, of: head) { $0.notifications }
         replicationItem = ParsedOnce(S3Item.replication, of: head) { $0.replication }
         peers = ReplicationPeers(of: head)

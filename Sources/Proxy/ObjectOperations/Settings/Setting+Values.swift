@@ -55,7 +55,7 @@ extension Setting {
         case .ipv4: return value.isEmpty || Self.isUnicastIPv4(value) ? nil : wrong(Array(value.utf8))
         case .realms, .targets: return problem(withEntries: value)
         case .flag, .rate, .sizedRates, .domains, .address, .characters, .gibibytes, .pattern, .prefix, .addresses,
-            .cluster, .broker, .queueType, .url:
+            .cluster, .broker, .queueType, .url, .destination:
             return nil
         }
     }

@@ -42,6 +42,10 @@ package enum Setting: String, CaseIterable, Sendable {
     case cloudBalanceServers = "cloud.balance-servers"
     case cloudCommonCPU = "cloud.common-cpu"
     case cloudBackupDays = "cloud.backup-days"
+    case auditRequests = "audit.requests"
+    case auditDays = "audit.days"
+    case auditSync = "audit.sync"
+    case auditForward = "audit.forward"
 
     /// What a value looks like.
     package enum Form: String, Sendable {
@@ -68,6 +72,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case hosts = "names or addresses, separated by commas"
         case broker = "amqp://USER:PASSWORD@HOST/ or amqps://..."
         case url = "an http or https URL without credentials or a query"
+        case destination = "syslog://HOST:PORT, syslog+tcp://HOST:PORT, or https://HOST/PATH token=TOKEN"
         case queueType = "transient, durable or quorum"
         case targets =
             "NAME=https://HOST/PATH token=TOKEN or NAME=amqp://USER:PASSWORD@HOST/ exchange=NAME key=KEY, several separated by semicolons"
@@ -150,6 +155,10 @@ package enum Setting: String, CaseIterable, Sendable {
             (.flag, "yes", "Guests get only the processor features that all hosts of their zone have.")
         case .cloudBackupDays:
             (.days, "30", "How long backups of the OpenStack services' database are kept; 0 takes none.")
+        case .auditRequests: (.flag, "yes", "The audit log records API requests. Commands are always recorded.")
+        case .auditDays: (.days, "365", "How long audit records are kept; 0 keeps them forever.")
+        case .auditSync: (.flag, "no", "A change is acknowledged only when its audit record would survive a power loss.")
+        case .auditForward: (.destination, "", "Where audit records are also sent. Shows the token.")
         case .imageNetworks:
             (.addresses, "", "Non-public addresses that images can also be imported from.")
         case .imageCatalog:

@@ -191,6 +191,7 @@ final class BulkUpload {
 
     private func note(_ path: [UInt8], _ error: OperationError) {
         if error.status >= 500 { hasServerError = true }
+        if error.status == 401 || error.status == 403 { request.audit(part: path, status: UInt16(error.status), isObject: true) }
         let constraints = request.gateway.constraints
         let longest =
             constraints.maxAccountNameLength + constraints.maxContainerNameLength + constraints.maxObjectNameLength + 6
@@ -243,7 +244,9 @@ final class BulkUpload {
                 containersMade += 1
                 request.makeContainer(name, in: account) { result in
                     switch result {
-                    case .success: found(.isThere)
+                    case .success:
+                        self.request.audit(part: name, status: 201, isObject: false)
+                        found(.isThere)
                     case .failure(let error): found(.isMissing(error))
                     }
                 }

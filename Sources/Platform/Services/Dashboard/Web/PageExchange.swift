@@ -1,3 +1,4 @@
+import Access
 import Daemon
 import HTTPServer
 import NIOCore
@@ -18,7 +19,9 @@ final class PageExchange: HTTPRequestHandler {
     init(_ dashboard: Dashboard, _ head: RequestHead, _ exchange: HTTPExchange) {
         self.dashboard = dashboard
         request = WebRequest(head, exchange, publicOrigin: dashboard.configuration.publicOrigin)
-        responder = Responder(head: head, exchange: exchange, recorder: dashboard.configuration.recorder)
+        responder = Responder(
+            head: head, exchange: exchange, recorder: dashboard.configuration.recorder,
+            audit: dashboard.configuration.audit)
         guard head.method == .put else { return }
         exchange.pauseBody()
         request.upload = Inbox(isPaused: true) { exchange.eventLoop.execute { exchange.resumeBody() } }
@@ -69,6 +72,7 @@ private struct Responder: Sendable {
     let head: RequestHead
     let exchange: HTTPExchange
     let recorder: RequestRecorder
+    let audit: (any AuditSink)?
     let output = Gate(isOpen: true)
     let began = NIODeadline.now()
 
@@ -111,6 +115,7 @@ private struct Responder: Sendable {
         recorder.metrics(api: "dashboard", operation: operation).record(
             status: status, nanoseconds: nanoseconds, receivedBytes: exchange.receivedBytes,
             sentBytes: exchange.sentBytes)
+        if status == 403, let audit, audit.isEnabled { audit.add(refusal(of: user)) }
         guard let accessLog = recorder.accessLog else { return }
         var entry = AccessLogFile.Entry(
             api: "dashboard", operation: operation, status: status, nanoseconds: nanoseconds)
@@ -122,5 +127,16 @@ private struct Responder: Sendable {
         entry.receivedBytes = exchange.receivedBytes
         entry.sentBytes = exchange.sentBytes
         accessLog.append(entry)
+    }
+
+    private func refusal(of user: String?) -> AuditRecord {
+        var record = AuditRecord(service: "dashboard", action: "dashboard:page", result: .refused)
+        record.status = 403
+        record.user = user
+        record.isAuthenticated = user != nil
+        record.address = exchange.clientAddress?.ipAddress
+        record.method = String(decoding: head.methodBytes, as: UTF8.self)
+        record.resource = String(decoding: head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") }, as: UTF8.self)
+        return record
     }
 }

@@ -1,0 +1,145 @@
+import Access
+import ArgumentParser
+import ClusterMap
+import Daemon
+import Glibc
+import JSON
+import OperatorTools
+import PlatformKit
+
+/// `ringfort audit`
+struct AuditCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "audit", abstract: "Search the audit log, and verify that nothing was removed from it.",
+        discussion: """
+            The log has every sign-in, refusal and change of configuration: in the object APIs, the OpenStack \
+            services, the dashboard and the commands of operators.
+
+            Examples:
+              ringfort audit --data ./data --since '1h ago' --result refused
+              ringfort audit verify --data ./data
+            """,
+        subcommands: [Search.self, Verify.self], defaultSubcommand: Search.self)
+
+    struct Search: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List the records that match all filters, newest first.",
+            discussion: "Example: ringfort audit search --data ./data --user alice --action delete --json")
+
+        @OptionGroup var options: RunningStoreOptions
+        @Option(help: ArgumentHelp("From this time on: 2030-01-31T14:05:00Z, or '10m ago'.", valueName: "time"))
+        var since: String?
+        @Option(help: ArgumentHelp("Before this time.", valueName: "time")) var until: String?
+        @Option(help: "A user's name or id.") var user: String?
+        @Option(help: "A project's id, or an account of the store.") var project: String?
+        @Option(help: "The client's IP address.") var address: String?
+        @Option(help: "Such as s3, swift, iam, identity, compute or command.") var service: String?
+        @Option(help: "A part of the action's name.") var action: String?
+        @Option(help: "A part of the resource's name or id.") var resource: String?
+        @Option(help: "success, failure, refused, unknown or allowed.") var result: String?
+        @Option(help: ArgumentHelp("The id that the response had.", valueName: "id")) var requestId: String?
+        @Option(help: "The maximum number of records, up to 100000.") var limit = 100
+        @Option(help: ArgumentHelp("Go on after the record with this id.", valueName: "id")) var marker: String?
+
+        private static let columns = ["time", "user", "project", "address", "service", "action", "result", "resource"]
+
+        func validate() throws {
+            guard 1...100_000 ~= limit else { throw ValidationError("--limit must be between 1 and 100000.") }
+        }
+
+        func run() throws {
+            let filters = [
+                "since": since, "until": until, "user": user, "project": project, "address": address,
+                "service": service, "action": action, "resource": resource, "result": result, "request_id": requestId,
+                "marker": marker,
+            ]
+            let search = try AuditSearch(filters.compactMapValues { $0 }, limit: limit, now: WallClock.system.seconds)
+            let warnings = try options.flushAuditLog().warnings
+            var page = try options.withAuditArchive { try search.run(in: $0) }
+            page.warnings += warnings
+            if options.json { return print(page.json.text) }
+            show(page.records)
+            for warning in page.warnings { Terminal.say("Warning: \(warning)") }
+            if let next = page.next { Terminal.say("There are older records: add --marker \(next)") }
+        }
+
+        private func show(_ records: [JSONValue]) {
+            guard !records.isEmpty else { return print("No records.") }
+            let rows = records.map { record in
+                let extras = [
+                    record["resource"]?.string, record["created"]?.string.map { "-> \($0)" },
+                    record["count"]?.integer.map { "\($0) request(s)" },
+                ]
+                var row = Self.columns.dropLast().map { record[$0]?.string ?? "-" }
+                row[0] = row[0].prefix(19) + "Z"
+                return row + [extras.compactMap { $0 }.joined(separator: " ")]
+            }
+            let table = [Self.columns.map { $0.uppercased() }] + rows
+            let widths = Self.columns.indices.dropLast().map { column in table.map { $0[column].count }.max() ?? 0 }
+            for row in table { print(zip(row, widths).map { $0.padded($1 + 2) }.joined() + row[widths.count]) }
+        }
+    }
+
+    struct Verify: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Check that no stored record was removed or altered.",
+            discussion: """
+                It checks every node's chain of signed batches, up to the newest that the node knows. Whoever has a \
+                node's data directory has the key and can rewrite a chain. To detect that too, keep the output of \
+                --json on another machine, and pass it to a later run with --against.
+
+                The exit code is 1 if something was removed or altered, or if a node cannot vouch for its records.
+
+                Example: ringfort audit verify --data ./data --against last-week.json
+                """)
+
+        @OptionGroup var options: RunningStoreOptions
+        @Option(help: ArgumentHelp("The JSON output of an earlier run.", valueName: "file"), completion: .file())
+        var against: String?
+
+        func run() throws {
+            let earlier = try against.map(Self.heads) ?? []
+            let (heads, warnings) = try options.flushAuditLog()
+            var report = try options.withAuditArchive { archive in
+                try AuditVerification(archive, known: heads + earlier) { done, all in
+                    if done % 10_000 == 0 { Terminal.say("Checked \(done) of \(all) batches") }
+                }
+            }
+            report.problems += warnings
+            if options.json {
+                print(report.stored.with([JSONMember("intact", .bool(report.problems.isEmpty))]).text)
+            } else {
+                for problem in report.problems { print("Problem: \(problem)") }
+                for note in report.notes { print("Note: \(note)") }
+                if let time = report.expiredBefore { print("Records from before \(time) have expired.") }
+                let verdict =
+                    report.problems.isEmpty ? "Nothing was removed or altered." : "The log is not proven intact."
+                print("Checked \(report.records) record(s) in \(report.batches) batch(es). \(verdict)")
+            }
+            if !report.problems.isEmpty { throw ExitCode.failure }
+        }
+
+        private static func heads(in path: String) throws -> [AuditLink] {
+            guard let bytes = try FileOwner.asCaller({ try AtomicFile.read(path, limit: 16 << 20) }) else {
+                throw CommandError("there is no file \(path)")
+            }
+            guard let heads = try? JSONValue(parsing: bytes)["heads"]?.auditValue([AuditLink].self) else {
+                throw CommandError("\(path) is not the output of `ringfort audit verify --json`")
+            }
+            return heads
+        }
+    }
+}
+
+extension RunningStoreOptions {
+    fileprivate func flushAuditLog() throws -> (heads: [AuditLink], warnings: [String]) {
+        try ask { try AuditClient($0, in: ClusterDirectory(data)).flush($0.map().nodes) }
+    }
+
+    fileprivate func withAuditArchive<Value>(_ body: (AuditArchive) throws -> Value) throws -> Value {
+        let directory = ClusterDirectory(data)
+        return try ClusterAuditStore.with(directory) {
+            try body(AuditArchive($0, clusterKey: directory.open().accessKey))
+        }
+    }
+}

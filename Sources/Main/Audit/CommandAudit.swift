@@ -1,0 +1,103 @@
+import Access
+import ArgumentParser
+import Glibc
+import OperatorTools
+import Proxy
+
+/// Records the commands that act on a data directory. Those that call the public APIs are recorded there.
+struct CommandAudit {
+    private var data: String?
+    private var arguments: [(name: String, value: String)] = []
+
+    /// The last words of the commands that change nothing. Any other command is recorded.
+    private static let readers: Set = [
+        "list", "show", "status", "doctor", "verify", "where", "usage", "backups", "search", "bench", "export-request",
+    ]
+    /// The arguments whose text is recorded. Any other text may be a secret; numbers, flags and choices are none.
+    private static let plainArguments: Set = [
+        "name", "names", "user", "roles", "account", "accessKey", "node", "device", "folder", "path", "file", "id",
+        "policy", "alias", "rename", "erasure", "bucket", "remote", "backup", "volume", "port", "provider", "pace",
+        "owner", "namespace", "from", "to", "weight", "deviceClass", "target",
+    ]
+    private static let secretSettings: [Setting.Form] = [.broker, .realms, .targets, .destination, .url]
+
+    /// Runs a command. A log that cannot be written stops none, since commands are how an operator repairs that.
+    static func run(_ command: inout any ParsableCommand) throws {
+        var record: CommandRecord?
+        do { record = try begin(command) } catch {
+            Terminal.say("Warning: this command is not recorded in the audit log: \(error)")
+        }
+        do { try command.run() } catch {
+            try? record?.write(Ringfort.exitCode(for: error).isSuccess ? .success : .failure)
+            throw error
+        }
+        try? record?.write(.success)
+    }
+
+    private static func begin(_ command: any ParsableCommand) throws -> CommandRecord? {
+        guard !(command is any ServingCommand) else { return nil }
+        var audit = CommandAudit()
+        audit.read(command)
+        let isReader =
+            readers.contains(type(of: command)._commandName) && !audit.arguments.contains { $0.name == "repair" }
+        guard let data = audit.data, !isReader, let words = words(of: type(of: command), below: Ringfort.self) else {
+            return nil
+        }
+        var record = AuditRecord(service: "command", action: words.joined(separator: " "), result: .unknown)
+        let (user, sudoUser) = (FileOwner.name(of: getuid()), variable("SUDO_USER"))
+        record.isAuthenticated = true
+        record.user = sudoUser ?? user
+        record.principal = sudoUser == nil ? nil : user
+        record.address = variable("SSH_CONNECTION")?.split(separator: " ").first.map { String($0) }
+        record.resource = audit.arguments.map { "\($0.name)=\($0.value)" }.joined(separator: " ")
+        return try CommandRecord(record, in: ClusterDirectory(data))
+    }
+
+    private static func variable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
+
+    private static func words(of command: any ParsableCommand.Type, below parent: any ParsableCommand.Type) -> [String]?
+    {
+        for child in parent.configuration.subcommands {
+            if child == command { return [child._commandName] }
+            if let rest = words(of: command, below: child) { return [child._commandName] + rest }
+        }
+        return nil
+    }
+
+    /// Collects the values that the parser has left in the properties' wrappers.
+    private mutating func read(_ options: any ParsableArguments) {
+        for child in Mirror(reflecting: options).children {
+            guard let name = child.label.map({ String($0.dropFirst()) }), name != "json",
+                let value = Mirror(reflecting: child.value).descendant("_parsedValue", "value")
+            else { continue }
+            if let location = value as? DataOptions {
+                data = location.path
+            } else if let group = value as? any ParsableArguments {
+                read(group)
+            } else if value as? Bool != false || Mirror(reflecting: value).displayStyle == .optional,
+                let text = Self.text(of: value, isPlain: isPlain(name))
+            {
+                arguments.append((name, text))
+            }
+        }
+    }
+
+    private func isPlain(_ name: String) -> Bool {
+        guard name == "value" else { return Self.plainArguments.contains(name) }
+        let setting = arguments.first { $0.name == "name" }.flatMap { Setting(rawValue: $0.value.lowercased()) }
+        return setting.map { !Self.secretSettings.contains($0.form) } ?? false
+    }
+
+    /// `nil` for what was not given.
+    private static func text(of value: Any, isPlain: Bool) -> String? {
+        let mirror = Mirror(reflecting: value)
+        if mirror.displayStyle == .optional || mirror.displayStyle == .collection {
+            let texts = mirror.children.compactMap { text(of: $0.value, isPlain: isPlain) }
+            return texts.isEmpty ? nil : texts.joined(separator: ",")
+        }
+        let isChoice = mirror.displayStyle == .enum && mirror.children.isEmpty
+        let isShown = isPlain || isChoice || value is Bool || value is any Numeric
+        // A URL may have a password in it.
+        return isShown && !"\(value)".contains("://") ? "\(value)" : "***"
+    }
+}

@@ -1,0 +1,37 @@
+import Access
+import HTTPServer
+import NIOCore
+import S3Protocol
+
+/// What the audit log says of requests to S3, IAM and STS.
+extension S3Call {
+    /// The fields of IAM and STS that name what a request is about. No other field is recorded.
+    private static let namingFields: [StaticString] = [
+        "UserName", "NewUserName", "GroupName", "RoleName", "RoleArn", "RoleSessionName", "PolicyName", "PolicyArn",
+        "VersionId", "AccessKeyId", "Status", "OpenIDConnectProviderArn",
+    ]
+
+    func isConfigurationChange(_ request: GatewayRequest) -> Bool {
+        let method = request.head.method
+        guard address.bucket == nil else { return address.key == nil && (method == .put || method == .delete) }
+        guard let action = (request as? ServiceRequest)?.action else { return false }
+        // GetSessionToken issues credentials.
+        return action.hasSuffix("Token") || !action.hasPrefix("Get") && !action.hasPrefix("List")
+    }
+
+    func addDetails(to record: inout AuditRecord, of request: GatewayRequest) {
+        if let bucket = address.bucket {
+            // Without a bucket that was found, the request stays in the sender's account.
+            let resource = bucket + (address.key.map { [UInt8(ascii: "/")] + $0 } ?? [])
+            if record.resource == nil { record.name(resource, in: home) }
+            let version = request.versionID.map { "version " + String(decoding: $0, as: UTF8.self) }
+            record.detail = record.detail ?? errorCode?.rawValue ?? version
+        } else if let service = request as? ServiceRequest {
+            if !service.action.isEmpty { record.action = service.action }
+            let names = Self.namingFields.filter { !service[$0].isEmpty }.map { "\($0)=\(service[$0])" }
+            // Who has a web identity has no account, so theirs is that of the role which has admitted them.
+            let role = record.result == .success ? service["RoleArn"].split(separator: ":").dropFirst(3).first : nil
+            record.name(Array(names.joined(separator: " ").utf8), in: home ?? role.map { Array($0.utf8) })
+        }
+    }
+}
