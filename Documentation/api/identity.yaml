@@ -175,6 +175,8 @@ paths:
     get: {x-rule: "identity:get_credential", x-roles: [any]}
     patch: {x-rule: "identity:update_credential", x-roles: [any]}
     delete: {x-rule: "identity:delete_credential", x-roles: [any]}
+  "/v3/deleted_projects":
+    get: {x-rule: "identity:list_deleted_projects", x-roles: [admin]}
   "/v3/domains":
     get: {x-rule: "identity:list_domains", x-roles: [admin, system-reader]}
     post: {x-rule: "identity:create_domain", x-roles: [admin]}
@@ -298,6 +300,12 @@ paths:
     get: {x-rule: "identity:get_project", x-roles: [admin, system-reader]}
     patch: {x-rule: "identity:update_project", x-roles: [admin]}
     delete: {x-rule: "identity:delete_project", x-roles: [admin]}
+  "/v3/projects/{id}/purge":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post: {x-rule: "identity:purge_project", x-roles: [admin]}
+  "/v3/projects/{id}/resources":
+    parameters: [{$ref: "#/components/parameters/id"}]
+    get: {x-rule: "identity:list_project_resources", x-roles: [admin]}
   "/v3/projects/{id}/tags":
     parameters: [{$ref: "#/components/parameters/id"}]
     get: {x-rule: "identity:list_project_tags", x-roles: [admin, system-reader]}

@@ -1,6 +1,7 @@
 internal import ContainerServer
 internal import NIOCore
 internal import Proxy
+internal import Ring
 internal import StorageWire
 
 /// The workers that walk the accounts and containers of a node's devices.
@@ -23,6 +24,7 @@ extension StorageServices {
         let eventLoop = surroundings.group.next()
         let source = TableSource(containers, rings, surroundings) {
             containers.containers(on: $0, from: $1, withItem: TableHead.syncTo, limit: 64, eventLoop: eventLoop)
+                .map(surroundings.withoutSuspended)
         }
         return ContainerSync(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
@@ -86,7 +88,8 @@ extension StorageServices {
         let eventLoop = surroundings.group.next()
         let source = TableSource(containers, rings, surroundings) {
             containers.containers(
-                on: $0, from: $1, withItem: ReplicationWorker.item, byShard: true, limit: 64, eventLoop: eventLoop)
+                on: $0, from: $1, withItem: ReplicationWorker.item, byShard: true, limit: 64, eventLoop: eventLoop
+            ).map(surroundings.withoutSuspended)
         }
         return ReplicationWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
@@ -109,6 +112,12 @@ extension StorageServices {
 
 extension StorageServices.Surroundings {
     fileprivate var timestamps: TimestampSource { TimestampSource(tieBreak: tieBreak, clock: clock) }
+
+    @Sendable fileprivate func withoutSuspended(_ page: (tables: [TableHead], next: PathHash?)) -> (
+        tables: [TableHead], next: PathHash?
+    ) {
+        (page.tables.filter { !isSuspended($0.account) }, page.next)
+    }
 }
 
 extension TableSource {

@@ -72,12 +72,16 @@ package final class StorageServices: Sendable {
         /// A simulation has small bodies, and shrinks the sizes at which transfers pause for small requests.
         package var largeTransferBytes: Int?
         package var mayShard: ShardWorker.Gate
+        /// Whether the buckets of an account are neither replicated nor synced for now.
+        package var isSuspended: @Sendable (_ account: [UInt8]) -> Bool
 
         package init(
             nodes: any NodeDirectory, group: any EventLoopGroup, workers: WorkerPool, clock: WallClock,
             tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger, largeTransferBytes: Int? = nil,
+            isSuspended: @escaping @Sendable (_ account: [UInt8]) -> Bool = { _ in false },
             mayShard: @escaping ShardWorker.Gate
         ) {
+            self.isSuspended = isSuspended
             self.mayShard = mayShard
             self.largeTransferBytes = largeTransferBytes
             self.nodes = nodes

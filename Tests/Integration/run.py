@@ -37,6 +37,7 @@ GUARDING_DATA = (
     "test_cloud_cluster", "test_compute_hosts", "test_clock", "test_full_store", "test_sick_disks", "test_shards",
     "test_device_classes", "test_shared_bodies", "test_control_nodes", "test_control_races", "test_peers",
     "test_s3_two_sites", "test_s3_two_sites_model", "test_server_model",
+    "test_cloud_projects",
 )  # fmt: skip
 OTHERS_IN_CI = (
     "test_manual_cloud", "test_manual_services", "test_manual_operator", "test_package", "test_network_packets",

@@ -23,7 +23,7 @@ class OperatorPageTests(PageTestCase):
         type_block = self.type_block
 
         def fill_the_project_first(block):
-            if "--dry-run" in block:
+            if "shop --purge --dry-run" in block:
                 self.shell("""(
                     export OS_USERNAME=ann OS_PASSWORD='choose one' OS_PROJECT_NAME=shop
                     ringfort launch debian-13
@@ -35,6 +35,7 @@ class OperatorPageTests(PageTestCase):
 
         self.type_block = fill_the_project_first
         self.assertIn("Health: ok", self.follow("operations.md"))
+        self.assertIn("Deleted project lab", self.follow("projects.md"))
         self.assertNotIn("shop", str(self.openstack("project list")))
         for kind in ("server list --all-projects", "router list", "floating ip list"):
             eventually(lambda kind=kind: self.openstack(kind) == [], f"{kind} is empty", 60)

@@ -103,7 +103,8 @@ package final class UserDirectory: TokenVerifier {
     package func authenticate(qualifiedName: [UInt8], key: [UInt8], now: UInt64) -> IssuedToken? {
         let user = state.withLock { state in
             refresh(&state, now: now)
-            return state.users.authenticate(qualifiedName: qualifiedName, key: key)
+            let user = state.users.authenticate(qualifiedName: qualifiedName, key: key)
+            return user.flatMap { state.users.isSuspended($0.account) ? nil : $0 }
         }
         guard let user else { return nil }
         let token = SignedToken(
@@ -123,6 +124,7 @@ package final class UserDirectory: TokenVerifier {
         let users = users(now: now) { $0 }
         guard let token else {
             if let (user, secret) = users.signer(id) {
+                guard !users.isSuspended(user.account) else { throw .unknownKey }
                 return Signer(user, of: users, accessKey: id, token: nil, secret: secret, session: nil)
             }
             guard let known = identityService.withLock({ $0 })?.signer(id, now: now) else { throw .unknownKey }
@@ -130,7 +132,7 @@ package final class UserDirectory: TokenVerifier {
         }
         guard let session = Session(token, accessKey: id, box: sessions) else { throw .invalidToken }
         guard now < session.expiry, let user = users[session.user],
-            user.generation == session.generation
+            user.generation == session.generation, !users.isSuspended(user.account)
         else { throw .expiredToken }
         return Signer(user, of: users, accessKey: id, token: token, secret: session.secret, session: session)
     }
@@ -242,6 +244,7 @@ package final class UserDirectory: TokenVerifier {
         return state.withLock { state in
             let qualifiedName = decoded.account + [UInt8(ascii: ":")] + decoded.user
             guard let user = state.users[qualifiedName], user.generation == decoded.generation else { return nil }
+            guard !state.users.isSuspended(user.account) else { return nil }
             var identity = decoded.identity
             identity.hasPolicies = !state.users.policies(of: user).isEmpty
             state.cache[slot] = CachedToken(

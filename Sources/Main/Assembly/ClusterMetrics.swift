@@ -53,6 +53,11 @@ final class ClusterMetrics: Sendable {
         }
     }
 
+    /// The accounts with containers that had a replica on this node at the last scan, without `AUTH_`.
+    var accounts: [String] {
+        usage.withLock { $0 }.filter { $0.value.rows > 0 }.map { String($0.key.trimmingPrefix("AUTH_")) }
+    }
+
     /// Reads the accounts that have a replica on a device. Blocks.
     private static func scan(_ device: UInt16, _ log: DeviceLog, ring: Ring) throws -> [String: TableStats] {
         var found: [String: TableStats] = [:]

@@ -27,6 +27,7 @@ final class Member: Sendable {
     let frontend: Frontend
     let auditJournal: AuditJournal
     private let nodes = NodeTable()
+    private let clusterMetrics = Mutex<ClusterMetrics?>(nil)
     private let running = Mutex<Running?>(nil)
     /// The version of the map that everything works with.
     private let followed = Mutex<UInt64>(0)
@@ -119,6 +120,9 @@ final class Member: Sendable {
     /// Shows more background workers in `ringfort workers`.
     func add(_ workers: [WorkerControl]) { running.withLock { $0?.storage }?.add(workers) }
 
+    /// See `ClusterMetrics.accounts`.
+    var localAccounts: [String] { clusterMetrics.withLock { $0 }?.accounts ?? [] }
+
     var proxy: ProxyAssembly? { running.withLock { $0?.proxy } }
 
     /// Lets the proxies of all nodes know what an identity service knows that runs here.
@@ -190,8 +194,9 @@ final class Member: Sendable {
         }
         try LinkMetrics.register(listener, on: process.registry)
         if node.role.hasAPI {
-            _ = try ClusterMetrics(
+            let usage = try ClusterMetrics(
                 map: self.map, storage: storage, rings: rings, interval: replication.interval, process: process)
+            clusterMetrics.withLock { $0 = usage }
         }
         for folder in directory.unusedDeviceFolders(besides: map.devices(of: node.id).map(\.path)) {
             logger.warning(

@@ -55,7 +55,8 @@ final class StorageAssembly: Sendable {
             logs: logs, names: Self.names(served), rings: rings, times: replication,
             surroundings: StorageServices.Surroundings(
                 nodes: nodes, group: group, workers: workers, clock: clock.forStore, tieBreak: tieBreak,
-                objectKeys: objectKeys, logger: logger, mayShard: mayShard)
+                objectKeys: objectKeys, logger: logger, isSuspended: SuspendedAccounts(directory).contains,
+                mayShard: mayShard)
         ) { request, call in
             switch request {
             case .program: call.reply(.program(.own))

@@ -10,6 +10,7 @@ import HTTPServer
 import Identity
 import Images
 import Logging
+import Metering
 import NIOCore
 import NIOPosix
 import PlatformKit
@@ -22,6 +23,8 @@ final class CloudAssembly: Sendable {
     /// What the store asks about tokens.
     let tokens: any IdentityProvider
     private let directorySync: PeriodicTask
+    private let accountTasks: [PeriodicTask]
+    private let removal: ProjectRemoval
     private let images: ImagesService
     private let assemblies: [any ServiceAssembly]
     private let events: EventPost
@@ -98,7 +101,10 @@ final class CloudAssembly: Sendable {
         } stop: {
             $0.close()
         }
-        let service = identity.service
+        world.projectState = { try identity.state(ofProject: $0) }
+        let removal = ProjectRemoval(identity)
+        var service = identity.service
+        service.routes += removal.routes
         images = try afterIdentity.start("images") {
             try Self.openImages(
                 at: Self.database(of: "images", directory, server: database), in: directory, proxy: proxy,
@@ -120,6 +126,14 @@ final class CloudAssembly: Sendable {
             assembly.services.forEach(context.register)
             return assembly
         }
+        let metering = assemblies.compactMap { ($0 as? MeteringAssembly)?.metering }
+        let accounts = ProjectAccounts(proxy, identity) {
+            try member.localAccounts + metering.flatMap { try $0.projectsWithBuckets() }
+        }
+        removal.use(assemblies.map(\.holdings) + [images.holdings, accounts.holdings, identity.holdings], context)
+        try parts.onStop("project removal") { removal.use([], nil) }
+        self.removal = removal
+        accountTasks = try parts.startTasks("project accounts") { try [accounts.chore].start(logger: logger) }
         let services = [service, imagesService] + assemblies.flatMap(\.services)
         try APIExport.writeIfRequested(services)
         directorySync = try parts.start("directory sync") {
@@ -135,7 +149,7 @@ final class CloudAssembly: Sendable {
         let application = try HypervisorAssembly.addConsoles(
             to: HealthEndpoint(before: apis, monitor: health), among: assemblies, directory: directory,
             workers: workers, logger: logger)
-        let dashboard = try parts.start("dashboard") { [grants] in
+        let dashboard = try parts.start("dashboard") { [grants, service] in
             try Dashboard.open(
                 before: application, beside: proxy, identity: identity,
                 store: StoreAccess(proxy: proxy, grants: grants, caller: service.caller),
@@ -204,7 +218,7 @@ final class CloudAssembly: Sendable {
     }
 
     /// For `ringfort workers`.
-    var tasks: [PeriodicTask] { [directorySync] + assemblies.flatMap(\.tasks) }
+    var tasks: [PeriodicTask] { [directorySync] + accountTasks + assemblies.flatMap(\.tasks) }
 
     /// Changes whenever a server, a volume or an image does.
     func changeMark() throws -> String {
@@ -218,7 +232,8 @@ final class CloudAssembly: Sendable {
 
     /// For `ringfort doctor`.
     var healthChecks: [HealthCheck] {
-        identity.healthChecks + images.healthChecks + [events.healthCheck] + assemblies.flatMap(\.healthChecks)
+        identity.healthChecks + images.healthChecks + [events.healthCheck, removal.healthCheck]
+            + assemblies.flatMap(\.healthChecks)
             + (database == nil ? [] : [proxy.cloudStores.healthCheck(of: member.map.nodeID)])
     }
 

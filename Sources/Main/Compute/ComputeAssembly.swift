@@ -73,6 +73,7 @@ final class ComputeAssembly: ServiceAssembly, ConsoleTokenIssuer {
         cleanups.append { for server in servers { server.close() } }
     }
 
+    var holdings: ProjectHoldings { compute.holdings }
     var healthChecks: [HealthCheck] { compute.healthChecks }
 
     func changeMark() throws -> String { try compute.changeMark() }

@@ -10,6 +10,7 @@ import StorageWire
 final class StoreAdministration: ServiceAssembly {
     let catalog: [CatalogEntry] = []
     let tasks: [PeriodicTask] = []
+    let holdings = ProjectHoldings([])
     let context: ServiceContext
     private let traffic: TrafficHistory
     /// Its own threads, because a node that is down takes seconds to time out.

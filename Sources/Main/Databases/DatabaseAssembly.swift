@@ -40,5 +40,6 @@ final class DatabaseAssembly: ServiceAssembly {
         services = [service]
     }
 
+    var holdings: ProjectHoldings { databases.holdings }
     var healthChecks: [HealthCheck] { databases.healthChecks }
 }

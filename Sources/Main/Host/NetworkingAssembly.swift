@@ -21,6 +21,7 @@ final class NetworkingAssembly: ServiceAssembly {
     ]
     let tasks: [PeriodicTask]
     let healthChecks: [HealthCheck]
+    let holdings: ProjectHoldings
 
     private static let firstProject = "admin"
 
@@ -44,6 +45,7 @@ final class NetworkingAssembly: ServiceAssembly {
             [networking.balancerHostsChore(silent: context.cluster.silentNodes)] + (context.isShared ? [alive] : [])
         tasks = try own + parts.startTasks("host watch") { try watch.start(logger: context.logger) }
         healthChecks = networking.healthChecks
+        holdings = networking.holdings
         context.networking = networking
         services = networking.services(caller: context.caller).map {
             var service = $0

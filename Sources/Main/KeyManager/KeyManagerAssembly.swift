@@ -9,12 +9,14 @@ final class KeyManagerAssembly: ServiceAssembly {
     let services: [Service]
     let catalog = [CatalogEntry(type: "key-manager", name: "barbican", path: "/key-manager")]
     let tasks: [PeriodicTask] = []
+    let holdings: ProjectHoldings
 
     init(_ context: ServiceContext, parts: Parts) throws {
-        var service = try KeyManagerService(
+        let keyManager = try KeyManagerService(
             database: context.database(Self.database), clusterKey: context.directory.open().accessKey,
-            world: context.world, caller: context.caller
-        ).service
+            world: context.world, caller: context.caller)
+        holdings = keyManager.holdings
+        var service = keyManager.service
         service.workers = try parts.start("requests", pool: WorkerPool(named: "secrets", threads: 2))
         services = [service]
     }

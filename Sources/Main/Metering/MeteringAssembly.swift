@@ -22,6 +22,7 @@ final class MeteringAssembly: ServiceAssembly {
         CatalogEntry(type: "alarming", name: "aodh", path: "/alarming"),
     ]
     let tasks: [PeriodicTask]
+    let metering: MeteringService
     /// `EventPost` refers to it only weakly.
     private let relay: EventRelay
 
@@ -44,6 +45,7 @@ final class MeteringAssembly: ServiceAssembly {
             $0.leases.close()
         }
         self.relay = relay
+        self.metering = metering
         let storeRequests = context.proxy.accountTally
         let intake = NotificationIntake(
             proxy: context.proxy, metering: metering, leases: relay.leases, logger: context.logger)
@@ -72,6 +74,8 @@ final class MeteringAssembly: ServiceAssembly {
         context.events.use(relay)
         storeRequests.start()
     }
+
+    var holdings: ProjectHoldings { metering.holdings }
 
     private static func record(_ requests: AccountTally, in metering: MeteringService) throws {
         try requests.collect { accounts in

@@ -38,6 +38,7 @@ final class OrchestrationAssembly: ServiceAssembly {
         services = [service]
     }
 
+    var holdings: ProjectHoldings { orchestration.holdings }
     var healthChecks: [HealthCheck] { orchestration.healthChecks }
 
     /// Makes one request of this node's Swift API, through a loopback listener that lasts as long as the request.

@@ -9,10 +9,13 @@ final class PlacementAssembly: ServiceAssembly {
     let services: [Service]
     let catalog = [CatalogEntry(type: "placement", name: "placement", path: "/placement")]
     let tasks: [PeriodicTask] = []
+    let holdings: ProjectHoldings
 
     init(_ context: ServiceContext, parts: Parts) throws {
         let path = context.database(Self.database)
-        var service = try PlacementService(database: path, world: context.world, caller: context.caller).service
+        let placement = try PlacementService(database: path, world: context.world, caller: context.caller)
+        holdings = placement.holdings
+        var service = placement.service
         service.workers = try parts.start("requests", pool: WorkerPool(named: "placement", threads: 3))
         services = [service]
     }

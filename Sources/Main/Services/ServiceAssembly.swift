@@ -27,6 +27,8 @@ protocol ServiceAssembly: Sendable {
     var tasks: [PeriodicTask] { get }
     /// For `ringfort doctor`, besides the check that its tasks work.
     var healthChecks: [HealthCheck] { get }
+    /// For `ringfort project delete`.
+    var holdings: ProjectHoldings { get }
 
     /// Changes whenever the rows change that stand for guests or stored data.
     func changeMark() throws -> String

@@ -61,6 +61,7 @@ final class BlockStorageAssembly: ServiceAssembly {
         }
     }
 
+    var holdings: ProjectHoldings { blockStorage.holdings }
     var healthChecks: [HealthCheck] { blockStorage.healthChecks }
 
     var backupTargets: BackupTargets { blockStorage.backupTargets }

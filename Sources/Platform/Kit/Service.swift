@@ -10,7 +10,7 @@ import SQL
 package struct Service: Sendable {
     /// What its paths begin with: `identity`.
     package let name: String
-    package let routes: [Route]
+    package var routes: [Route]
     /// Who has a token; `nil`: nobody, or not any more. Called by worker threads.
     package let caller: @Sendable (_ token: String) throws -> Caller?
     /// Who had a token that has expired, for whom another service goes on (`X-Service-Token`); `nil`: nobody.

@@ -10,6 +10,8 @@ package struct World: Sendable {
     package var checkpoint: @Sendable (Checkpoint) throws -> Void = { _ in }
     /// Whether a node of a release that knows fewer locks may share the database.
     package var hasOlderNodes: @Sendable () -> Bool = { false }
+    /// Asks the identity service about a project.
+    package var projectState: @Sendable (_ id: String) throws -> ProjectState = { _ in .enabled }
     /// For measuring intervals.
     package let monotonic: MonotonicClock
     private let random: @Sendable () -> UInt64

@@ -207,6 +207,7 @@ package final class IdentityService: Sendable {
                 try rows.run("DELETE FROM \(table) WHERE domain_id = ?", [.text(id)])
             }
             try rows.run("DELETE FROM assignment WHERE target_id = ?1 OR target_id IN (\(inside))", [.text(id)])
+            try DeletedProjects.record(where: "domain_id", is: id, now: now(), rows)
             try rows.run("UPDATE project SET parent_id = NULL WHERE domain_id = ?1", [.text(id)])
             try rows.run("DELETE FROM project WHERE domain_id = ?1", [.text(id)])
         }
@@ -240,11 +241,12 @@ package final class IdentityService: Sendable {
         projects.filters = ProjectTags.filter
         projects.amend = tree.expectConsistent
         projects.follow = ProjectTags.store
-        projects.release = { [domains] id, row, rows in
+        projects.release = { [domains, now = authentication.now] id, row, rows in
             guard !row.bool("is_domain") else { return try domains.release(id, row, rows) }
             guard try rows.row("SELECT 1 FROM project WHERE parent_id = ?", [.text(id)]) == nil else {
                 throw Fault(403, "Cannot delete the project \(id): there are others below it.")
             }
+            try DeletedProjects.record(where: "id", is: id, now: now(), rows)
             try rows.run("DELETE FROM assignment WHERE target_kind = 'project' AND target_id = ?", [.text(id)])
         }
         return projects

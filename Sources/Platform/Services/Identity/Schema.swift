@@ -237,5 +237,6 @@ enum Schema {
         DatabaseOwner.migration,
         SharedKeys.migration,
         DirectoryCopy.migration,
+        DeletedProjects.migration,
     ]
 }

@@ -15,8 +15,17 @@ struct Context: Sendable {
         guard let item = try Value.find(id, in: rows), item.expiresAt ?? .max > world.now else {
             throw Fault(404, "The \(Value.table) was not found.")
         }
-        guard call.caller.map(item.mayBeRead) == true else { throw Fault.forbidden("\(Value.table):get") }
+        let state = try state(ofOwnerOf: item, call)
+        guard state != .deleted else { throw Fault(404, "The \(Value.table) was not found.") }
+        guard state == .enabled, call.caller.map(item.mayBeRead) == true else {
+            throw Fault.forbidden("\(Value.table):get")
+        }
         return item
+    }
+
+    /// An access list counts only while its project is enabled. The caller's own project is, or it had no token.
+    private func state(ofOwnerOf item: some Item, _ call: Call) throws -> ProjectState {
+        try call.caller?.project?.id == item.projectID ? .enabled : world.projectState(item.projectID)
     }
 
     /// The item in the path.
@@ -72,8 +81,14 @@ struct Context: Sendable {
         }
     }
 
-    /// Deletes the item in the path.
+    /// Deletes the item in the path. An administrator can also delete one of a deleted project.
     func delete<Value: Item>(_ type: Value.Type, _ call: Call) throws -> NoContent {
+        if call.caller?.isAdmin == true, let item = try database.read({ try Value.find(Value.id(in: call), in: $0) }),
+            try state(ofOwnerOf: item, call) == .deleted
+        {
+            try database.write(locking: ["project \(item.projectID)"]) { try item.delete(in: $0) }
+            return .done
+        }
         try write(type, call) { try owned(type, call, in: $0).delete(in: $0) }
         return .done
     }
@@ -95,7 +110,7 @@ struct Context: Sendable {
         let range = " ORDER BY \(sorting) LIMIT \(query.window.limit) OFFSET \(query.window.offset)"
         return try database.read { rows in
             let items = try Value.all(where: filter.sql + range, filter.values, in: rows).filter {
-                call.caller.map($0.mayBeRead) == true
+                try call.caller.map($0.mayBeRead) == true && state(ofOwnerOf: $0, call) == .enabled
             }
             let total = try Value.count(where: filter.sql, filter.values, in: rows)
             return query.window.page(items.map { $0.view(for: call) }, total: total, call)

@@ -5,6 +5,8 @@ import SQL
 /// OpenStack's key manager API (Barbican): secrets, and containers that group them.
 package struct KeyManagerService: Sendable {
     package let service: Service
+    /// What a project has in this service.
+    package let holdings: ProjectHoldings
 
     /// Secrets stay as they are now, and those that only the backup has come back.
     package static let tables = ServiceTables(migrations: Schema.migrations, recovery: recovery) { merge, _ in
@@ -59,6 +61,7 @@ package struct KeyManagerService: Sendable {
             changes(route) || route.path == "/v1/secrets/{id}" || route.path == "/v1/secrets/{id}/payload"
         }
         self.service = service
+        holdings = context.holdings
     }
 }
 

@@ -65,6 +65,15 @@ package struct MeteringService: Sendable {
     /// `/metric` and `/alarming`.
     package var services: [Service] { [metric, alarming] }
 
+    /// What a project has in this service.
+    package var holdings: ProjectHoldings { archive.holdings }
+
+    /// The projects whose accounts had buckets at the last sample.
+    package func projectsWithBuckets() throws -> [String] {
+        try archive.database.read { try UsageSpan.all(where: "item = 'objects' AND ended_at IS NULL", in: $0) }
+            .map(\.projectID)
+    }
+
     /// Whether a notification is about a project, so that `record` may have a use for it.
     package func concerns(_ notification: JSONValue) -> Bool { Notification(notification, now: world.time) != nil }
 

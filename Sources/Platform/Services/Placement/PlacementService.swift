@@ -18,6 +18,8 @@ package struct PlacementService: Sendable {
     }
 
     package let service: Service
+    /// What a project has in this service.
+    package let holdings: ProjectHoldings
 
     /// `database` is the path of a file or the URL of a PostgreSQL schema.
     package init(
@@ -25,7 +27,9 @@ package struct PlacementService: Sendable {
     )
         throws
     {
-        let routes = Routes(database: try Database(path: path, migrations: Schema.migrations), world: world).all
+        let database = try Database(path: path, migrations: Schema.migrations)
+        holdings = .allocations(in: database)
+        let routes = Routes(database: database, world: world).all
         var service = Service(
             name: "placement", routes: routes, dialect: Self.dialect, caller: caller, challenge: { _ in "Keystone" },
             fault: { [ErrorView($0, title: $1, call: nil)] })

@@ -47,6 +47,7 @@ extension GatewayRequest {
 
     /// Those of the account, which open all of it, and those of the container. Answers 503 when they can't be had.
     func findSigningKeys(account: [UInt8], container: [UInt8], then: @escaping ([SigningKey]) -> Void) {
+        guard !gateway.users.isSuspended(storageAccount: account, now: gateway.now()) else { return then([]) }
         TableRead.run(loop, TableTarget(cluster: loop.cluster, account: account)) { [self] outcome in
             guard case .state(let state) = outcome else {
                 if case .unavailable(let failure) = outcome { fail(failure) }

@@ -35,6 +35,9 @@ struct Schedule: Record, Equatable {
         nextAt = isPaused == true ? Self.never : timetable.next(after: now / Moment.second) * Moment.second
     }
 
+    /// Whether its project is disabled or deleted. A schedule for all projects goes on regardless.
+    func isSuspended(_ world: World) throws -> Bool { try scope != .cloud && world.projectState(projectID) != .enabled }
+
     /// Newest first.
     func runs(_ status: ScheduleRunView.Status, of subject: String? = nil, in rows: SQLConnection) throws
         -> [ScheduleRun]
@@ -71,12 +74,18 @@ struct ScheduleRun: Record {
         HealthCheck("schedules", every: .seconds(15)) { outcome in
             let query = """
                 SELECT schedule.name AS name, schedule_id, subject_id, subject_name, problem,
+                    schedule.project_id AS owner, scope,
                     COALESCE((SELECT project_id FROM server WHERE server.id = subject_id AND scope = 'cloud'),
                         schedule.project_id) AS project_id
                 FROM schedule_run JOIN schedule ON schedule.id = schedule_id
                 WHERE status = 'failed' ORDER BY schedule_run.created_at DESC LIMIT 1000
                 """
-            let failed = try context.read { try $0.rows(query) }
+            var states: [String: ProjectState] = [:]
+            let failed = try context.read { try $0.rows(query) }.filter { row in
+                let owner: String = try row.value("owner")
+                if states[owner] == nil { states[owner] = try context.world.projectState(owner) }
+                return states[owner] == .enabled || row.text("scope") == Schedule.Scope.cloud.rawValue
+            }
             outcome.gauges[.failedSchedules] = Double(failed.count)
             guard let newest = failed.first else { return }
             let names = try failed.map { row in

@@ -158,6 +158,9 @@ struct ScheduleHandlers: Sendable {
     private func runNow(_ call: Call) throws -> NoContent {
         try context.write(locking: [lock(call)]) { change in
             var schedule = try find(call, in: change.rows)
+            guard try !schedule.isSuspended(context.world) else {
+                throw Fault.conflict("The schedule's project is disabled or deleted.")
+            }
             schedule.nextAt = change.now
             try schedule.update(in: change.rows)
         }

@@ -79,12 +79,17 @@ private struct ScheduleWork {
     private var now: Int64 { context.world.now }
 
     func addRuns() throws {
-        let (found, missing) = schedule.select(among: try subjects.all())
+        let isSuspended = try schedule.isSuspended(context.world)
+        let (found, missing) = schedule.select(among: try isSuspended ? [] : subjects.all())
         try write { change in
             // After an edit, the next pass decides anew.
             guard try Schedule.find(schedule.id, in: change.rows) == schedule, schedule.nextAt <= change.now else {
                 return
             }
+            var next = schedule
+            next.advance(past: change.now)
+            try next.update(in: change.rows)
+            guard !isSuspended else { return }
             func newRun(_ id: String, _ name: String) -> ScheduleRun {
                 ScheduleRun(
                     id: ScheduleRunID(change.newID()), scheduleID: schedule.id, subjectID: id, subjectName: name,
@@ -101,15 +106,13 @@ private struct ScheduleWork {
                 try run.insert(in: change.rows)
                 try end(run, problem: "No \(schedule.resource) of the project has the schedule's name or tag.", change)
             }
-            var next = schedule
-            next.advance(past: change.now)
-            try next.update(in: change.rows)
         }
     }
 
     func advance(_ id: ScheduleRunID) throws {
         guard let run = try context.read({ try ScheduleRun.find(id, in: $0) }) else { return }
         switch run.status {
+        case .waiting where try schedule.isSuspended(context.world): try write { try run.delete(in: $0.rows) }
         case .waiting: try begin(run)
         case .running: try follow(run)
         case .succeeded: try prune(after: run)
