@@ -49,6 +49,7 @@ OTHERS_IN_CI = (
     "test_outbound", "test_placement", "test_s3_commands", "test_s3_notifications", "test_settings",
     "test_object_commands", "test_server_commands", "test_login", "test_stack_servers", "test_stack_types",
     "test_dashboard_operator", "test_manual_certificate", "test_alerts", "test_audit_log",
+    "test_iam_managed", "test_iam_projects",
 )  # fmt: skip
 AFTER_MAKE_TEST = GUARDING_DATA + OTHERS_IN_CI
 # They keep every core busy or measure response times.

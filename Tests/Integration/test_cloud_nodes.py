@@ -105,6 +105,47 @@ class CloudNodeTests(JoinTestCase):
         eventually(is_gone, "a deleted key pair signs nothing")
         assert_faster(time.monotonic() - began, 15)
 
+    def test_all_nodes_know_a_projects_keys_and_principals(self):
+        def client(service, node, access, secret, token=None):
+            keys = {"aws_access_key_id": access, "aws_secret_access_key": secret, "aws_session_token": token}
+            made = boto3.client(service, endpoint_url=self.nodes[node].url, region_name="us-east-1", **keys)
+            self.addCleanup(made.close)
+            return made
+
+        admin = {"X-Auth-Token": self.token}
+        pair = self.identity("POST", f"/v3/users/{self.user}/credentials/OS-EC2", {"tenant_id": self.project}, **admin)
+        pair = [json.loads(pair.body)["credential"][name] for name in ("access", "secret")]
+        group = json.loads(self.identity("POST", "/v3/groups", {"group": {"name": "ops"}}, **admin).body)["group"]
+        self.identity("PUT", f"/v3/groups/{group['id']}/users/{self.user}", **admin)
+        s3, iam, sts = (client(service, 1, *pair) for service in ("s3", "iam", "sts"))
+        s3.create_bucket(Bucket="shared")
+        iam.create_user(UserName="app")
+        iam.attach_user_policy(UserName="app", PolicyArn="arn:aws:iam::aws:policy/AmazonS3FullAccess")
+        key = iam.create_access_key(UserName="app")["AccessKey"]
+        denial = {"Effect": "Deny", "Action": "s3:PutObject", "Resource": "*"}
+        denial["Principal"] = {"AWS": "arn:aws:identitystore::Default:group/ops"}
+        s3.put_bucket_policy(Bucket="shared", Policy=json.dumps({"Statement": denial}))
+        with self.assertRaisesRegex(ClientError, "MalformedPolicy"):
+            s3.put_bucket_policy(Bucket="shared", Policy=json.dumps({"Statement": denial}).replace("ops", "typo"))
+
+        # The third node has not asked about anybody yet.
+        session = sts.get_session_token()["Credentials"]
+        temporary = client("s3", 2, *(session[name] for name in ("AccessKeyId", "SecretAccessKey", "SessionToken")))
+        temporary.list_objects_v2(Bucket="shared")
+        with self.assertRaisesRegex(ClientError, "AccessDenied"):
+            temporary.put_object(Bucket="shared", Key="o")
+        app = client("s3", 2, key["AccessKeyId"], key["SecretAccessKey"])
+
+        def writes():
+            try:
+                return app.put_object(Bucket="shared", Key="o")
+            except ClientError:
+                return False
+
+        eventually(writes, "the IAM user's key works on another node")
+        self.identity("PATCH", f"/v3/projects/{self.project}", {"project": {"enabled": False}}, **admin)
+        eventually(lambda: not writes(), "the key stops with its project")
+
     def test_who_is_known_goes_on_without_the_service(self):
         other, _ = self.sign_in()
         self.assertEqual(self.ask(self.nodes[1], "PUT", container="/kept"), 201)

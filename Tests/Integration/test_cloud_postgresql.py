@@ -12,6 +12,7 @@ import unittest.mock
 import test_cloud_access
 import test_cloud_commands
 import test_federation
+import test_iam_projects
 import test_identity
 import test_identity_detours
 import test_image_cache
@@ -49,6 +50,11 @@ class RestartTests(OnPostgreSQL, test_identity.RestartTests):
 
 @full_only
 class AccessTests(OnPostgreSQL, test_cloud_access.AccessTests):
+    pass
+
+
+@full_only
+class ProjectIAMTests(OnPostgreSQL, test_iam_projects.ProjectTests):
     pass
 
 

@@ -186,7 +186,7 @@ class PolicyTests(IAMTestCase):
         for document in ("{", "{}", policy({**statement("Allow", "s3:*"), "Principal": "*"})):
             with self.assertRaises(self.iam.exceptions.MalformedPolicyDocumentException):
                 self.iam.put_user_policy(**put, PolicyDocument=document)
-        long = policy(*[statement("Allow", "s3:GetObject")] * 50)
+        long = policy(*[statement("Allow", "s3:GetObject")] * 200)
         self.assertRefused("ValidationError", self.iam.put_user_policy, **put, PolicyDocument=long)
 
 

@@ -1,6 +1,7 @@
 """AssumeRoleWithWebIdentity, as boto3 and the AWS CLI use it."""
 
 import concurrent.futures
+import contextlib
 import json
 import os
 import secrets
@@ -89,6 +90,49 @@ class WebIdentityTests(WebIdentityTestCase):
         done = run_aws(["sts", "get-caller-identity"], pod, self.store.scratch)
         self.assertIn(":assumed-role/", json.loads(done.stdout)["Arn"])
         self.assertEqual(self.issuer.requests, 2)
+
+    def test_claims_are_policy_variables(self):
+        trust = self.trust(StringEquals={"sts:RoleSessionName": f"${{{self.host}:task}}"})
+        role = self.iam.create_role(RoleName="homes", AssumeRolePolicyDocument=policy(trust))["Role"]["Arn"]
+
+        def grant(name, *statements):
+            arn = self.iam.create_policy(PolicyName=name, PolicyDocument=policy(*statements))["Policy"]["Arn"]
+            self.iam.attach_role_policy(RoleName="homes", PolicyArn=arn)
+
+        def session(**claims):
+            return self.session(self.assume(role, self.issuer.token("pod", task="job", **claims))["Credentials"])
+
+        def writable(client):
+            keys = []
+            for key in ("ann/o", "bob/o", "team/red/o", "team/blue/o", "ops/o"):
+                with contextlib.suppress(client.exceptions.ClientError):
+                    client.put_object(Bucket=self.name, Key=key)
+                    keys.append(key)
+            return keys
+
+        for_ops = {"Condition": {"ForAnyValue:StringEquals": {"jwt:groups": "ops"}}}
+        grant(
+            "homes",
+            statement("Allow", "s3:*", f"{self.name}/${{{self.host}:sub}}/*", self.name + "/team/${jwt:org.team}/*"),
+            statement("Allow", "s3:*", f"{self.name}/ops/*") | for_ops,
+        )
+        ann = session(sub="ann", org={"team": "red"})
+        self.assertEqual(writable(ann), ["ann/o", "team/red/o", "ops/o"])
+        self.assertEqual(writable(session(sub="*", org={"team": ["red", "blue"]}, groups=[])), [])
+        self.assertRefused("AccessDenied", lambda: self.assume(role, self.issuer.token("pod", task="other")))
+        self.assertRefused("PackedPolicyTooLarge", session, sub="x" * 4000)
+
+        # A session cannot tell about a claim that no policy used when it began.
+        grant(
+            "interns", statement("Deny", "s3:*", f"{self.name}/ops/*") | {"Condition": {"Bool": {"jwt:intern": True}}}
+        )
+        self.assertEqual(writable(ann), ["ann/o", "team/red/o"])
+        self.assertEqual(writable(session(sub="bob")), ["bob/o", "ops/o"])
+        self.assertEqual(writable(session(sub="bob", intern=True)), ["bob/o"])
+
+        home = statement("Allow", "s3:*", self.name + "/${jwt:sub}/*")
+        self.assertRefused("MalformedPolicyDocument", lambda: self.user("no-claims", home))
+        self.assertRefused("MalformedPolicy", self.bucket.put_bucket_policy, Policy=policy(home | {"Principal": "*"}))
 
     def test_sessions_are_limited(self):
         role = self.role()

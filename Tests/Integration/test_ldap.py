@@ -308,6 +308,11 @@ class MembershipTests(DirectoryTestCase):
         s3 = connect(self.store, pair["access"], pair["secret"])
         self.addCleanup(s3.close)
         s3.create_bucket(Bucket="of-joe")
+        denial = {"Effect": "Deny", "Action": "s3:PutObject", "Resource": "*"}
+        denial["Principal"] = {"AWS": f"arn:aws:identitystore::{self.domain}:group/ops"}
+        s3.put_bucket_policy(Bucket="of-joe", Policy=json.dumps({"Statement": denial}))
+        with self.assertRaisesRegex(botocore.exceptions.ClientError, "AccessDenied"):
+            s3.put_object(Bucket="of-joe", Key="o")
 
         def working():
             try:

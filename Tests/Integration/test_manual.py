@@ -141,6 +141,11 @@ class HowToTests(unittest.TestCase):
         self.assertIn("SecretAccessKey", printed)
 
     @full_only
+    def test_project_permissions(self):
+        self.start_and_sign_in("--cloud-port", "5000")
+        self.assertIn("SessionToken", self.follow("Documentation/project-permissions.md"))
+
+    @full_only
     def test_s3_buckets(self):
         webhook = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Webhook))
         threading.Thread(target=webhook.serve_forever, daemon=True).start()

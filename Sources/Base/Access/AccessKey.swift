@@ -15,8 +15,8 @@ package struct AccessKey: Equatable, Sendable {
     private static let length = 16
 
     /// A new pair that nobody can guess.
-    init(created: UInt64) throws(CryptographyError) {
-        id = Self.prefix + (try Self.makeLetters())
+    init(created: UInt64, isOfProject: Bool = false) throws(CryptographyError) {
+        id = (isOfProject ? ProjectKey.lastingPrefix : Self.prefix) + (try Self.makeLetters())
         secret = try RandomBytes.makeKeyText()
         self.created = created
     }

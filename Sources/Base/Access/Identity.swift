@@ -18,6 +18,8 @@ package struct Identity: Sendable, Hashable {
     package var user: [UInt8]
     /// Of a user of the identity service, whose `user` is an id: the name that policies' conditions compare.
     package var userName: [UInt8]?
+    /// Of such a user: all ways in which a policy can name them or one of their groups.
+    package var principals: Set<IdentityPrincipal> = []
     /// Storage accounts (`AUTH_...`) that the caller owns.
     package var ownedAccounts: [[UInt8]]
     /// What an ACL may name: account, `account:user`, further groups, Keystone roles.
@@ -70,6 +72,9 @@ package protocol IdentityProvider: TokenVerifier {
     /// Whether the container ACLs of a storage account may refer to projects and users by name. Names are unique only
     /// within a domain, so they count only in accounts of the default domain and in accounts that are no project's.
     func acceptsNames(in account: [UInt8], now: UInt64) -> Bool
+
+    /// Whether a user or group exists, or a project exists and is enabled.
+    func has(_ principal: IdentityPrincipal, now: UInt64) -> Bool
 }
 
 extension TokenVerifier {

@@ -4,8 +4,10 @@ package enum IdentityQuestion: Hashable, Sendable {
     case token([UInt8])
     /// Who signs with this access key, and with which secret.
     case accessKey([UInt8])
-    /// Whether the container ACLs of this storage account may use names. See `IdentityAnswer(acceptsNames:)`.
+    /// Whether the container ACLs of this storage account may use names. See `IdentityAnswer(isYes:)`.
     case namesInAccount([UInt8])
+    /// See `IdentityProvider.has(_:now:)`. Nodes of 0.11 refuse it.
+    case principal(IdentityPrincipal)
 }
 
 /// What that node says: `identity` is `nil` for nobody.
@@ -22,11 +24,11 @@ package struct IdentityAnswer: Equatable, Sendable {
         self.expiry = expiry
     }
 
-    /// The answer to `namesInAccount`: an identity without any rights for yes, and none for no.
-    package init(acceptsNames: Bool) {
+    /// The answer to `namesInAccount` or `principal`: an identity without any rights for yes, and none for no.
+    package init(isYes: Bool) {
         let empty = Identity(
             user: [], ownedAccounts: [], groups: [], memberships: [], isResellerAdmin: false, isService: false)
-        self.init(identity: acceptsNames ? empty : nil)
+        self.init(identity: isYes ? empty : nil)
     }
 }
 
@@ -39,6 +41,8 @@ package struct IdentityEnvelope: Sendable {
     /// The user's name travels as a group with this first byte. Older nodes refuse a further field, and no ACL can name
     /// such a group.
     private static let nameMark: UInt8 = 0
+    /// The same for each of the user's principals.
+    private static let principalMark: UInt8 = 1
 
     package init(clusterKey: ClusterKey) { box = SealedBox(key: clusterKey.derive("identity questions")) }
 
@@ -48,6 +52,7 @@ package struct IdentityEnvelope: Sendable {
             case .token(let token): [[0], token]
             case .accessKey(let key): [[1], key]
             case .namesInAccount(let account): [[2], account]
+            case .principal(let principal): [[3], principal.text]
             }
         return try box.seal(ByteStrings.encode(texts), context: Self.question)
     }
@@ -61,6 +66,7 @@ package struct IdentityEnvelope: Sendable {
         case [0]: .token(texts[1])
         case [1]: .accessKey(texts[1])
         case [2]: .namesInAccount(texts[1])
+        case [3]: IdentityPrincipal(text: texts[1][...]).map { .principal($0) }
         default: nil
         }
     }
@@ -68,7 +74,8 @@ package struct IdentityEnvelope: Sendable {
     package func seal(_ answer: IdentityAnswer) throws(CryptographyError) -> [UInt8] {
         var texts: [[UInt8]] = []
         if let identity = answer.identity {
-            let groups = identity.groups + (identity.userName.map { [[Self.nameMark] + $0] } ?? [])
+            var groups = identity.groups + (identity.userName.map { [[Self.nameMark] + $0] } ?? [])
+            groups += identity.principals.map { [Self.principalMark] + $0.text }
             texts = [
                 answer.secret, identity.user, [identity.isResellerAdmin ? 1 : 0, identity.isService ? 1 : 0],
                 ByteStrings.encode(identity.ownedAccounts), ByteStrings.encode(groups),
@@ -104,11 +111,14 @@ package struct IdentityEnvelope: Sendable {
             Identity.Membership(project: pairs[$0], user: pairs[$0 + 1])
         }
         var identity = Identity(
-            user: texts[1], ownedAccounts: accounts, groups: groups.filter { $0.first != Self.nameMark },
+            user: texts[1], ownedAccounts: accounts,
+            groups: groups.filter { $0.first != Self.nameMark && $0.first != Self.principalMark },
             memberships: memberships,
             isResellerAdmin: texts[2][0] == 1, isService: texts[2][1] == 1,
             allowedRequests: texts.count > 8 ? rules : nil)
         identity.userName = groups.last { $0.first == Self.nameMark }.map { Array($0.dropFirst()) }
+        let principals = groups.filter { $0.first == Self.principalMark }
+        identity.principals = Set(principals.compactMap { IdentityPrincipal(text: $0.dropFirst()) })
         identity.accountOfGroups = texts[7].isEmpty ? nil : texts[7]
         return IdentityAnswer(
             identity: identity, secret: texts[0], expiry: texts[6].reduce(0) { $0 << 8 | UInt64($1) })

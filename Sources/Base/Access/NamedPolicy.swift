@@ -7,13 +7,21 @@ package struct NamedPolicy: Equatable, Sendable {
     package var document: [UInt8]
 
     package static let longestName = 128
-    /// Bytes of all documents of a user, as in AWS.
-    package static let limit = 2048
+    /// Bytes of all inline documents of a user, group or role, and of one managed policy. The highest of AWS's limits.
+    package static let limit = 10_240
+    /// What the users file holds before version 7.
+    static let earlierLimit = 2048
     private static let word = Array("policy ".utf8)
 
     package init(name: [UInt8], document: [UInt8]) {
         self.name = name
         self.document = document
+    }
+
+    /// Returns a document in UTF-8. As in AWS, white space does not count toward the limit, so a long one loses it.
+    package static func storedText(_ document: [UInt8]) -> [UInt8] {
+        let text = SavedText.utf8(document)
+        return text.count > earlierLimit ? JSONDocument.compacted(text) : text
     }
 
     /// `policy read-photos eyJWZXJz…`
@@ -31,7 +39,7 @@ package struct NamedPolicy: Equatable, Sendable {
     }
 
     /// Letters, digits and `+=,.@_-`, as AWS has it.
-    var isSound: Bool {
+    package var isSound: Bool {
         (1...Self.longestName).contains(name.count) && document.count <= Self.limit
             && name.allSatisfy { $0 &- 48 < 10 || ($0 | 32) &- 97 < 26 || "+=,.@_-".utf8.contains($0) }
     }
@@ -43,12 +51,19 @@ extension UserFile.User {
     private static let path = Array("path ".utf8)
     private static let group = Array("group ".utf8)
     private static let managed = Array("managed ".utf8)
+    private static let attach = Array("attach ".utf8)
+    private static let project = Array("project".utf8)
+
+    fileprivate var inlinePolicyBytes: Int { policies.reduce(0) { $0 + $1.document.count } }
 
     /// What is sealed: the key and, each on a line of its own, everything else that he has.
     var secrets: [UInt8] {
         var lines = accessKeys.map(\.line) + policies.map(\.text) + (path == Self.root ? [] : [Self.path + path])
         lines += groups.map { Self.group + $0 }
         lines += attached.map { Self.managed + $0.rawValue.utf8 }
+        lines += attachedCustom.map { Self.attach + $0 }
+        if let versions { lines.append(versions.text) }
+        if isOfProject { lines.append(Self.project) }
         if let terms { lines.append(terms.text) }
         if let provider { lines.append(provider.text) }
         return lines.reduce(key) { $0 + [UInt8(ascii: "\n")] + $1 }
@@ -71,6 +86,12 @@ extension UserFile.User {
                 line.elementsEqual(Self.managed + $0.rawValue.utf8)
             }) {
                 attached.append(policy)
+            } else if line.starts(with: Self.attach) {
+                attachedCustom.append(Array(line.dropFirst(Self.attach.count)))
+            } else if let read = PolicyVersions(line) {
+                versions = read
+            } else if line.elementsEqual(Self.project) {
+                isOfProject = true
             } else if let read = RoleTerms(line) {
                 terms = read
             } else if let read = WebIdentityProvider(line) {
@@ -79,8 +100,7 @@ extension UserFile.User {
                 return false
             }
         }
-        return accessKeys.count <= Self.maximumAccessKeys
-            && policies.reduce(0) { $0 + $1.document.count } <= NamedPolicy.limit
+        return accessKeys.count <= Self.maximumAccessKeys && inlinePolicyBytes <= NamedPolicy.limit
     }
 
     /// Whether he is to his account what the root user is in AWS, whom nobody else sees or changes: its owner who has its name.
@@ -97,6 +117,9 @@ extension UserFile.User {
 
     /// The first one of the users file that has everything for the line.
     var version: Int {
+        if kind == .policy || isOfProject || !attachedCustom.isEmpty || inlinePolicyBytes > NamedPolicy.earlierLimit {
+            return 7
+        }
         if kind == .provider { return 6 }
         if accessKeys.contains(where: \.isImported) { return 5 }
         guard kind == .user, groups.isEmpty, attached.isEmpty else { return 4 }
@@ -115,9 +138,7 @@ extension UserFile {
     package mutating func setPolicy(
         _ policy: NamedPolicy, account: [UInt8], name: [UInt8], now: UInt64
     ) throws(Failure) {
-        var policy = NamedPolicy(name: policy.name, document: SavedText.utf8(policy.document))
-        // As in AWS, white space does not count toward the limit. It is kept for as long as there is room.
-        if policy.document.count > NamedPolicy.limit { policy.document = JSONDocument.compacted(policy.document) }
+        let policy = NamedPolicy(name: policy.name, document: NamedPolicy.storedText(policy.document))
         guard policy.isSound else { throw .badPolicy }
         try change(account, name, now: now) { user throws(Failure) in
             if let index = user.policies.firstIndex(where: { $0.name == policy.name }) {
@@ -125,14 +146,12 @@ extension UserFile {
             } else {
                 user.policies.append(policy)
             }
-            if user.policies.reduce(0, { $0 + $1.document.count }) > NamedPolicy.limit {
+            if user.inlinePolicyBytes > NamedPolicy.earlierLimit {
                 user.policies = user.policies.map {
                     NamedPolicy(name: $0.name, document: JSONDocument.compacted($0.document))
                 }
             }
-            guard user.policies.reduce(0, { $0 + $1.document.count }) <= NamedPolicy.limit else {
-                throw .tooManyPolicies
-            }
+            guard user.inlinePolicyBytes <= NamedPolicy.limit else { throw .tooManyPolicies }
         }
     }
 

@@ -11,6 +11,18 @@ package struct SessionCredentials: Sendable {
 
 /// What the token of such a pair says: whoever signs with it acts as a user.
 package struct Session: Equatable, Sendable {
+    /// The values of a web identity token's claims, by the keys that policies use.
+    package typealias Claims = [String: [[UInt8]]]
+
+    /// What the first format of the token cannot say.
+    struct Traits: OptionSet, Sendable {
+        let rawValue: UInt8
+
+        /// `user` is an access key of the identity service.
+        static let ofIdentityService = Traits(rawValue: 1)
+        static let federated = Traits(rawValue: 2)
+    }
+
     /// `account:name`
     package var user: [UInt8]
     /// Who assumed the user has called it so; empty for a session of his own.
@@ -22,19 +34,41 @@ package struct Session: Equatable, Sendable {
     /// Of the user when it began: another key or other roles end it.
     var generation: UInt64
     var secret: [UInt8]
+    var traits: Traits = []
+    /// Those that the policies used when it began. One that the web identity token lacked has no values.
+    package var claims: Claims = [:]
 
-    private static let format: UInt8 = 1
+    /// Whether it comes from GetFederationToken.
+    package var isFederated: Bool { traits.contains(.federated) }
+
     private static let longestToken = 8192
     private static let prefix = Array("RFSK".utf8)
 
-    /// - Parameter box: one for sessions only.
-    func credentials(box: SealedBox) throws(CryptographyError) -> SessionCredentials {
-        let accessKey = Self.prefix + (try AccessKey.makeLetters())
-        var text = [Self.format]
+    /// Whether claims leave room in a token for the longest names and session policy.
+    package static func hasRoom(for claims: Claims) -> Bool {
+        claims.values.allSatisfy { $0.count < 256 } && encoded(claims).count <= 3072
+    }
+
+    private static func encoded(_ claims: Claims) -> [UInt8] {
+        var text: [UInt8] = []
+        for (key, values) in claims {
+            text.append(lengthPrefixed: Array(key.utf8))
+            text.append(UInt8(clamping: values.count))
+            for value in values { text.append(lengthPrefixed: value) }
+        }
+        return text
+    }
+
+    /// - Parameters:
+    ///   - box: one for sessions only.
+    ///   - isOfProject: whether it needs the identity service; see `ProjectKey`.
+    func credentials(box: SealedBox, isOfProject: Bool) throws(CryptographyError) -> SessionCredentials {
+        let accessKey = (isOfProject ? ProjectKey.sessionPrefix : Self.prefix) + (try AccessKey.makeLetters())
+        var text: [UInt8] = traits.isEmpty ? [1] : [2, traits.rawValue]
         text.append(bigEndian: expiry)
         text.append(bigEndian: generation)
         for field in [user, name, policy, secret] { text.append(lengthPrefixed: field) }
-        let token = ByteText.base64URL(try box.seal(text, context: accessKey))
+        let token = ByteText.base64URL(try box.seal(text + Self.encoded(claims), context: accessKey))
         return SessionCredentials(accessKey: accessKey, secret: secret, token: token, expiry: expiry)
     }
 
@@ -44,12 +78,23 @@ package struct Session: Equatable, Sendable {
             let text = try? box.open(sealed, context: accessKey)
         else { return nil }
         var reader = ByteReader(text[...])
-        guard reader.byte() == Self.format, let expiry = reader.bigEndian(), let generation = reader.bigEndian(),
+        guard let format = reader.byte(), 1...2 ~= format, let traits = format == 1 ? 0 : reader.byte(), traits < 4,
+            let expiry = reader.bigEndian(), let generation = reader.bigEndian(),
             let user = reader.lengthPrefixed(), let name = reader.lengthPrefixed(),
             let policy = reader.lengthPrefixed(), let secret = reader.lengthPrefixed()
         else { return nil }
         self.init(
             user: user, name: name, policy: policy, expiry: expiry, generation: generation, secret: secret)
+        self.traits = Traits(rawValue: traits)
+        while let key = reader.lengthPrefixed(), let count = reader.byte() {
+            claims[String(decoding: key, as: UTF8.self)] = (0..<count).compactMap { _ in reader.lengthPrefixed() }
+        }
+    }
+
+    /// The generation of a key pair of the identity service. Anybody can register the id of a deleted pair again.
+    static func generation(of identity: Identity, secret: [UInt8]) -> UInt64 {
+        let owner = identity.user + [0] + (identity.accountOfGroups ?? []) + [0] + secret
+        return KeyedDigest.sha256.code(of: owner, key: prefix).prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
     }
 
     init(user: [UInt8], name: [UInt8], policy: [UInt8], expiry: UInt64, generation: UInt64, secret: [UInt8]) {
@@ -78,6 +123,8 @@ package final class Signer: Sendable {
     package let session: Session?
     /// It is OpenStack's identity service that knows him.
     package var isOfIdentityService: Bool { user == nil }
+    /// Whether it is a user of the identity service, or an IAM user or role that a project has created.
+    package var isOfProject: Bool { user?.isOfProject ?? true }
 
     /// Why nobody is known to sign so.
     package enum Failure: Error, Equatable {
@@ -88,14 +135,14 @@ package final class Signer: Sendable {
     }
 
     /// Somebody whom an identity service knows; what he may do is in his identity.
-    init(_ identity: Identity, accessKey: [UInt8], secret: [UInt8]) {
+    init(_ identity: Identity, accessKey: [UInt8], token: [UInt8]? = nil, secret: [UInt8], session: Session? = nil) {
         self.accessKey = accessKey
-        token = nil
+        self.token = token
         self.secret = secret
         self.identity = identity
         user = nil
         policies = []
-        session = nil
+        self.session = session
     }
 
     init(

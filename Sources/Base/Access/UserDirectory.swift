@@ -121,6 +121,20 @@ package final class UserDirectory: TokenVerifier {
     ///   - id: of an access key, or `account:name`.
     ///   - token: of a session, if the id is one's.
     package func signer(_ id: [UInt8], token: [UInt8]? = nil, now: UInt64) throws(Signer.Failure) -> Signer {
+        let signer = try find(id, token: token, now: now)
+        if let project = Self.project(of: signer.user, signingWith: id), !identityServiceHas(project, now: now) {
+            throw token == nil ? .unknownKey : .expiredToken
+        }
+        return signer
+    }
+
+    /// Returns the project that must be enabled for a key to work.
+    private static func project(of user: UserFile.User?, signingWith id: [UInt8]) -> IdentityPrincipal? {
+        guard let user, user.isOfProject, ProjectKey.isID(id) else { return nil }
+        return IdentityPrincipal(projectOf: user.account)
+    }
+
+    private func find(_ id: [UInt8], token: [UInt8]?, now: UInt64) throws(Signer.Failure) -> Signer {
         let users = users(now: now) { $0 }
         guard let token else {
             if let (user, secret) = users.signer(id) {
@@ -131,16 +145,34 @@ package final class UserDirectory: TokenVerifier {
             return Signer(known.identity, accessKey: id, secret: known.secret)
         }
         guard let session = Session(token, accessKey: id, box: sessions) else { throw .invalidToken }
-        guard now < session.expiry, let user = users[session.user],
-            user.generation == session.generation, !users.isSuspended(user.account)
+        guard now < session.expiry else { throw .expiredToken }
+        if session.traits.contains(.ofIdentityService) {
+            guard let known = identityService.withLock({ $0 })?.signer(session.user, now: now),
+                Session.generation(of: known.identity, secret: known.secret) == session.generation
+            else { throw .expiredToken }
+            return Signer(known.identity, accessKey: id, token: token, secret: session.secret, session: session)
+        }
+        guard let user = users[session.user], user.generation == session.generation, !users.isSuspended(user.account)
         else { throw .expiredToken }
         return Signer(user, of: users, accessKey: id, token: token, secret: session.secret, session: session)
     }
 
+    /// Returns what a distant identity service must have been asked before `signer` can accept a `ProjectKey`.
+    package func question(ofProjectKey id: [UInt8], token: [UInt8]?, now: UInt64) -> IdentityQuestion? {
+        let session = token.flatMap { Session($0, accessKey: id, box: sessions) }
+        if let session, session.traits.contains(.ofIdentityService) { return .accessKey(session.user) }
+        let user = users(now: now) { users in session.flatMap { users[$0.user] } ?? users.signer(id)?.user }
+        return Self.project(of: user, signingWith: id).map { .principal($0) }
+    }
+
     /// Whether somebody who has signed a while ago could do so now, with the same rights. An identity service on another node is not asked again.
     package func isUnchanged(_ known: Signer, now: UInt64) -> Bool {
-        guard !known.isOfIdentityService || distantIdentity == nil else { return true }
-        guard let found = try? signer(known.accessKey, token: known.token, now: now) else { return false }
+        let isLocal = distantIdentity == nil
+        guard !known.isOfIdentityService || isLocal else { return true }
+        let (id, token) = (known.accessKey, known.token)
+        guard let found = try? isLocal ? signer(id, token: token, now: now) : find(id, token: token, now: now) else {
+            return false
+        }
         return found.secret == known.secret && found.identity == known.identity && found.roles == known.roles
             && found.policies == known.policies
     }
@@ -150,15 +182,30 @@ package final class UserDirectory: TokenVerifier {
     /// - Parameters:
     ///   - name: of the session, empty for one of the user's own.
     ///   - policy: what they are good for at most; empty: for all that the user may do.
+    ///   - claims: see `Session.hasRoom(for:)`.
     ///   - lifetime: seconds.
     package func beginSession(
-        of user: [UInt8], name: [UInt8], policy: [UInt8], lifetime: UInt64, now: UInt64
+        of user: [UInt8], name: [UInt8], policy: [UInt8], claims: Session.Claims = [:], lifetime: UInt64, now: UInt64
     ) throws(CryptographyError) -> SessionCredentials? {
         guard let user = users(now: now, { $0[user] }) else { return nil }
-        let session = Session(
+        var session = Session(
             user: user.qualifiedName, name: name, policy: policy, expiry: now + lifetime, generation: user.generation,
             secret: try RandomBytes.makeKeyText())
-        return try session.credentials(box: sessions)
+        session.claims = claims
+        return try session.credentials(box: sessions, isOfProject: user.isOfProject)
+    }
+
+    /// Credentials with the rights of a signer's lasting key. With a name and a policy, those of GetFederationToken.
+    package func beginSession(
+        as signer: Signer, name: [UInt8], policy: [UInt8], lifetime: UInt64, now: UInt64
+    ) throws(CryptographyError) -> SessionCredentials {
+        var session = Session(
+            user: signer.user?.qualifiedName ?? signer.accessKey, name: name, policy: policy, expiry: now + lifetime,
+            generation: signer.user?.generation ?? Session.generation(of: signer.identity, secret: signer.secret),
+            secret: try RandomBytes.makeKeyText())
+        if signer.isOfIdentityService { session.traits.insert(.ofIdentityService) }
+        if !name.isEmpty { session.traits.insert(.federated) }
+        return try session.credentials(box: sessions, isOfProject: signer.isOfProject)
     }
 
     /// Another number after each change of the users: until then everything stays true that they were asked.
@@ -219,6 +266,11 @@ package final class UserDirectory: TokenVerifier {
     /// See `IdentityProvider.acceptsNames(in:now:)`. A distant service must have been asked first.
     package func acceptsNames(in account: [UInt8], now: UInt64) -> Bool {
         identityService.withLock { $0 }?.acceptsNames(in: account, now: now) ?? false
+    }
+
+    /// See `IdentityProvider.has(_:now:)`. A distant service must have been asked first.
+    package func identityServiceHas(_ principal: IdentityPrincipal, now: UInt64) -> Bool {
+        identityService.withLock { $0 }?.has(principal, now: now) ?? false
     }
 
     /// Whether a token looks like one of the identity service.

@@ -5,6 +5,8 @@ package enum PrincipalKind: String, Sendable {
     case user, group, role
     /// A `WebIdentityProvider`, which has neither keys nor policies.
     case provider = "oidc-provider"
+    /// A customer managed policy, which has `PolicyVersions`.
+    case policy
 
     /// The kinds that have policies.
     package static let identities: [PrincipalKind] = [.user, .group, .role]
@@ -16,10 +18,15 @@ package enum PrincipalKind: String, Sendable {
 
     /// Of a name in the file.
     package init(of name: [UInt8]) {
-        self =
-            name.starts(with: "role/".utf8)
-            ? .role
-            : name.starts(with: "group/".utf8) ? .group : name.starts(with: "oidc-provider/".utf8) ? .provider : .user
+        if name.starts(with: "role/".utf8) {
+            self = .role
+        } else if name.starts(with: "group/".utf8) {
+            self = .group
+        } else if name.starts(with: "oidc-provider/".utf8) {
+            self = .provider
+        } else {
+            self = name.starts(with: "policy/".utf8) ? .policy : .user
+        }
     }
 }
 
@@ -66,7 +73,7 @@ package enum ManagedPolicy: String, CaseIterable, Sendable {
     /// By which clients attach it.
     package var arn: String { "arn:aws:iam::aws:policy/\(rawValue)" }
 
-    var policy: NamedPolicy {
+    package var policy: NamedPolicy {
         let actions: [String] =
             switch self {
             case .administrator: ["*"]
@@ -75,7 +82,7 @@ package enum ManagedPolicy: String, CaseIterable, Sendable {
             case .iam: ["iam:*"]
             case .iamReadOnly: ["iam:Get*", "iam:List*"]
             }
-        let document = #"{"Statement":{"Effect":"Allow","Action":\#(actions),"Resource":"*"}}"#
+        let document = #"{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":\#(actions),"Resource":"*"}]}"#
         return NamedPolicy(name: Array(rawValue.utf8), document: Array(document.utf8))
     }
 }
@@ -110,7 +117,7 @@ extension UserFile {
 
     /// All that count for a user or a role: its own, those that are attached, and those of its groups.
     package func policies(of user: User) -> [NamedPolicy] {
-        ([user] + groups(of: user)).flatMap { $0.policies + $0.attached.map(\.policy) }
+        ([user] + groups(of: user)).flatMap { $0.policies + $0.attached.map(\.policy) + customPolicies(of: $0) }
     }
 
     /// Whether a line may be called so behind its account.

@@ -27,12 +27,18 @@ package struct UserFile: Sendable {
         package var path = Self.root
         /// They count as his own do.
         package var attached: [ManagedPolicy] = []
+        /// The names of the account's own managed policies that are attached.
+        package var attachedCustom: [[UInt8]] = []
         /// The ids of those that he is in.
         package var groups: [[UInt8]] = []
         /// Of a role.
         package var terms: RoleTerms?
         /// Of an OpenID Connect provider.
         package var provider: WebIdentityProvider?
+        /// Of a customer managed policy.
+        package var versions: PolicyVersions?
+        /// Whether a project of the identity service has created it.
+        package var isOfProject = false
 
         package static let root = [UInt8(ascii: "/")]
 
@@ -43,7 +49,13 @@ package struct UserFile: Sendable {
 
         /// What requests of this user may do.
         package var identity: Identity {
-            .user(account: account, name: name, roles: roles)
+            var identity = Identity.user(account: account, name: name, roles: roles)
+            if isOfProject {
+                // Swift's ACLs mean the project's members, and any of them could choose this name.
+                identity.groups = []
+                identity.memberships = []
+            }
+            return identity
         }
     }
 
@@ -67,6 +79,12 @@ package struct UserFile: Sendable {
         case tooManyPolicies
         case noSuchPolicy
         case tooManyGroups
+        case noSuchVersion
+        /// These two have the message for the user.
+        case limit(String)
+        case inUse(String)
+        /// The change needs a format that some nodes cannot read.
+        case olderNodes
         case cryptography(CryptographyError)
 
         package var description: String {
@@ -89,6 +107,9 @@ package struct UserFile: Sendable {
             case .tooManyPolicies: "the policies of a user have \(NamedPolicy.limit) bytes together at most"
             case .noSuchPolicy: "the user has no such policy"
             case .tooManyGroups: "a user is in \(User.maximumGroups) groups at most"
+            case .noSuchVersion: "the policy has no such version"
+            case .limit(let message), .inUse(let message): message
+            case .olderNodes: "this needs all nodes to run a version after 0.11"
             case .cryptography(let error): "\(error)"
             }
         }
@@ -192,8 +213,9 @@ package struct UserFile: Sendable {
     package mutating func addAccessKey(
         account: [UInt8], name: [UInt8], now: UInt64
     ) throws(Failure) -> AccessKey {
+        let isOfProject = try user(account, name).isOfProject
         let pair: AccessKey
-        do { pair = try AccessKey(created: now) } catch { throw .cryptography(error) }
+        do { pair = try AccessKey(created: now, isOfProject: isOfProject) } catch { throw .cryptography(error) }
         try change(account, name, now: now) { user throws(Failure) in
             guard user.accessKeys.count < User.maximumAccessKeys else { throw .tooManyAccessKeys }
             user.accessKeys.append(pair)
@@ -288,7 +310,7 @@ package struct UserFile: Sendable {
 
     private static let magic = "ringfort-users "
     /// The newest one. A file has the oldest that does for what is in it, so that earlier programs can read it.
-    private static let version = 6
+    private static let version = 7
     /// Seconds instead of ticks, and no removed users.
     private static let oldestVersion = 1
 
@@ -327,10 +349,21 @@ package struct UserFile: Sendable {
         return known.flatMap { $0.line.elementsEqual(line) ? $0 : nil }
     }
 
+    /// Makes a change while nodes of 0.11 may exist. Throws if they could not read the result.
+    package mutating func keepingFormat<Result>(
+        _ change: (inout UserFile) throws(Failure) -> Result
+    ) throws(Failure) -> Result {
+        let allowed = max(neededVersion, 6)
+        let result = try change(&self)
+        guard neededVersion <= allowed else { throw .olderNodes }
+        return result
+    }
+
+    private var neededVersion: Int { entries.values.lazy.map(\.user.version).max() ?? User.plainVersion }
+
     /// The file's content.
     package func serialized() -> [UInt8] {
-        let version = entries.values.map(\.user.version).max() ?? User.plainVersion
-        var text = Array("\(Self.magic)\(version)\n".utf8)
+        var text = Array("\(Self.magic)\(neededVersion)\n".utf8)
         for name in entries.keys.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
             text += (entries[name]?.line ?? []) + [UInt8(ascii: "\n")]
         }

@@ -1,6 +1,8 @@
 import Access
 import ArgumentParser
+import ClusterMap
 import Daemon
+import LocalNode
 import Ring
 import S3Protocol
 
@@ -12,7 +14,7 @@ struct UserPolicyCommand: ParsableCommand {
         discussion: """
             A user without a role can do what bucket ACLs and bucket policies allow. A user policy, in AWS IAM syntax, \
             grants more access within the user's account, or denies an action regardless of what else allows it. A \
-            user's policies can total 2,048 bytes. You can also set them with the AWS CLI: `aws iam put-user-policy`.
+            user's policies can total 10,240 bytes. You can also set them with the AWS CLI: `aws iam put-user-policy`.
 
             Examples:
               ringfort user policy set --data ./data photos:ann read-cats policy.json
@@ -41,10 +43,14 @@ struct UserPolicyCommand: ParsableCommand {
         func run() throws {
             let document = try FileOwner.asCaller { try RingFileAccess.read(file == "-" ? "/dev/stdin" : file) }
             do { try UserPolicy.check(document) } catch { throw CommandError("\(file): \(error.message)") }
-            try UserCommand.edit(options) { users throws(UserFile.Failure) in
+            func set(in users: inout UserFile) throws(UserFile.Failure) {
                 try users.setPolicy(
                     NamedPolicy(name: Array(name.utf8), document: document), account: user.account, name: user.user,
                     now: WallClock.system.ticks)
+            }
+            let hasOlderNodes = try ClusterDirectory(options.data).storedMap()?.isUpgraded == false
+            try UserCommand.edit(options) { users throws(UserFile.Failure) in
+                if hasOlderNodes { try users.keepingFormat(set) } else { try set(in: &users) }
             }
             UserPolicyCommand.report(options, name, "set")
         }

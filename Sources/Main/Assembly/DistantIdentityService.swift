@@ -50,6 +50,10 @@ final class DistantIdentityService: DistantIdentityProvider {
         answers.answer(.namesInAccount(account), now: now)?.identity != nil
     }
 
+    func has(_ principal: IdentityPrincipal, now: UInt64) -> Bool {
+        answers.answer(.principal(principal), now: now)?.identity != nil
+    }
+
     func knows(_ question: IdentityQuestion, now: UInt64) -> Bool {
         answers.isFresh(question, now: now) || state.withLock { now < $0.rests }
     }

@@ -223,6 +223,7 @@ final class Member: Sendable {
                         secrets: directory.joinSecrets(identity, peerKey: places.peerKey), map: self.map,
                         workers: process.workers),
                     storage: storage, nodesLacking: { [service = self.map] in service.nodes(lacking: $0, on: $1) },
+                    hasOlderNodes: { [service = self.map] in service.map?.isUpgraded != true },
                     logger: process.logger)
             } stop: { (proxy: ProxyAssembly) in
                 proxy.drain()
@@ -372,7 +373,8 @@ final class MemberDoor: StorageHandler {
                 let signer = provider.signer(key, now: now)
                 answer = IdentityAnswer(identity: signer?.identity, secret: signer?.secret ?? [])
             case .namesInAccount(let account):
-                answer = IdentityAnswer(acceptsNames: provider.acceptsNames(in: account, now: now))
+                answer = IdentityAnswer(isYes: provider.acceptsNames(in: account, now: now))
+            case .principal(let principal): answer = IdentityAnswer(isYes: provider.has(principal, now: now))
             }
             return try? envelope.seal(answer)
         }

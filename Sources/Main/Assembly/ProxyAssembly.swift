@@ -38,7 +38,8 @@ final class ProxyAssembly: Sendable {
         frontend: Frontend, group: MultiThreadedEventLoopGroup,
         workers: WorkerPool, buffers: BufferBudget, clock keeper: ClockKeeper,
         registry: MetricsRegistry, tieBreak: UInt64, joins: JoinService? = nil,
-        storage: StorageAssembly? = nil, nodesLacking: Gateway.VersionCheck? = nil, logger: Logger
+        storage: StorageAssembly? = nil, nodesLacking: Gateway.VersionCheck? = nil,
+        hasOlderNodes: @escaping @Sendable () -> Bool = { false }, logger: Logger
     ) throws {
         self.logger = logger
         self.buffers = buffers
@@ -68,7 +69,8 @@ final class ProxyAssembly: Sendable {
             seed: (
                 try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(),
                 try RandomBytes.makeUInt64()
-            ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking, audit: frontend.audit)
+            ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking, hasOlderNodes: hasOlderNodes,
+            audit: frontend.audit)
         self.api = api
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey)
         let digestLanes = DigestLanes(

@@ -151,6 +151,7 @@ struct AwaitedIdentity: DistantIdentityProvider {
     func signer(_ accessKey: [UInt8], now: UInt64) -> (identity: Identity, secret: [UInt8])? { nil }
     func expiry(of token: [UInt8]) -> UInt64 { 0 }
     func acceptsNames(in account: [UInt8], now: UInt64) -> Bool { false }
+    func has(_ principal: IdentityPrincipal, now: UInt64) -> Bool { false }
     func knows(_ question: IdentityQuestion, now: UInt64) -> Bool { false }
     func ask(_ question: IdentityQuestion, now: UInt64, then: @escaping @Sendable (Bool) -> Void) { then(false) }
 }

@@ -44,7 +44,7 @@ final class AccountGrants: Sendable {
         switch question {
         case .token(let bytes), .accessKey(let bytes):
             bytes.withUnsafeBytes(Self.isGrant) ? grants.withLock { $0[question] } : nil
-        case .namesInAccount: nil
+        case .namesInAccount, .principal: nil
         }
     }
 
@@ -71,6 +71,8 @@ private struct GrantingProvider<Service: IdentityProvider>: IdentityProvider {
     func expiry(of token: [UInt8]) -> UInt64 { service.expiry(of: token) }
 
     func acceptsNames(in account: [UInt8], now: UInt64) -> Bool { service.acceptsNames(in: account, now: now) }
+
+    func has(_ principal: IdentityPrincipal, now: UInt64) -> Bool { service.has(principal, now: now) }
 }
 
 extension GrantingProvider: DistantIdentityProvider where Service: DistantIdentityProvider {

@@ -28,7 +28,9 @@ extension StoreAccess {
             },
             accounts: { token in
                 _ = try administrator(token)
-                let names = users.users(now: UInt64(clamping: clock.seconds)) { Set($0.list.map(\.account)) }
+                let names = users.users(now: UInt64(clamping: clock.seconds)) {
+                    Set($0.list.filter { !$0.isOfProject }.map(\.account))
+                }
                 return names.map { String(decoding: $0, as: UTF8.self) }
             },
             grant: { token, account in
@@ -38,6 +40,10 @@ extension StoreAccess {
                     memberships: [.init(project: Array(account.utf8), user: Array(user.id.utf8))],
                     isResellerAdmin: false, isService: false)
                 identity.userName = Array(user.name.utf8)
+                guard let own = users.verify(token.utf8, now: UInt64(clamping: clock.seconds)) else {
+                    throw Fault(503, "The store could not verify your token. Try again.")
+                }
+                identity.principals = own.principals
                 return try grants.issue(for: identity)
             })
     }

@@ -32,14 +32,18 @@ package final class Gateway: Sendable {
     let version: String
     /// `nil` without a cluster map.
     let nodesLacking: VersionCheck?
+    /// Whether the cluster map has a node of 0.11 or earlier. Once it has none, no such node can join.
+    let hasOlderNodes: @Sendable () -> Bool
     private let transactionIDs: Mutex<TransactionIDGenerator>
 
     /// - Parameter seed: random, makes transaction ids and multipart boundaries.
     package init(
         users: UserDirectory, constraints: Constraints, metrics: ProxyMetrics, logger: Logger,
         timestamps: TimestampSource, version: String, seed: (UInt64, UInt64, UInt64, UInt64), publicURL: String? = nil,
-        nodesLacking: VersionCheck? = nil, audit: (any AuditSink)? = nil
+        nodesLacking: VersionCheck? = nil, hasOlderNodes: @escaping @Sendable () -> Bool = { false },
+        audit: (any AuditSink)? = nil
     ) {
+        self.hasOlderNodes = hasOlderNodes
         self.audit = audit
         self.nodesLacking = nodesLacking
         self.publicURL = publicURL.map { Array($0.utf8) }

@@ -1,3 +1,4 @@
+import Access
 import HTTPServer
 import NIOCore
 
@@ -6,7 +7,7 @@ extension S3Entry {
     /// Digits of an access key that the identity service makes.
     private static let keyLength = 32
 
-    /// The one that a request says to be signed with, if it is of the identity service.
+    /// The one that a request says to be signed with, if it is of the identity service or a `ProjectKey`.
     static func accessKey(of head: RequestHead) -> [UInt8]? {
         if head.contains(.authorization) {
             return head.withFirst(.authorization) { value -> [UInt8]? in
@@ -28,14 +29,14 @@ extension S3Entry {
         -> [UInt8]?
     {
         let length = start.utf8CodeUnitCount
-        guard value.count > length + keyLength, value[length + keyLength] == end,
-            UnsafeRawBufferPointer(rebasing: value[..<length]).equals(start)
+        guard value.count > length + keyLength, UnsafeRawBufferPointer(rebasing: value[..<length]).equals(start),
+            let stop = value[length...length + keyLength].firstIndex(of: end)
         else { return nil }
-        let key = UnsafeRawBufferPointer(rebasing: value[length..<length + keyLength])
+        let key = UnsafeRawBufferPointer(rebasing: value[length..<stop])
         return isKey(key) ? Array(key) : nil
     }
 
     private static func isKey(_ text: some Collection<UInt8>) -> Bool {
-        text.count == keyLength && text.allSatisfy { ASCII.hexValue($0) != nil }
+        text.count == keyLength && text.allSatisfy { ASCII.hexValue($0) != nil } || ProjectKey.isID(text)
     }
 }

@@ -40,10 +40,10 @@ extension GatewayRequest {
         Moment.seconds(date).map { Array("\((max($0 - Int64(clamping: gateway.now()), 0) + 86_399) / 86_400)".utf8) }
     }
 
-    /// The `UserId` of GetCallerIdentity.
+    /// The `UserId` of GetCallerIdentity. A federated session keeps its user's, so that a denial by it still binds.
     private func userID(of caller: PolicyCaller) -> [UInt8] {
         guard let user = s3.signer?.user else { return caller.user }
-        guard let session = s3.signer?.session, !session.name.isEmpty else { return user.id }
+        guard let session = s3.signer?.session, !session.name.isEmpty, !session.isFederated else { return user.id }
         return user.id + [UInt8(ascii: ":")] + session.name
     }
 }

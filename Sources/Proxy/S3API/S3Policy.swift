@@ -175,6 +175,10 @@ extension GatewayRequest {
     ) -> PolicyVerdict {
         var caller = s3.caller
         let isOwn = caller?.belongs(to: facts.head.account) ?? false
+        // No member escapes a denial by way of IAM, unless they could just as well delete the policy.
+        if s3.signer?.user?.isOfProject == true {
+            caller?.mayBeAnyMember = !isOwn || facts.head.item(S3Item.policyBindsOwner) != nil
+        }
         func question() -> PolicyQuestion {
             var question = PolicyQuestion(
                 action: action, resource: facts.head.container + (key.map { [UInt8(ascii: "/")] + $0 } ?? []),
@@ -195,7 +199,7 @@ extension GatewayRequest {
         var bucketQuestion = question()
         bucketQuestion.isByOwner = facts.policy?.problem != nil && owns(facts.head.account)
         let verdict = facts.policy?.judge(bucketQuestion) ?? .silent
-        if verdict == .allowed, !isOwn, caller?.accounts.isEmpty ?? false {
+        if verdict == .allowed, !isOwn, caller?.accounts.isEmpty ?? false, caller?.isOfIdentityService == false {
             // The same for what they give to him by his name: here he has what anybody has.
             let anybody = PolicyQuestion(question(), by: nil)
             if facts.policy?.judge(anybody) != .allowed { return .silent }
@@ -227,20 +231,6 @@ extension GatewayRequest {
         return Authorization.decideWithoutACLs(question, identity: identity) == .allow(owner: true)
     }
 
-    /// Who is not there can't be named: whoever got that name later would have the rights, and a denial with a slip in it would deny nothing.
-    func check(principals: [NamedPrincipal]) throws(S3Error) {
-        let users = gateway.users.users(now: gateway.now()) { $0 }
-        for (account, name) in principals {
-            let short = Array(account.dropFirst(StorageAccount.resellerPrefix.count))
-            guard gateway.users.knows(storageAccount: account, now: gateway.now()),
-                name.map({ (try? users.user(short, $0)) != nil }) ?? true
-            else {
-                let shown = SavedText.quoted(account + (name.map { [UInt8(ascii: ":")] + $0 } ?? []))
-                throw S3Error(.malformedPolicy, "Invalid principal in policy: \(shown) does not exist")
-            }
-        }
-    }
-
     /// What conditions of policies look at; each key is one of `ConditionKeys`.
     ///
     /// Source: Service Authorization Reference, "Condition keys for Amazon S3"; AWS global condition context keys.
@@ -255,7 +245,8 @@ extension GatewayRequest {
         case "aws:currenttime": return [SwiftTimestamp.s3(timestampNow.ticks)]
         case "aws:epochtime": return one("\(gateway.now())".utf8)
         // With its path and without, as among principals.
-        case "aws:principalarn": return caller.map { [s3.signer?.user?.arn ?? $0.projectARN ?? $0.arn, $0.arn] }
+        case "aws:principalarn":
+            return caller.map { $0.conditionARNs(first: s3.signer?.user?.arn ?? $0.projectARN ?? $0.arn) }
         case "aws:principalaccount": return caller.map { [s3.home ?? $0.projectAccount ?? $0.home] }
         case "aws:username": return caller.flatMap { $0.isRole ? nil : [$0.conditionName] }
         case "aws:principaltype": return one((caller.map { $0.isRole ? "AssumedRole" : "User" } ?? "Anonymous").utf8)
@@ -345,8 +336,12 @@ final class S3PolicyPut: S3DocumentRequest {
     override func received(text: [UInt8]) throws(S3Error) {
         guard let container else { throw S3Error(.noSuchBucket) }
         let policy = try BucketPolicy(text, bucket: container)
-        try check(principals: policy.named)
-        let stored = BucketPolicy.storedText(text)
+        check(principals: policy.named) { [self] error in
+            if let error { fail(error) } else { store(policy, as: BucketPolicy.storedText(text)) }
+        }
+    }
+
+    private func store(_ policy: BucketPolicy, as stored: [UInt8]) {
         readBucket { [self] bucket in
             guard isOwner else { return fail(S3Error(.accessDenied)) }
             guard !policy.isPublic || bucket.publicAccess?.blocksPolicy != true else {

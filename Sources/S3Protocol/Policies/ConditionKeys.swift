@@ -46,6 +46,13 @@ enum ConditionKeys {
         "s3:requestobjecttag/", "aws:principaltag/",
     ]
 
+    /// Whether a key has the form of a web identity's claim: `jwt:sub`, or an issuer's host or URL before the colon.
+    static func isClaim(_ key: String) -> Bool {
+        let parts = key.split(separator: ":", maxSplits: 1)
+        guard parts.count == 2 else { return false }
+        return parts[0] == "jwt" || parts[0].contains { "./".contains($0) } || parts[1].first?.isNumber == true
+    }
+
     /// Returns the type of a key, which is in lower case; `nil` for one that is not supported.
     static func kind(of key: String) -> Kind? {
         if let kind = typed[key] { return kind }

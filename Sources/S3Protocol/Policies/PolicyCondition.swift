@@ -112,11 +112,11 @@ struct PolicyCondition: Sendable {
             guard AddressRange(String(decoding: text, as: UTF8.self)) == nil else { continue }
             throw BucketPolicy.malformed("Invalid IP address in Conditions: \(SavedText.quoted(text))")
         }
-        compile(operator: String(name), key: SavedText.quoted(key))
+        compile(operator: String(name), key: SavedText.quoted(key), allowsClaims: allowsClaims)
     }
 
     /// Sets `patterns`, and `problem` to the first thing that could never work as it is written.
-    private mutating func compile(operator name: String, key shownKey: String) {
+    private mutating func compile(operator name: String, key shownKey: String, allowsClaims: Bool) {
         let kind = isClaim ? .string : ConditionKeys.kind(of: key)
         isKeyKnown = kind != nil
         if !isKeyKnown { problem = "The condition key \(shownKey) is not supported" }
@@ -126,7 +126,7 @@ struct PolicyCondition: Sendable {
             return
         }
         for text in wanted {
-            let pattern = PolicyPattern(text, hasWildcards: comparison.hasWildcards)
+            let pattern = PolicyPattern(text, hasWildcards: comparison.hasWildcards, allowsClaims: allowsClaims)
             let expected = pattern.hasVariables && comparison != .null ? nil : expectation(unmetBy: text, kind)
             patterns.append(expected == nil ? pattern : nil)
             let unmet = expected.map { "\(name) of \(shownKey) takes \($0), not \(SavedText.quoted(text))" }
@@ -168,11 +168,16 @@ struct PolicyCondition: Sendable {
 
     func outcome(_ context: PolicyContext) -> PolicyOutcome {
         let present = context.values(of: key)
-        var outcome = PolicyOutcome(isCertain: problem == nil) { holds(present, context, countsUnreadable: $0) }
+        let isCertain = problem == nil && patterns.allSatisfy { $0?.isReadable(context) ?? true }
+        var outcome = PolicyOutcome(isCertain: isCertain) { holds(present, context, countsUnreadable: $0) }
         // The request might have the key that was meant.
         if !isKeyKnown, present.isEmpty { (outcome.mayHold, outcome.mustHold) = (true, false) }
+        if isClaim, context.isUnknown(claim: key) { (outcome.mayHold, outcome.mustHold) = (true, false) }
         return outcome
     }
+
+    /// The claims that its key and its variables name.
+    var claimKeys: [String] { (isClaim ? [key] : []) + patterns.flatMap { $0?.claimKeys ?? [] } }
 
     private func holds(_ present: [[UInt8]], _ context: PolicyContext, countsUnreadable: Bool) -> Bool {
         if comparison == .null {
@@ -185,7 +190,7 @@ struct PolicyCondition: Sendable {
             let matches = matcher(for: value, context.budget)
             return patterns.contains { pattern in
                 guard let pattern else { return countsUnreadable }
-                guard pattern.problem == nil || countsUnreadable, let resolved = pattern.resolved(context) else {
+                guard countsUnreadable || pattern.isReadable(context), let resolved = pattern.resolved(context) else {
                     return false
                 }
                 guard let matches, let text = resolved.literal else { return resolved.matches(value, context.budget) }

@@ -12,6 +12,9 @@ package struct PolicyCaller: Sendable {
     package var provider: FederatedPrincipal?
     /// A user of the identity service, and the account of the token's project. Only conditions look at it.
     private var projectUser: (account: [UInt8]?, name: [UInt8])?
+    fileprivate var principals: Set<IdentityPrincipal> = []
+    /// Whether any member of a project could hold these credentials. A `Deny` for any of its users or groups binds them.
+    package var mayBeAnyMember = false
 
     package init(accounts: [[UInt8]], user: [UInt8]) {
         self.accounts = accounts
@@ -22,7 +25,19 @@ package struct PolicyCaller: Sendable {
     package init(_ identity: Identity) {
         self.init(accounts: identity.ownedAccounts, user: identity.user)
         projectUser = identity.userName.map { (identity.accountOfGroups, $0) }
+        principals = identity.principals
     }
+
+    /// Whether it is a user of the identity service.
+    package var isOfIdentityService: Bool { projectUser != nil }
+
+    /// The ARN that names a user of the identity service as a principal, and nobody else.
+    package var identityARN: [UInt8]? {
+        projectUser.map { _ in IdentityPrincipal(.user, id: String(decoding: user, as: UTF8.self)).arn }
+    }
+
+    /// Returns the values of `aws:PrincipalArn`, beginning with the one that a variable gets.
+    package func conditionARNs(first: [UInt8]) -> [[UInt8]] { [first, arn] + (identityARN.map { [$0] } ?? []) }
 
     package init(service: String) {
         self.init(accounts: [], user: [])
@@ -61,8 +76,14 @@ package struct PolicyCaller: Sendable {
     package var name: [UInt8] { Array(user.drop { $0 != UInt8(ascii: ":") }.dropFirst()) }
 }
 
-/// A storage account, or a user or role of it.
-package typealias NamedPrincipal = (account: [UInt8], name: [UInt8]?)
+/// Someone who must exist when a policy names them.
+package enum NamedPrincipal: Hashable, Sendable {
+    /// A storage account: one of the store's own users, or a project's.
+    case account([UInt8])
+    /// An IAM user or role of a storage account.
+    case user(account: [UInt8], name: [UInt8])
+    case identity(IdentityPrincipal)
+}
 
 /// Whom a statement is about.
 ///
@@ -75,6 +96,7 @@ struct PolicyPrincipals: Sendable {
         case user(account: [UInt8], name: [UInt8])
         case service([UInt8])
         case federated(FederatedPrincipal)
+        case identity(IdentityPrincipal)
     }
 
     private let principals: [Principal]
@@ -124,6 +146,12 @@ struct PolicyPrincipals: Sendable {
     private static func principal(_ text: [UInt8]) throws(S3Error) -> Principal {
         if text == [UInt8(ascii: "*")] { return .everybody }
         guard text.starts(with: "arn:") else { return .account(text) }
+        if text.starts(with: IdentityPrincipal.arnPrefix),
+            let named = IdentityPrincipal(text: text.dropFirst(IdentityPrincipal.arnPrefix.count)),
+            named.kind != .project, !named.name.isEmpty
+        {
+            return .identity(named)
+        }
         let parts = text.split(separator: UInt8(ascii: ":"), maxSplits: 5, omittingEmptySubsequences: false).map(
             Array.init)
         guard parts.count == 6, parts[2].elementsEqual("iam"), !parts[4].isEmpty else {
@@ -150,10 +178,18 @@ struct PolicyPrincipals: Sendable {
             // What an account is given its owners have. What it is denied, or spared, concerns all of its users.
             case .account(let account):
                 caller.map { isDenial ? $0.belongs(to: account) : $0.accounts.contains(account) } ?? false
+                    || isDenial && !isInverse && caller?.projectAccount == account
+            case .identity(let named): caller.map { matches(named, $0) } ?? false
             case .user(let account, let name):
                 caller.map { $0.home == account && $0.name == name } ?? false
             }
         } != isInverse
+    }
+
+    private func matches(_ named: IdentityPrincipal, _ caller: PolicyCaller) -> Bool {
+        if caller.principals.contains(named) { return true }
+        guard isDenial, !isInverse else { return false }
+        return caller.mayBeAnyMember || named.kind == .group && caller.principals.contains(.unlistedGroups)
     }
 
     var isEverybody: Bool { !isInverse && principals.contains(.everybody) }
@@ -169,8 +205,9 @@ struct PolicyPrincipals: Sendable {
         principals.compactMap { principal in
             switch principal {
             case .everybody, .service, .federated: nil
-            case .account(let account): (account, nil)
-            case .user(let account, let name): (account, name)
+            case .account(let account): .account(account)
+            case .user(let account, let name): .user(account: account, name: name)
+            case .identity(let named): .identity(named)
             }
         }
     }

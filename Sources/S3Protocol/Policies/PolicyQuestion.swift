@@ -22,6 +22,8 @@ package struct PolicyQuestion {
     package var budget = MatchBudget()
     /// Whether the caller owns the bucket. A stored denial that can't be read does not lock the owner out.
     package var isByOwner = false
+    /// For the caller's own policies: what their credentials say about claims. `nil`: `values` has them.
+    var claims: Session.Claims?
 
     /// What all resources of S3 begin with.
     static let arn = Array("arn:aws:s3:::".utf8)
@@ -53,7 +55,7 @@ package struct PolicyQuestion {
     ///
     /// Where part of a stored statement can't be read, an `Allow` does not apply and a `Deny` does.
     func judge(_ statements: [PolicyStatement]) -> PolicyVerdict {
-        let context = PolicyContext(values, budget: budget)
+        let context = PolicyContext(values, budget: budget, claims: claims)
         var verdict = PolicyVerdict.silent
         for statement in statements where statement.isDenial || verdict == .silent {
             let outcome = statement.applies(to: self, context)
@@ -83,16 +85,16 @@ struct PolicyStatement: Sendable {
         fileprivate let isInverse: Bool
         fileprivate let compiled: [PolicyPattern]
 
-        fileprivate init(_ patterns: [[UInt8]], isInverse: Bool) {
+        fileprivate init(_ patterns: [[UInt8]], isInverse: Bool, allowsClaims: Bool = false) {
             self.patterns = patterns
             self.isInverse = isInverse
-            compiled = patterns.map { PolicyPattern($0, hasWildcards: true) }
+            compiled = patterns.map { PolicyPattern($0, hasWildcards: true, allowsClaims: allowsClaims) }
         }
 
         fileprivate func match(_ text: [UInt8], _ context: PolicyContext) -> PolicyOutcome {
-            PolicyOutcome(isCertain: compiled.allSatisfy { $0.problem == nil }) { countsUnreadable in
+            PolicyOutcome(isCertain: compiled.allSatisfy { $0.isReadable(context) }) { countsUnreadable in
                 compiled.contains { pattern in
-                    (pattern.problem == nil || countsUnreadable)
+                    (countsUnreadable || pattern.isReadable(context))
                         && pattern.resolved(context)?.matches(text, context.budget) ?? false
                 } != isInverse
             }
@@ -115,7 +117,7 @@ struct PolicyStatement: Sendable {
     /// - Parameters:
     ///   - others: fields that the policy has beside those of all.
     ///   - hasResources: without them it is about what the policy belongs to.
-    ///   - allowsClaims: whether conditions can look at the claims of a web identity token.
+    ///   - allowsClaims: whether conditions and variables can look at the claims of a web identity token.
     init(
         _ members: Members, others: [String] = [], hasResources: Bool = true, allowsClaims: Bool = false
     ) throws(S3Error) {
@@ -132,7 +134,7 @@ struct PolicyStatement: Sendable {
             guard let texts = given.texts, !texts.isEmpty else {
                 throw BucketPolicy.malformed("\(name) must be a string or a list of one or more strings")
             }
-            return Patterns(texts.flatMap(spellings), isInverse: plain == nil)
+            return Patterns(texts.flatMap(spellings), isInverse: plain == nil, allowsClaims: allowsClaims && name == "Resource")
         }
         switch members["Effect"] {
         case .string(let text) where text.elementsEqual("Allow"): isDenial = false
@@ -162,6 +164,9 @@ struct PolicyStatement: Sendable {
         for condition in conditions where outcome.mayHold { outcome.require(condition.outcome(context)) }
         return outcome
     }
+
+    /// The claims that its conditions and variables name.
+    var claimKeys: [String] { resources.compiled.flatMap(\.claimKeys) + conditions.flatMap(\.claimKeys) }
 
     func looks(at key: String) -> Bool { conditions.contains { $0.key.hasPrefix(key) } }
 }

@@ -33,7 +33,7 @@ package struct TrustPolicy: Sendable {
     }
 
     private func checkClaims(of statement: PolicyStatement) throws(S3Error) {
-        let keys = statement.conditions.filter(\.isClaim).map(\.key)
+        let keys = statement.claimKeys
         let providers = providers
         for key in keys where !providers.contains(where: { $0.claim(in: key) != nil }) {
             throw BucketPolicy.malformed(

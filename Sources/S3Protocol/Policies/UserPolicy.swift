@@ -1,4 +1,4 @@
-internal import Access
+package import Access
 
 /// What a user may do, or not: the owner of his account has said so. It opens what the account has, and nothing of others.
 ///
@@ -18,7 +18,10 @@ package struct UserPolicy: Sendable {
     /// Reads a stored policy, also one that would be refused today; see `problem`.
     package init(stored text: [UInt8]) throws(S3Error) {
         document = try PolicyDocument(text, hasNames: true) { members throws(S3Error) in
-            let statement = try PolicyStatement(members)
+            let statement = try PolicyStatement(members, allowsClaims: true)
+            for key in statement.claimKeys where !ConditionKeys.isClaim(key) {
+                throw BucketPolicy.malformed("Policy has an invalid condition key: \(SavedText.quoted(Array(key.utf8)))")
+            }
             let star = [UInt8(ascii: "*")]
             for action in statement.actions.patterns where action != star && !action.contains(UInt8(ascii: ":")) {
                 throw BucketPolicy.malformed(
@@ -34,11 +37,17 @@ package struct UserPolicy: Sendable {
     /// Why a stored policy would be refused today.
     package var problem: String? { document.problem }
 
-    /// Refuses a document that is not to be stored.
+    /// The claims of a web identity that it uses, in lower case: `jwt:sub` or `login.example.org:sub`.
+    package var claimKeys: Set<String> { Set(document.statements.flatMap(\.claimKeys)) }
+
+    /// Refuses a document that is not to be stored with a user or group, which never has claims.
     ///
     /// - Throws: `MalformedPolicy`
     package static func check(_ text: [UInt8]) throws(S3Error) {
-        _ = try UserPolicy(text)
+        guard let key = try UserPolicy(text).claimKeys.min() else { return }
+        throw BucketPolicy.malformed(
+            "The claim \(SavedText.quoted(Array(key.utf8))) is not supported here: only a role that is assumed with a "
+                + "web identity has claims")
     }
 
     package func judge(_ question: PolicyQuestion) -> PolicyVerdict { document.judge(question) }
@@ -54,18 +63,25 @@ package struct CallerPolicies: Sendable {
     private let own: [UserPolicy]
     /// What his credentials are good for at most.
     private let limit: UserPolicy?
+    private let claims: Session.Claims
 
     /// `nil` where nothing is said: that is so for most.
-    package init?(_ own: [UserPolicy], limit: UserPolicy?) {
+    package init?(_ own: [UserPolicy], limit: UserPolicy?, claims: Session.Claims = [:]) {
         guard !own.isEmpty || limit != nil else { return nil }
         self.own = own
         self.limit = limit
+        self.claims = claims
     }
+
+    /// Whether a `Deny` or a session policy takes away from what is allowed.
+    package var hasRestrictions: Bool { limit != nil || own.contains(where: \.hasDenials) }
 
     /// Whether a condition looks at something whose name begins so, in lower case.
     package func looks(at key: String) -> Bool { limit?.looks(at: key) ?? false || own.contains { $0.looks(at: key) } }
 
     package func judge(_ question: PolicyQuestion) -> PolicyVerdict {
+        var question = question
+        question.claims = claims
         if let limit, limit.judge(question) != .allowed { return .denied }
         let verdicts = own.map { $0.judge(question) }
         return verdicts.contains(.denied) ? .denied : verdicts.contains(.allowed) ? .allowed : .silent

@@ -1,3 +1,4 @@
+import Access
 import Cryptography
 import Encoding
 import Glibc
@@ -10,6 +11,7 @@ import PlatformKit
 /// Calls this node's public APIs with the user's token, for one request to the dashboard.
 ///
 /// `/info` and paths below `/v1/` are the Swift API, those that begin with `s3:` the S3 API, and others the cloud's.
+/// See also `IAMCall`.
 final class APIClient {
     typealias Headers = [(name: String, value: String)]
 
@@ -79,6 +81,11 @@ final class APIClient {
     func json(_ method: String, _ path: String, body: JSONValue? = nil, headers: Headers = []) throws -> JSONValue {
         if method != "GET" { cache = [:] }
         if let known = cache[path] { return known }
+        if let call = IAMCall(path, body: body) {
+            let result = try call.result { try send(form: $0, to: call.service) }
+            if method == "GET" { cache[path] = result }
+            return result
+        }
         let response = try send(method, path, body: body, headers: headers)
         let value: JSONValue
         if method == "HEAD" {
@@ -123,6 +130,20 @@ final class APIClient {
             else { return response }
             return try site.loopback.client.send(try prepare(method, target.path, headers))
         }
+    }
+
+    /// IAM and STS share the S3 API's endpoint and keys, but their signatures must cover the body.
+    private func send(form: String, to service: String) throws -> HTTPClientResponse {
+        let body = Array(form.utf8)
+        var digest = StreamingSHA256()
+        digest.update(body)
+        let headers: Headers = [
+            ("Content-Type", "application/x-www-form-urlencoded"), ("x-amz-content-sha256", digest.hex),
+        ]
+        var call = try prepare("POST", "s3:/", headers)
+        call.signing?.service = service
+        call.deadline = .now + Self.timeout
+        return try checked { try site.loopback.client.send(call, body: .bytes(body)) }
     }
 
     /// Passes the body of the browser's PUT on.

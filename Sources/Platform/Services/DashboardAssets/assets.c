@@ -115,6 +115,9 @@ static const struct dashboard_asset assets[] = {
     {"panels/bucket-rules.json", (const unsigned char[]){
 #embed "panels/bucket-rules.json" suffix(,)
     0}},
+    {"panels/permissions.json", (const unsigned char[]){
+#embed "panels/permissions.json" suffix(,)
+    0}},
     {"panels/compute.json", (const unsigned char[]){
 #embed "panels/compute.json" suffix(,)
     0}},

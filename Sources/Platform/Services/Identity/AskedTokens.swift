@@ -71,6 +71,10 @@ package final class AskedTokens: DistantIdentityProvider {
         answer(.namesInAccount(account), now: now)?.identity != nil
     }
 
+    package func has(_ principal: IdentityPrincipal, now: UInt64) -> Bool {
+        answer(.principal(principal), now: now)?.identity != nil
+    }
+
     package func expiry(of token: [UInt8]) -> UInt64 {
         state.withLock { $0.known[.token(token)]?.answer.expiry ?? 0 }
     }

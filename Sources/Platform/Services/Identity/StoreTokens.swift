@@ -20,7 +20,7 @@ package final class StoreTokens: IdentityProvider {
     private let authentication: Authentication
     private let credentials: Credentials
     private let known = Mutex<[[UInt8]: Known]>([:])
-    private let accounts = Mutex<[[UInt8]: (acceptsNames: Bool, revision: UInt64)]>([:])
+    private let verdicts = Mutex<[IdentityQuestion: (isYes: Bool, revision: UInt64)]>([:])
 
     init(_ authentication: Authentication, _ credentials: Credentials) {
         self.authentication = authentication
@@ -33,19 +33,23 @@ package final class StoreTokens: IdentityProvider {
     }
 
     package func signer(_ accessKey: [UInt8], now: UInt64) -> (identity: Identity, secret: [UInt8])? {
-        let found = try? credentials.signer(String(decoding: accessKey, as: UTF8.self))
-        return found.map { (Self.identity($0.caller), Array($0.secret.utf8)) }
+        guard let answer = try? answer(to: .accessKey(accessKey)), let identity = answer.identity else { return nil }
+        return (identity, answer.secret)
     }
 
-    package func acceptsNames(in account: [UInt8], now: UInt64) -> Bool {
+    package func acceptsNames(in account: [UInt8], now: UInt64) -> Bool { isYes(.namesInAccount(account)) }
+
+    package func has(_ principal: IdentityPrincipal, now: UInt64) -> Bool { isYes(.principal(principal)) }
+
+    private func isYes(_ question: IdentityQuestion) -> Bool {
         let revision = authentication.database.revision
-        if let found = accounts.withLock({ $0[account] }), found.revision == revision { return found.acceptsNames }
-        guard let acceptsNames = try? lookUpAcceptsNames(in: account) else { return false }
-        accounts.withLock { accounts in
-            if accounts.count >= Self.most { accounts.removeAll() }
-            accounts[account] = (acceptsNames, revision)
+        if let found = verdicts.withLock({ $0[question] }), found.revision == revision { return found.isYes }
+        guard let answer = try? answer(to: question) else { return false }
+        verdicts.withLock { verdicts in
+            if verdicts.count >= Self.most { verdicts.removeAll() }
+            verdicts[question] = (answer.identity != nil, revision)
         }
-        return acceptsNames
+        return answer.identity != nil
     }
 
     private func lookUpAcceptsNames(in account: [UInt8]) throws -> Bool {
@@ -70,11 +74,9 @@ package final class StoreTokens: IdentityProvider {
             return found.identity
         }
         // A database that can't be read opens nothing.
-        let facts = try? owner(of: text)
-        let found = Known(
-            identity: facts.map { Self.identity($0.caller) }, expires: facts?.end ?? .max, revision: revision)
         // Whoever makes up tokens fills no memory.
-        guard facts != nil else { return nil }
+        guard let facts = try? owner(of: text), let identity = try? identity(facts.caller) else { return nil }
+        let found = Known(identity: identity, expires: facts.end, revision: revision)
         known.withLock { known in
             if known.count >= Self.most { known.removeAll() }
             known[text] = found
@@ -88,13 +90,15 @@ package final class StoreTokens: IdentityProvider {
         case .token(let token):
             let facts = try owner(of: token)
             return IdentityAnswer(
-                identity: facts.map { Self.identity($0.caller) }, expiry: UInt64(clamping: facts?.end ?? 0))
+                identity: try facts.map { try identity($0.caller) }, expiry: UInt64(clamping: facts?.end ?? 0))
         case .accessKey(let key):
             let signer = try credentials.signer(String(decoding: key, as: UTF8.self))
             return IdentityAnswer(
-                identity: signer.map { Self.identity($0.caller) }, secret: Array((signer?.secret ?? "").utf8),
+                identity: try signer.map { try identity($0.caller) }, secret: Array((signer?.secret ?? "").utf8),
                 expiry: UInt64(clamping: signer?.end ?? 0))
-        case .namesInAccount(let account): return IdentityAnswer(acceptsNames: try lookUpAcceptsNames(in: account))
+        case .namesInAccount(let account): return IdentityAnswer(isYes: try lookUpAcceptsNames(in: account))
+        case .principal(let principal):
+            return IdentityAnswer(isYes: try authentication.database.lookUp { try PolicyPrincipals(rows: $0).has(principal) })
         }
     }
 
@@ -112,13 +116,15 @@ package final class StoreTokens: IdentityProvider {
         return (user.caller, min(service.end, user.token.expires + Authentication.window))
     }
 
-    static func identity(_ caller: Caller) -> Identity {
+    private func identity(_ caller: Caller) throws -> Identity {
         func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
         var identity = Identity(
             user: bytes(caller.user.id), ownedAccounts: [], groups: [], memberships: [],
             isResellerAdmin: caller.hasCloudRole("ResellerAdmin"), isService: caller.isService,
             allowedRequests: caller.allowedRequests)
         identity.userName = bytes(caller.user.name)
+        let now = authentication.now()
+        identity.principals = try authentication.database.lookUp { try PolicyPrincipals(rows: $0).all(of: caller, now: now) }
         guard case .project(let project, let domain) = caller.scope else { return identity }
         identity.groups = caller.roles.sorted().map(bytes)
         identity.accountOfGroups = StorageAccount.name(of: project.id.utf8)
@@ -130,7 +136,7 @@ package final class StoreTokens: IdentityProvider {
                 identity.memberships.append(.init(project: bytes(pair.0), user: bytes(pair.1)))
             }
         }
-        if !caller.roles.isDisjoint(with: operators) {
+        if !caller.roles.isDisjoint(with: Self.operators) {
             identity.ownedAccounts = [StorageAccount.name(of: project.id.utf8)]
         }
         return identity

@@ -18,7 +18,12 @@ extension Gateway {
         {
             return .token(pair.text)
         }
-        guard let key = accessKey(), !provider.knows(.accessKey(key), now: now) else { return nil }
+        guard let key = accessKey() else { return nil }
+        if ProjectKey.isID(key) {
+            let question = users.question(ofProjectKey: key, token: Self.sessionToken(of: head), now: now)
+            return question.flatMap { provider.knows($0, now: now) ? nil : $0 }
+        }
+        guard !provider.knows(.accessKey(key), now: now) else { return nil }
         // An imported key may look like one of the identity service, and works without it.
         return users.users(now: now) { $0.signer(key) == nil } ? .accessKey(key) : nil
     }
@@ -27,6 +32,11 @@ extension Gateway {
     static func tokenPair(of head: RequestHead) -> TokenPair? {
         guard head.contains(.serviceToken), let service = token(.serviceToken, of: head) else { return nil }
         return token(.authToken, of: head).map { TokenPair(user: $0, service: service) }
+    }
+
+    private static func sessionToken(of head: RequestHead) -> [UInt8]? {
+        head.value(of: "x-amz-security-token")
+            ?? (try? QueryParameters(head))?.all(from: "x-amz-security-token").first?.value
     }
 
     private static func token(_ header: KnownHeader, of head: RequestHead) -> [UInt8]? {

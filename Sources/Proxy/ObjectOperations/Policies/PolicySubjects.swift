@@ -17,7 +17,7 @@ struct PolicySubject: Sendable {
     /// Returns the values of a condition key that describes the principal, as the S3 API has them.
     func conditionValues(_ key: String) -> [[UInt8]]? {
         switch key {
-        case "aws:principalarn": caller.map { [fullARN(of: $0), $0.arn] }
+        case "aws:principalarn": caller.map { $0.conditionARNs(first: fullARN(of: $0)) }
         case "aws:principalaccount": caller.map { [$0.accounts.first ?? $0.projectAccount ?? $0.home] }
         case "aws:principaltype": [Array((caller == nil ? "Anonymous" : "User").utf8)]
         case "aws:username": caller.map { [$0.conditionName] }
@@ -64,13 +64,15 @@ final class PolicySubjects: Sendable {
     /// Whom a temporary URL, a form or container sync acts for: every owner of the account.
     ///
     /// All of them can read the key, and its signature does not say who used it. An account without users here, such
-    /// as a project of the identity service, acts as its root user.
+    /// as a project of the identity service, acts as its root user. Any user of that service could be an owner.
     func keyHolders(of account: [UInt8], now: UInt64) -> [PolicySubject] {
         cached(\.owners, account, now: now) { users in
             let name = Array(account.dropFirst(StorageAccount.resellerPrefix.count))
             let owners = users.list.filter { $0.account == name && $0.identity.ownedAccounts.contains(account) }
-            guard owners.isEmpty else { return owners.map { Self.subject($0, of: users) } }
-            return [PolicySubject(caller: PolicyCaller(accounts: [account], user: name + [UInt8(ascii: ":")] + name))]
+            let root = PolicyCaller(accounts: [account], user: name + [UInt8(ascii: ":")] + name)
+            var holders = owners.isEmpty ? [PolicySubject(caller: root)] : owners.map { Self.subject($0, of: users) }
+            holders[0].caller?.mayBeAnyMember = true
+            return holders
         }
     }
 

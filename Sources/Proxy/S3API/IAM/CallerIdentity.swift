@@ -35,7 +35,8 @@ extension S3Call {
             let limit = signer.session.flatMap { $0.policy.isEmpty ? nil : $0.policy }
             policies = CallerPolicies(
                 try signer.policies.map { policy throws(S3Error) in try read(policy.document) },
-                limit: try limit.map { document throws(S3Error) in try read(document) })
+                limit: try limit.map { document throws(S3Error) in try read(document) },
+                claims: signer.session?.claims ?? [:])
         } catch {
             // It may forbid something.
             throw S3Error(.accessDenied, "A policy of the user can't be read: \(error.message)")

@@ -8,10 +8,11 @@ extension ServiceRequest {
 
     func performForIAM() throws(ServiceError) {
         // With a new key it would outlast its end.
-        guard try signer.session?.name.isEmpty != true else {
-            throw ServiceError(
-                "AccessDenied", 403, "Keys of GetSessionToken are not for IAM: sign with the user's own.")
+        if let session = try signer.session, session.name.isEmpty || session.isFederated {
+            let source = session.isFederated ? "GetFederationToken" : "GetSessionToken"
+            throw ServiceError("AccessDenied", 403, "Keys of \(source) are not for IAM: sign with the user's own.")
         }
+        try expectMayGrant()
         for kind in PrincipalKind.identities where try perform(for: kind) { return }
         switch action {
         case "GetUser": try get(.user)
@@ -26,6 +27,14 @@ extension ServiceRequest {
         case "UpdateAssumeRolePolicy": try updateTrust()
         case "CreateAccessKey", "UpdateAccessKey", "DeleteAccessKey", "ListAccessKeys": try performForKey()
         case "ListPolicies": try listManagedPolicies()
+        case "CreatePolicy": try createManagedPolicy()
+        case "GetPolicy": try getManagedPolicy()
+        case "DeletePolicy": try deleteManagedPolicy()
+        case "ListEntitiesForPolicy": try listAttachments()
+        case "CreatePolicyVersion": try createPolicyVersion()
+        case "GetPolicyVersion": try getPolicyVersion()
+        case "ListPolicyVersions": try listPolicyVersions()
+        case "SetDefaultPolicyVersion", "DeletePolicyVersion": try changePolicyVersion()
         case "GetAccountSummary": try summarize()
         case "CreateOpenIDConnectProvider": try createProvider()
         case "GetOpenIDConnectProvider": try getProvider()
@@ -74,15 +83,18 @@ extension ServiceRequest {
     func subject(_ kind: PrincipalKind, changes: Bool = false, orCaller: Bool = false) throws(ServiceError)
         -> UserFile.User
     {
-        let isCaller = orCaller && fields.value(of: kind.field) == nil
+        let isCaller = orCaller && s3.signer?.user != nil && fields.value(of: kind.field) == nil
         let name = isCaller ? place.name : try required(kind.field)
         let found = users.principal(kind, name, of: place.account)
         try allow(on: kind.arn(place.account, path: found?.path ?? UserFile.User.root, name: found?.shortName ?? name))
         guard let found, !found.isRoot || isCaller else { throw kind.missing }
-        let own = try signer.roles
-        let concerned = kind == .group ? members(of: found) : [found]
-        guard !changes || concerned.allSatisfy({ $0.roles.isSubset(of: own) }) else { throw .accessDenied }
+        if changes { try expectMayChange(withMembers(found)) }
         return found
+    }
+
+    /// Returns an entry and, if it is a group, its users.
+    func withMembers(_ entry: UserFile.User) -> [UserFile.User] {
+        [entry] + (entry.kind == .group ? members(of: entry) : [])
     }
 
     /// Changes a user, a group or a role, and answers.
@@ -98,11 +110,16 @@ extension ServiceRequest {
         var figures = [
             ("AccessKeysPerUserQuota", UserFile.User.maximumAccessKeys),
             ("GroupsPerUserQuota", UserFile.User.maximumGroups),
+            ("Policies", users.principals(.policy, of: place.account).count),
+            ("PoliciesQuota", PrincipalKind.policy.quota),
+            ("PolicySizeQuota", NamedPolicy.limit),
+            ("VersionsPerPolicyQuota", PolicyVersions.maxCount),
         ]
         for kind in PrincipalKind.identities {
             figures.append(("\(kind.noun)s", users.principals(kind, of: place.account).count { !$0.isRoot }))
             figures.append(("\(kind.noun)sQuota", kind.quota))
             figures.append(("\(kind.noun)PolicySizeQuota", NamedPolicy.limit))
+            figures.append(("AttachedPoliciesPer\(kind.noun)Quota", Self.maxAttachedPolicies))
         }
         answer { xml in
             xml.add("SummaryMap") { xml in
@@ -134,6 +151,20 @@ extension ServiceRequest {
         _ name: String, _ items: [Item], of owner: UserFile.User? = nil, by key: (Item) -> [UInt8],
         _ write: (inout XMLWriter, Item) -> Void
     ) throws(ServiceError) {
+        let (shown, marker) = try page(of: items, by: key)
+        answer { xml in
+            if let owner { xml.add(owner) }
+            xml.add(named: name) { xml in
+                for item in shown { xml.add("member") { write(&$0, item) } }
+            }
+            xml.add(marker: marker)
+        }
+    }
+
+    /// Returns the items that the request asks for, and the marker of the next page if there is one.
+    func page<Item>(
+        of items: [Item], by key: (Item) -> [UInt8]
+    ) throws(ServiceError) -> (items: [Item], marker: [UInt8]?) {
         func precedes(_ left: [UInt8], _ right: [UInt8]) -> Bool {
             let (lower, other) = (left.map(ASCII.lower), right.map(ASCII.lower))
             return lower == other ? left.lexicographicallyPrecedes(right) : lower.lexicographicallyPrecedes(other)
@@ -143,14 +174,15 @@ extension ServiceRequest {
         let rest = items.sorted { precedes(key($0), key($1)) }.filter { item in
             marker.map { precedes($0, key(item)) } ?? true
         }
-        answer { xml in
-            if let owner { xml.add(owner) }
-            xml.add(named: name) { xml in
-                for item in rest.prefix(limit) { xml.add("member") { write(&$0, item) } }
-            }
-            xml.add("IsTruncated", rest.count > limit)
-            if rest.count > limit { xml.add("Marker", key(rest[limit - 1])) }
-        }
+        return (Array(rest.prefix(limit)), rest.count > limit ? key(rest[limit - 1]) : nil)
+    }
+}
+
+extension XMLWriter {
+    /// Ends a page of a list.
+    mutating func add(marker: [UInt8]?) {
+        add("IsTruncated", marker != nil)
+        if let marker { add("Marker", marker) }
     }
 }
 
@@ -165,6 +197,7 @@ extension PrincipalKind {
         case .group: "GroupName"
         case .role: "RoleName"
         case .provider: "OpenIDConnectProviderArn"
+        case .policy: "PolicyName"
         }
     }
 
@@ -175,6 +208,7 @@ extension PrincipalKind {
         case .group: 300
         case .role: 1000
         case .provider: 100
+        case .policy: 1500
         }
     }
 

@@ -2,7 +2,7 @@ import Access
 import S3Protocol
 import StorageWire
 
-/// Operations of IAM on the policies of users, groups and roles.
+/// Operations of IAM on the inline policies of users, groups and roles.
 extension ServiceRequest {
     func listPolicies(_ kind: PrincipalKind) throws(ServiceError) {
         try list("PolicyNames", try subject(kind).policies, by: \.name) { $0.add(text: $1.name) }
@@ -21,7 +21,7 @@ extension ServiceRequest {
     func putPolicy(_ kind: PrincipalKind) throws(ServiceError) {
         let (owner, now) = (try subject(kind, changes: true), gateway.timestamps.wallTicks())
         let policy = NamedPolicy(name: try required("PolicyName"), document: try required("PolicyDocument"))
-        do throws(S3Error) { try UserPolicy.check(policy.document) } catch { throw ServiceError(error) }
+        try check(document: policy.document, allowsClaims: kind == .role)
         edit { users throws(UserFile.Failure) in
             try users.setPolicy(policy, account: owner.account, name: owner.name, now: now)
         }
@@ -35,38 +35,21 @@ extension ServiceRequest {
         }
     }
 
-    // MARK: Managed policies
-
-    func listManagedPolicies() throws(ServiceError) {
-        try allow(on: [UInt8(ascii: "*")])
-        var policies =
-            self["Scope"] == "Local" || !["", "/"].contains(self["PathPrefix"]) ? [] : ManagedPolicy.allCases
-        if self["OnlyAttached"] == "true" {
-            let owners = PrincipalKind.identities.flatMap { users.principals($0, of: place.account) }
-            policies = policies.filter(Set(owners.flatMap(\.attached)).contains)
-        }
-        try list("Policies", policies, arnIn: "Arn")
-    }
-
-    func listAttached(_ kind: PrincipalKind) throws(ServiceError) {
-        try list("AttachedPolicies", try subject(kind).attached, arnIn: "PolicyArn")
-    }
-
-    private func list(_ name: String, _ policies: [ManagedPolicy], arnIn field: StaticString) throws(ServiceError) {
-        try list(name, policies, by: { Array($0.rawValue.utf8) }) { xml, policy in
-            xml.add("PolicyName", policy.rawValue.utf8)
-            xml.add(field, policy.arn.utf8)
-        }
-    }
-
-    func setAttached(_ isAttached: Bool, _ kind: PrincipalKind) throws(ServiceError) {
-        let owner = try subject(kind, changes: true)
-        guard let policy = ManagedPolicy.allCases.first(where: { $0.arn == self["PolicyArn"] }) else {
-            throw ServiceError("NoSuchEntity", 404, "There is no such policy: ListPolicies shows which there are.")
-        }
-        change(owner) { owner throws(UserFile.Failure) in
-            guard isAttached || owner.attached.contains(policy) else { throw .noSuchPolicy }
-            owner.attached = owner.attached.filter { $0 != policy } + (isAttached ? [policy] : [])
-        }
+    /// Refuses a document that could not work as it is written.
+    ///
+    /// - Parameter allowsClaims: whether it can apply to a session of a web identity.
+    func check(document: [UInt8], allowsClaims: Bool) throws(ServiceError) {
+        do throws(S3Error) {
+            guard allowsClaims else { return try UserPolicy.check(document) }
+            let keys = try UserPolicy(document).claimKeys.filter { !$0.hasPrefix(Self.anyIssuer) }
+            guard !keys.isEmpty else { return }
+            let providers = users.principals(.provider, of: place.account).compactMap { entry in
+                entry.provider.map { FederatedPrincipal(account: entry.account, name: $0.name) }
+            }
+            for key in keys.sorted() where !providers.contains(where: { $0.claim(in: key) != nil }) {
+                let shown = SavedText.quoted(Array(key.utf8))
+                throw S3Error(.malformedPolicy, "This account has no OpenID Connect provider for the claim \(shown)")
+            }
+        } catch { throw ServiceError(error) }
     }
 }

@@ -20,32 +20,54 @@ extension ServiceRequest {
     }
 
     func create(_ kind: PrincipalKind) throws(ServiceError) {
+        let entry = try newEntry(kind)
+        guard kind == .role else { return add(entry) { _ in } respond: { $0.add($1) } }
+        let (document, trust) = try trust("AssumeRolePolicyDocument")
+        let terms = RoleTerms(
+            trust: document, longestSession: try longestSession() ?? Self.sessionLengths.lowerBound,
+            description: try description() ?? [])
+        check(trust) { [self] in add(entry) { $0.terms = terms } respond: { $0.add($1) } }
+    }
+
+    /// A user, group, role or managed policy that the caller may create.
+    struct NewEntry {
+        let kind: PrincipalKind
+        let name, path, key: [UInt8]
+    }
+
+    func newEntry(_ kind: PrincipalKind) throws(ServiceError) -> NewEntry {
         let account = place.account
         let name = try required(kind.field)
         let path = optional("Path") ?? UserFile.User.root
         try allow(on: kind.arn(account, path: path, name: name))
         try refuse("PermissionsBoundary", "Tags.member.1.Key")
         guard users.principals(kind, of: account).count < kind.quota else {
-            throw ServiceError("LimitExceeded", 409, "An account has \(kind.quota) \(kind.rawValue)s at most.")
+            let plural = kind == .policy ? "managed policies" : "\(kind.rawValue)s"
+            throw ServiceError("LimitExceeded", 409, "An account has \(kind.quota) \(plural) at most.")
         }
-        let terms =
-            kind != .role
-            ? nil
-            : RoleTerms(
-                trust: try trust("AssumeRolePolicyDocument"),
-                longestSession: try longestSession() ?? Self.sessionLengths.lowerBound,
-                description: try description() ?? [])
         // Nobody knows it: it is no use until somebody sets another one.
         guard let key = try? RandomBytes.makeKeyText() else { throw ServiceError(.badKey) }
+        return NewEntry(kind: kind, name: name, path: path, key: key)
+    }
+
+    func add(
+        _ entry: NewEntry, fill: @escaping @Sendable (inout UserFile.User) -> Void,
+        respond: @escaping (inout XMLWriter, UserFile.User) -> Void
+    ) {
+        let (account, kind, name) = (place.account, entry.kind, entry.name)
+        let isOfProject = s3.signer?.isOfProject ?? false
         let now = gateway.timestamps.wallTicks()
         edit { users throws(UserFile.Failure) in
             guard users.principal(kind, name, of: account) == nil else { throw .userExists }
-            try users.add(kind, account: account, name: name, key: key, roles: [], now: now)
-            try users.setPath(path, account: account, name: kind.name(name), now: now)
-            try users.change(account, kind.name(name), now: now) { made throws(UserFile.Failure) in made.terms = terms }
+            try users.add(kind, account: account, name: name, key: entry.key, roles: [], now: now)
+            try users.setPath(entry.path, account: account, name: kind.name(name), now: now)
+            try users.change(account, kind.name(name), now: now) { made throws(UserFile.Failure) in
+                made.isOfProject = isOfProject
+                fill(&made)
+            }
             return try users.user(account, kind.name(name))
         } _: { xml, made in
-            xml.add(made)
+            respond(&xml, made)
         }
     }
 
@@ -66,7 +88,7 @@ extension ServiceRequest {
         let old = try subject(kind, changes: true)
         // A user leaves his groups with that.
         let members = kind == .group ? members(of: old) : []
-        guard old.accessKeys.isEmpty, old.policies.isEmpty, old.attached.isEmpty, members.isEmpty else {
+        guard old.accessKeys.isEmpty, old.policies.isEmpty, attachedPolicies(of: old).isEmpty, members.isEmpty else {
             throw ServiceError(
                 "DeleteConflict", 409,
                 "The \(kind.rawValue) still has access keys, policies or members: remove them first.")
@@ -88,11 +110,12 @@ extension ServiceRequest {
     }
 
     func setMembership(_ isMember: Bool) throws(ServiceError) {
-        let id = try subject(.group).id
+        let group = try subject(.group)
+        let id = group.id
         guard let user = users.principal(.user, try required("UserName"), of: place.account), !user.isRoot else {
             throw PrincipalKind.user.missing
         }
-        guard user.roles.isSubset(of: try signer.roles) else { throw .accessDenied }
+        try expectMayChange([group, user])
         change(user) { user throws(UserFile.Failure) in
             user.groups = user.groups.filter { $0 != id } + (isMember ? [id] : [])
             guard user.groups.count <= UserFile.User.maximumGroups else { throw .tooManyGroups }
@@ -102,7 +125,7 @@ extension ServiceRequest {
     // MARK: Roles
 
     func updateRole() throws(ServiceError) {
-        let role = try subject(.role)
+        let role = try subject(.role, changes: true)
         let (seconds, text) = (try longestSession(), try description())
         change(role) { role throws(UserFile.Failure) in
             if let seconds { role.terms?.longestSession = seconds }
@@ -111,28 +134,28 @@ extension ServiceRequest {
     }
 
     func updateTrust() throws(ServiceError) {
-        let (role, trust) = (try subject(.role), try trust("PolicyDocument"))
-        change(role) { role throws(UserFile.Failure) in role.terms?.trust = trust }
+        let role = try subject(.role, changes: true)
+        let (document, trust) = try trust("PolicyDocument")
+        check(trust) { [self] in change(role) { role throws(UserFile.Failure) in role.terms?.trust = document } }
     }
 
-    private func trust(_ field: StaticString) throws(ServiceError) -> [UInt8] {
+    private func trust(_ field: StaticString) throws(ServiceError) -> (document: [UInt8], policy: TrustPolicy) {
         let document = TrustPolicy.storedText(try required(field))
         do throws(S3Error) {
             let policy = try TrustPolicy(document)
-            try check(principals: policy.named)
             for provider in policy.providers where registeredProvider(provider) == nil {
                 let shown = SavedText.quoted(provider.arn)
                 throw S3Error(.malformedPolicy, "Invalid principal in policy: this account has no provider \(shown)")
             }
+            return (document, policy)
         } catch { throw ServiceError(error) }
-        return document
     }
 
     private func longestSession() throws(ServiceError) -> UInt64? {
         try number("MaxSessionDuration", in: Self.sessionLengths)
     }
 
-    private func description() throws(ServiceError) -> [UInt8]? {
+    func description() throws(ServiceError) -> [UInt8]? {
         guard let text = optional("Description") else { return nil }
         guard text.count <= Self.longestDescription, text.isUTF8,
             text.allSatisfy({ $0 >= 32 || [9, 10, 13].contains($0) })

@@ -64,10 +64,12 @@ extension ServiceRequest {
         guard let key = try? RandomBytes.makeKeyText() else { throw ServiceError(.badKey) }
         let (name, now) = (WebIdentityProvider.entryName(provider.name), gateway.timestamps.wallTicks())
         let arn = principal(named: provider.name).arn
+        let isOfProject = try signer.isOfProject
         edit { users throws(UserFile.Failure) in
             try users.add(kind, account: account, name: name, key: key, roles: [], now: now)
             try users.change(account, kind.name(name), now: now) { entry throws(UserFile.Failure) in
                 entry.provider = provider
+                entry.isOfProject = isOfProject
             }
         } _: { xml, _ in
             xml.add("OpenIDConnectProviderArn", arn)
@@ -143,6 +145,7 @@ extension ServiceRequest {
         guard let entry = registeredProvider(named), let provider = entry.provider else {
             throw ServiceError("NoSuchEntity", 404, "There is no such OpenID Connect provider.")
         }
+        if !action.hasPrefix("Get") { try expectMayChange([entry]) }
         return (entry, provider)
     }
 

@@ -33,10 +33,13 @@ struct ServiceError: Error {
     init(_ failure: UserFile.Failure) {
         let message = "\(failure)"
         switch failure {
-        case .noSuchUser, .noSuchAccessKey, .noSuchPolicy: self.init("NoSuchEntity", 404, message)
+        case .noSuchUser, .noSuchAccessKey, .noSuchPolicy, .noSuchVersion: self.init("NoSuchEntity", 404, message)
         case .userExists: self.init("EntityAlreadyExists", 409, "That name is taken.")
-        case .tooManyUsers, .tooLarge, .tooManyAccessKeys, .tooManyPolicies, .tooManyGroups:
+        case .tooManyUsers, .tooLarge, .tooManyAccessKeys, .tooManyPolicies, .tooManyGroups, .limit:
             self.init("LimitExceeded", 409, message)
+        case .inUse: self.init("DeleteConflict", 409, message)
+        case .olderNodes:
+            self.init("InvalidInput", 400, "This needs all nodes to run a version after 0.11. Ask an operator.")
         case .badName, .badKey, .badPolicy: self.init("ValidationError", 400, message)
         case .notAUserFile, .unknownVersion, .damagedLine, .wrongClusterKey, .cryptography:
             self.init("ServiceFailure", 500, "The users can't be read or written.")
@@ -150,7 +153,12 @@ final class ServiceRequest: WholeBodyRequest {
     }
 
     /// The account of whoever asks, without `AUTH_`, and his name there.
+    ///
+    /// A user of the identity service acts in the account of their key's project, and has no name in it.
     var place: (account: [UInt8], name: [UInt8]) {
+        if let project = identity?.accountOfGroups {
+            return (Array(project.dropFirst(StorageAccount.resellerPrefix.count)), [])
+        }
         let user = identity?.user ?? []
         let account = Array(user.prefix { $0 != UInt8(ascii: ":") })
         return (account, Array(user.dropFirst(account.count + 1)))
@@ -206,16 +214,32 @@ final class ServiceRequest: WholeBodyRequest {
         respond(HTTPStatus(rawValue: error.status), headers, body: xml.finish())
     }
 
+    /// Checks the principals of a trust policy, and goes on if all of them exist.
+    func check(_ trust: TrustPolicy, then: @escaping () -> Void) {
+        check(principals: trust.named) { [self] error in
+            if let error { fail(ServiceError(error)) } else { then() }
+        }
+    }
+
     /// Changes the users, away from the event loop, and answers.
     func edit<Outcome: Sendable>(
         _ change: @escaping @Sendable (inout UserFile) throws(UserFile.Failure) -> Outcome,
         _ write: @escaping (inout XMLWriter, Outcome) -> Void = { _, _ in }
     ) {
         let bound = NIOLoopBound((request: self, write: write), eventLoop: loop.eventLoop)
+        let project = s3.signer?.isOfProject == true ? place.account : nil
+        let keepsFormat = gateway.hasOlderNodes()
         loop.workers.submit { [users = gateway.users] activity in
             guard case .active = activity else { return }
+            func limited(_ file: inout UserFile) throws(UserFile.Failure) -> Outcome {
+                guard let project else { return try change(&file) }
+                return try file.withinShare(of: project, change)
+            }
+            func compatible(_ file: inout UserFile) throws(UserFile.Failure) -> Outcome {
+                keepsFormat ? try file.keepingFormat(limited) : try limited(&file)
+            }
             let result: Result<Outcome, UserStore.Failure>
-            do throws(UserStore.Failure) { result = .success(try users.edit(change)) } catch {
+            do throws(UserStore.Failure) { result = .success(try users.edit(compatible)) } catch {
                 result = .failure(error)
             }
             bound.eventLoop.execute {

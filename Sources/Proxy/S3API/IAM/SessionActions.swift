@@ -9,6 +9,7 @@ extension ServiceRequest {
         switch action {
         case "GetCallerIdentity": try getCallerIdentity()
         case "GetSessionToken": try getSessionToken()
+        case "GetFederationToken": try getFederationToken()
         case "AssumeRole": try assumeRole()
         case Self.webIdentityAction: try assumeRoleWithWebIdentity()
         default: throw unknownAction
@@ -16,13 +17,23 @@ extension ServiceRequest {
     }
 
     private func getCallerIdentity() throws(ServiceError) {
-        let session = try signer.session?.name ?? []
-        guard let user = try signer.user else { throw .accessDenied }
+        let signer = try signer
+        let session = signer.session?.name ?? []
+        let arn: [UInt8]
+        let id: [UInt8]
+        if signer.session?.isFederated == true {
+            (arn, id) = (federatedARN(session), federatedID(session))
+        } else if let user = signer.user {
+            arn = session.isEmpty ? user.arn : Self.arn(of: session, user)
+            id = session.isEmpty ? user.id : user.id + [UInt8(ascii: ":")] + session
+        } else {
+            guard let own = s3.caller?.identityARN else { throw .accessDenied }
+            (arn, id) = (own, signer.identity.user)
+        }
         answer { xml in
-            xml.add(
-                "Arn", session.isEmpty ? user.arn : Self.arn(of: session, user))
-            xml.add("UserId", session.isEmpty ? user.id : user.id + [UInt8(ascii: ":")] + session)
-            xml.add("Account", StorageAccount.name(of: user.account))
+            xml.add("Arn", arn)
+            xml.add("UserId", id)
+            xml.add("Account", StorageAccount.name(of: place.account))
         }
     }
 
@@ -42,8 +53,47 @@ extension ServiceRequest {
     private func getSessionToken() throws(ServiceError) {
         try requireLastingKey()
         let lifetime = try number("DurationSeconds", in: 900...129_600) ?? 43_200
-        let credentials = try begin(identity?.user ?? [], name: [], policy: [], lifetime)
+        let credentials = try beginOwnSession(name: [], policy: [], lifetime)
         answer { $0.add(credentials) }
+    }
+
+    /// A key that can do what both the caller and a policy allow. Like GetSessionToken, it needs no permission.
+    private func getFederationToken() throws(ServiceError) {
+        try requireLastingKey()
+        let name = try sessionName("Name", maxLength: 32)
+        guard s3.policies?.judge(question(on: federatedARN(name), by: s3.caller)) != .denied else {
+            throw .accessDenied
+        }
+        let lifetime = try number("DurationSeconds", in: 900...129_600) ?? 43_200
+        _ = try required("Policy")
+        let credentials = try beginOwnSession(name: name, policy: try sessionPolicy(allowsClaims: false), lifetime)
+        answer { xml in
+            xml.add(credentials)
+            xml.add("FederatedUser") { xml in
+                xml.add("FederatedUserId", federatedID(name))
+                xml.add("Arn", federatedARN(name))
+            }
+        }
+    }
+
+    private func federatedID(_ name: [UInt8]) -> [UInt8] {
+        StorageAccount.name(of: place.account) + [UInt8(ascii: ":")] + name
+    }
+
+    private func federatedARN(_ name: [UInt8]) -> [UInt8] {
+        Array("arn:aws:sts::".utf8) + StorageAccount.name(of: place.account) + Array(":federated-user/".utf8) + name
+    }
+
+    private func beginOwnSession(
+        name: [UInt8], policy: [UInt8], _ lifetime: UInt64
+    ) throws(ServiceError) -> SessionCredentials {
+        let signer = try signer
+        // They would refuse the token.
+        if signer.isOfIdentityService || !name.isEmpty, gateway.hasOlderNodes() { throw ServiceError(.olderNodes) }
+        do {
+            return try gateway.users.beginSession(
+                as: signer, name: name, policy: policy, lifetime: lifetime, now: gateway.now())
+        } catch { throw ServiceError(.cryptography(error)) }
     }
 
     /// What a request to assume a role asks for.
@@ -52,23 +102,37 @@ extension ServiceRequest {
         /// Seconds.
         let lifetime: UInt64
         let policy: [UInt8]
+        var claims: Session.Claims = [:]
     }
 
     func sessionTerms() throws(ServiceError) -> SessionTerms {
-        try refuse("PolicyArns.member.1.arn", "Tags.member.1.Key")
-        let session = try required("RoleSessionName")
-        guard 2...64 ~= session.count, session.allSatisfy({ $0 > 32 && $0 < 127 && !"/:*?".utf8.contains($0) }) else {
-            throw .invalid("RoleSessionName has 2 to 64 letters, digits and =,.@-")
+        SessionTerms(
+            name: try sessionName("RoleSessionName", maxLength: 64),
+            lifetime: try number("DurationSeconds", in: 900...43_200) ?? 3600,
+            policy: try sessionPolicy(allowsClaims: action == Self.webIdentityAction))
+    }
+
+    private func sessionName(_ field: StaticString, maxLength: Int) throws(ServiceError) -> [UInt8] {
+        let name = try required(field)
+        guard 2...maxLength ~= name.count, name.allSatisfy({ $0 > 32 && $0 < 127 && !"/:*?".utf8.contains($0) }) else {
+            throw .invalid("\(field) has 2 to \(maxLength) letters, digits and =,.@-")
         }
-        let lifetime = try number("DurationSeconds", in: 900...43_200) ?? 3600
+        return name
+    }
+
+    /// Empty if the request has none.
+    private func sessionPolicy(allowsClaims: Bool) throws(ServiceError) -> [UInt8] {
+        try refuse("PolicyArns.member.1.arn", "Tags.member.1.Key")
         let policy = optional("Policy") ?? []
         guard policy.count <= Self.longestPolicy else {
             throw ServiceError("PackedPolicyTooLarge", 400, "Policy has \(Self.longestPolicy) bytes at most.")
         }
         if !policy.isEmpty {
-            do throws(S3Error) { try UserPolicy.check(policy) } catch { throw ServiceError(error) }
+            do throws(S3Error) {
+                if allowsClaims { _ = try UserPolicy(policy) } else { try UserPolicy.check(policy) }
+            } catch { throw ServiceError(error) }
         }
-        return SessionTerms(name: session, lifetime: lifetime, policy: policy)
+        return policy
     }
 
     private func assumeRole() throws(ServiceError) {
@@ -84,7 +148,7 @@ extension ServiceRequest {
         guard terms.lifetime <= role.terms?.longestSession ?? terms.lifetime else {
             throw .invalid("DurationSeconds exceeds the MaxSessionDuration of the role.")
         }
-        let credentials = try begin(role.qualifiedName, name: terms.name, policy: terms.policy, terms.lifetime)
+        let credentials = try begin(role.qualifiedName, terms)
         answer { xml in
             xml.add(credentials)
             xml.add("AssumedRoleUser") { xml in
@@ -112,7 +176,7 @@ extension ServiceRequest {
             return role
         }
         guard account == place.account, let user = try? users.user(account, name),
-            user.roles.isSubset(of: try signer.roles)
+            (try? expectMayChange([user])) != nil
         else { throw .accessDenied }
         // By the path that he has, whichever was asked for.
         if name != place.name { try allow(on: PrincipalKind.role.arn(account, path: user.path, name: name)) }
@@ -124,19 +188,19 @@ extension ServiceRequest {
             return false
         }
         if let problem = trust.problem { UserPolicies.report(problem, of: role.arn, to: gateway.logger) }
+        caller.mayBeAnyMember = s3.signer?.user?.isOfProject == true && role.account != place.account
         let own = s3.policies?.judge(question(on: role.arn, by: caller))
         // Whose account is trusted is so himself if that lets him.
         if own == .allowed { caller.accounts.append(caller.home) }
         return own != .denied && trust.judge(question(on: role.arn, by: caller)) == .allowed
     }
 
-    private func begin(
-        _ user: [UInt8], name: [UInt8], policy: [UInt8], _ lifetime: UInt64
-    ) throws(ServiceError) -> SessionCredentials {
+    private func begin(_ user: [UInt8], _ terms: SessionTerms) throws(ServiceError) -> SessionCredentials {
         let credentials: SessionCredentials?
         do {
             credentials = try gateway.users.beginSession(
-                of: user, name: name, policy: policy, lifetime: lifetime, now: gateway.now())
+                of: user, name: terms.name, policy: terms.policy, claims: terms.claims, lifetime: terms.lifetime,
+                now: gateway.now())
         } catch { throw ServiceError(.cryptography(error)) }
         guard let credentials else { throw .accessDenied }
         return credentials

@@ -9,6 +9,8 @@ import S3Protocol
 /// Source: AWS Security Token Service API Reference; IAM User Guide, "Available keys for AWS OIDC federation".
 extension ServiceRequest {
     static let webIdentityAction = "AssumeRoleWithWebIdentity"
+    /// Begins the key of a claim of whichever provider has issued the token.
+    static let anyIssuer = "jwt:"
 
     func assumeRoleWithWebIdentity() throws(ServiceError) {
         try refuse("ProviderId")
@@ -88,11 +90,31 @@ extension ServiceRequest {
             return key == "sts:rolesessionname" ? [terms.name] : conditionValues(key, nil, nil)
         }
         guard trust.judge(question) == .allowed else { throw .accessDenied }
+        var terms = terms
+        terms.claims = try claims(
+            of: holder, at: principal, usedBy: users.policies(of: role).map(\.document) + [terms.policy])
         try grant(role, terms) { xml in
             xml.add("SubjectFromWebIdentityToken", holder.subject.utf8)
             xml.add("Provider", principal.arn)
             xml.add("Audience", holder.audiences[0].utf8)
         }
+    }
+
+    /// Returns the claims that a session has to carry. All of a token's claims would not fit into a header.
+    private func claims(
+        of holder: WebIdentity, at provider: FederatedPrincipal, usedBy documents: [[UInt8]]
+    ) throws(ServiceError) -> Session.Claims {
+        var claims: Session.Claims = [:]
+        for key in Set(documents.flatMap { (try? UserPolicy(stored: $0))?.claimKeys ?? [] }) {
+            let claim =
+                key.hasPrefix(Self.anyIssuer) ? String(key.dropFirst(Self.anyIssuer.count)) : provider.claim(in: key)
+            claims[key] = claim.map { holder.values(of: $0).map { Array($0.utf8) } } ?? []
+        }
+        guard Session.hasRoom(for: claims) else {
+            throw ServiceError(
+                "PackedPolicyTooLarge", 400, "The claims that the role's policies use are too large for a session.")
+        }
+        return claims
     }
 }
 

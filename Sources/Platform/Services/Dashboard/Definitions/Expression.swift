@@ -21,7 +21,7 @@ struct Expression: Sendable {
     enum Filter: String {
         case text, first, count, yesno, bytes, mebibytes, number, duration, pairs, wrap, base64, xml, json
         case `where`, get, at, named, sentence, integer, or, map, parse, words, rows, lines, encoded, pointer, segment
-        case last, upper, digest, unnamed, arn, commas
+        case last, upper, digest, unnamed, arn, commas, decoded, after
         // These leave the value alone and say how it is shown, or put into a URL.
         case status, time, code, link, meter, unit, prose, path, message, linkby
     }
@@ -116,6 +116,9 @@ struct Expression: Sendable {
             }
             return .array(items.filter { !$0.isEmpty }.map { .string($0) })
         case .encoded: return .string(RequestTarget.encoded(value.plain).replacing("%2F", with: "/"))
+        case .decoded: return .string(RequestTarget.decoded(value.plain[...], plusIsBlank: false))
+        case .after:
+            return JSONValue(value.plain.firstRange(of: argument).map { String(value.plain[$0.upperBound...]) })
         case .pointer: return .string(value.plain.replacing("~", with: "~0").replacing("/", with: "~1"))
         case .segment: return JSONValue(value.plain.split(separator: "/").last.map(String.init))
         case .where:

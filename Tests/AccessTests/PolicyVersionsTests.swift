@@ -1,0 +1,84 @@
+import Testing
+
+@testable import Access
+
+@Suite struct PolicyVersionsTests {
+    private let key = ClusterKey(secret: [1, 2, 3])
+    private let account = Array("photos".utf8)
+    private let ann = Array("ann".utf8)
+    private let shared = Array("shared".utf8)
+
+    private func file() throws -> UserFile {
+        var users = UserFile(clusterKey: key)
+        try users.add(account: account, name: ann, key: [65], roles: [], now: 100)
+        return users
+    }
+
+    private func addPolicy(to users: inout UserFile) throws(UserFile.Failure) {
+        var versions = PolicyVersions(document: [49], description: [], now: 100)
+        try versions.setDefault(try versions.add([50], now: 200).number)
+        try users.add(.policy, account: account, name: shared, key: [65], roles: [], now: 200)
+        try users.change(account, PrincipalKind.policy.name(shared), now: 200) { $0.versions = versions }
+    }
+
+    @Test func theDefaultVersionIsInForceAfterReading() throws {
+        var users = try file()
+        try addPolicy(to: &users)
+        try users.change(account, ann, now: 300) { $0.attachedCustom = [shared] }
+        let read = try UserFile(parsing: users.serialized(), clusterKey: key)
+        #expect(read.policies(of: try read.user(account, ann)) == [NamedPolicy(name: shared, document: [50])])
+        #expect(read.principals(.policy, of: account) == users.principals(.policy, of: account))
+        #expect(read.list.count == 1 && read.signer(Array("photos:policy/shared".utf8)) == nil)
+    }
+
+    @Test func aPolicyThatHasNotArrivedDeniesEverything() throws {
+        var users = try file()
+        try users.change(account, ann, now: 300) { $0.attachedCustom = [shared] }
+        let user = try users.user(account, ann)
+        let standIn = try #require(users.policies(of: user).first)
+        #expect(String(decoding: standIn.document, as: UTF8.self).contains(#""Deny","Action":"*""#))
+        try addPolicy(to: &users)
+        try users.remove(account: account, name: PrincipalKind.policy.name(shared), now: 400)
+        #expect(users.policies(of: user).isEmpty)
+    }
+
+    private func setInline(_ text: String, in users: inout UserFile) throws(UserFile.Failure) {
+        try users.setPolicy(NamedPolicy(name: [65], document: Array(text.utf8)), account: account, name: ann, now: 200)
+    }
+
+    @Test(arguments: ["policy", "inline", "project", "attachment"])
+    func whatOlderNodesCannotReadIsHeldBack(_ feature: String) throws {
+        func use(_ users: inout UserFile) throws(UserFile.Failure) {
+            switch feature {
+            case "policy": try addPolicy(to: &users)
+            case "inline": try setInline(String(repeating: "x", count: 2049), in: &users)
+            case "project": try users.change(account, ann, now: 200) { $0.isOfProject = true }
+            default: try users.change(account, ann, now: 200) { $0.attachedCustom = [shared] }
+            }
+        }
+        var users = try file()
+        #expect(throws: UserFile.Failure.olderNodes) { try users.keepingFormat(use) }
+        #expect(users.serialized().starts(with: "ringfort-users 7\n".utf8))
+    }
+
+    @Test func whiteSpaceNeedsNoNewerFormat() throws {
+        var users = try file()
+        try users.keepingFormat { users throws(UserFile.Failure) in
+            try setInline(String(repeating: "x ", count: 2048), in: &users)
+        }
+        #expect(users.serialized().starts(with: "ringfort-users 3\n".utf8))
+    }
+
+    @Test func aProjectCannotFillTheFile() throws {
+        var users = try file()
+        let document = [UInt8](repeating: 65, count: UserFile.maxProjectBytes / 2)
+        func grow(_ users: inout UserFile) throws(UserFile.Failure) {
+            try users.change(account, ann, now: 200) { $0.policies.append(NamedPolicy(name: [65], document: document)) }
+        }
+        try users.withinShare(of: account, grow)
+        #expect(throws: UserFile.Failure.self) { try users.withinShare(of: account, grow) }
+        try users.withinShare(of: account) { users throws(UserFile.Failure) in
+            try users.remove(account: account, name: ann, now: 300)
+        }
+    }
+}
