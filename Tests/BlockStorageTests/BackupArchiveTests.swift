@@ -24,6 +24,25 @@ private final class PatternDisk: BlockSource {
     }
 }
 
+/// A repository whose deletions of chunks time out, and are left for the test to carry out.
+private final class HangingRepository: BackupRepository {
+    let base: StoreRepository
+    let late = Mutex<[String]>([])
+
+    init(_ store: MemoryDiskStore) { base = StoreRepository(store: store) }
+
+    func get(_ name: String) throws -> [UInt8]? { try base.get(name) }
+    func contains(_ name: String) throws -> Bool { try base.contains(name) }
+    func put(_ name: String, _ bytes: [UInt8]) throws { try base.put(name, bytes) }
+    func list(prefix: String, after marker: String) throws -> [String] { try base.list(prefix: prefix, after: marker) }
+
+    func delete(_ name: String) throws {
+        guard !name.contains("/backups/") else { return try base.delete(name) }
+        late.withLock { $0.append(name) }
+        throw BackupError.unavailable("hung")
+    }
+}
+
 struct BackupArchiveTests {
     private let store = MemoryDiskStore()
     private var archive: BackupArchive { BackupArchive(StoreRepository(store: store), project: "p") }
@@ -33,6 +52,12 @@ struct BackupArchiveTests {
         let disk = PatternDisk(chunks)
         _ = try archive.create(id, of: disk, since: parent, details: .null) { _ in }
         return disk.reads.load(ordering: .relaxed)
+    }
+
+    private func delete(_ id: String) throws {
+        var journal: [Int: [String]] = [:]
+        try archive.delete([id], keeping: [], journal: { journal[$0] = $1 }, progress: { _ in })
+        #expect(journal.values.joined().isEmpty)
     }
 
     private func restore(_ id: String) throws -> [Int: UInt8] {
@@ -52,7 +77,7 @@ struct BackupArchiveTests {
         for id in order {
             for (id, chunks) in disks { #expect(try restore(id) == chunks) }
             disks[id] = nil
-            try archive.delete(id, keeping: []) { _ in }
+            try delete(id)
         }
         #expect(store.names.isEmpty)
     }
@@ -70,11 +95,62 @@ struct BackupArchiveTests {
         }
     }
 
-    @Test func aLostChunkCostsItsRangesAndALostPageItsGibibyte() throws {
+    @Test(arguments: ["/chunks/", "/spares/"], [false, true])
+    func oneCopyOfAnIndexPageIsEnoughAndVerifyingRestoresTheOther(folder: String, isOverwritten: Bool) throws {
+        let disk: [Int: UInt8] = [0: 1, 1: 2, 2048: 3]
+        try backUp("a", disk)
+        let (manifest, all) = (try #require(try archive.manifest(of: "a")), store.names.sorted())
+        let page = try #require(manifest.pages[0]).hex
+        let copy = try #require(all.first { $0.contains(folder + page) })
+        try store.delete([copy])
+        if isOverwritten { try archive.repository.put(copy, [1, 0, 7]) }
+        #expect(try restore("a") == disk)
+        var intact: Set<UInt64> = []
+        try archive.verify(manifest, intact: &intact) { _ in }
+        #expect(store.names.sorted() == all)
+        try store.delete(all.filter { $0.contains(page) && $0 != copy })
+        #expect(try restore("a") == disk)
+    }
+
+    @Test func deletionsThatEndLateRemoveNothingThatLaterBackupsNeed() throws {
+        let (disk, hanging) = ([0: 1, 2048: 2] as [Int: UInt8], HangingRepository(store))
+        var later = archive
+        for id in ["a", "b"] {
+            _ = try later.create(id, of: PatternDisk(disk), since: nil, details: .null) { _ in }
+            var journal: [Int: [String]] = [:]
+            #expect(throws: BackupError.unavailable("hung")) {
+                try BackupArchive(hanging, project: "p").delete(
+                    [id], keeping: [], journal: { journal[$0] = $1 }, progress: { _ in })
+            }
+            later.pendingDeletions.formUnion(journal.values.joined())
+        }
+        for (id, parent) in [("c", nil), ("d", "c")] {
+            _ = try later.create(id, of: PatternDisk(disk), since: parent, details: .null) { _ in }
+        }
+        try delete("c")
+        try store.delete(hanging.late.withLock { $0 })
+        #expect(try restore("d") == disk)
+        try archive.requireObjects(of: ["d"])
+        try delete("d")
+        #expect(store.names.isEmpty)
+    }
+
+    @Test func aDeletionThatCannotRecordItsIntentRemovesNoChunk() throws {
+        struct LeaseLost: Error {}
+        try backUp("a", [0: 1])
+        let chunks = store.names.filter { !$0.contains("/backups/") }
+        #expect(throws: LeaseLost.self) {
+            try archive.delete(["a"], keeping: [], journal: { _, _ in throw LeaseLost() }, progress: { _ in })
+        }
+        #expect(store.names == chunks)
+    }
+
+    @Test func aLostChunkCostsItsRangesAndBothCopiesOfAPageItsGibibyte() throws {
         try backUp("a", [0: 1, 1: 2, 2: 2, 3: 3, 1024: 4, 2048: 5])
         let manifest = try #require(try archive.manifest(of: "a"))
         let page = try #require(manifest.pages[1])
         try store.delete([page, ChunkHash(of: [UInt8](repeating: 2, count: Chunk.size))].map { "p/chunks/\($0.hex)" })
+        try store.delete(["p/spares/\(page.hex).1"])
         var written: Set<Int64> = []
         let lost = try archive.restore(
             manifest, skipsDamage: true, to: { written.insert($1 >> 20) }, progress: { _ in })
@@ -91,7 +167,7 @@ struct BackupArchiveTests {
             }
         }
         #expect(!store.names.isEmpty)
-        try archive.delete("a", keeping: []) { _ in }
+        try delete("a")
         #expect(store.names.isEmpty)
     }
 
@@ -100,7 +176,7 @@ struct BackupArchiveTests {
         try StoreRepository(store: store).put(
             "p/backups/b", Array(#"{"format": "ringfort-volume-backup", "version": 2}"#.utf8))
         let chunks = store.names.filter { $0.contains("/chunks/") }
-        #expect(throws: BackupError.self) { try archive.delete("a", keeping: []) { _ in } }
+        #expect(throws: BackupError.self) { try delete("a") }
         #expect(store.names.filter { $0.contains("/chunks/") } == chunks)
     }
 

@@ -176,7 +176,7 @@ struct RollbackTests {
         defer { cloud.close() }
         let server = try tenant.newServer()
         let backups = try (0..<2).map { _ in try cloud.new(.backup, of: server) }
-        try cloud.backups.delete(cloud.backups.names.filter { $0.contains("/chunks/") })
+        try cloud.backups.delete(cloud.backups.names.filter { $0.contains("/chunks/") || $0.contains("/spares/") })
         try cloud.send("compute", "DELETE", "v2.1/os-server-backups/\(backups[0])")
         try cloud.finishOperations()
         try cloud.send("compute", "POST", "v2.1/os-server-backups/\(cloud.new(.backup, of: server))/verify")

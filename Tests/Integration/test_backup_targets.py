@@ -115,7 +115,8 @@ class BackupTargetTests(ComputeTestCase):
         stored, now = versions(site, name), datetime.datetime.now(datetime.UTC)
         for version in stored:
             end = site.s3.get_object_retention(**version)["Retention"]["RetainUntilDate"]
-            self.assertGreater(end - now, datetime.timedelta(hours=47 if "/chunks/" in version["Key"] else 23))
+            is_shared = "/chunks/" in version["Key"] or "/spares/" in version["Key"]
+            self.assertGreater(end - now, datetime.timedelta(hours=47 if is_shared else 23))
             with self.assertRaises(botocore.exceptions.ClientError):
                 site.s3.delete_object(**version, BypassGovernanceRetention=True)
         for version in stored:
@@ -253,7 +254,9 @@ class BackupTargetTests(ComputeTestCase):
         stored = {one["Key"].split("/")[-2]: one for one in versions(site, "held") if "/" in one["Key"]}
         tomorrow = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)
         site.s3.put_object_retention(**stored["servers"], Retention={"Mode": "COMPLIANCE", "RetainUntilDate": tomorrow})
-        site.s3.delete_object(**stored["chunks"])
+        for version in versions(site, "held"):
+            if "/chunks/" in version["Key"]:
+                site.s3.delete_object(**version)
         self.fails("is missing", "server", "backup", "verify", "held")
         self.fails("is locked", "server", "backup", "delete", "held", "first")
         self.assertEqual(self.backup("list", "held")[0]["status"], "damaged")

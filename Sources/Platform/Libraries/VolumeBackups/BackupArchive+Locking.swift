@@ -13,24 +13,26 @@ extension BackupArchive {
         let needed = try chunkNames(of: [backup], progress: progress)
         let covered = try parent.flatMap { try chunksLocked(by: $0, until: date, locks, progress: progress) }
         var missing = needed
-        let folder = locks.folder + chunks
-        try locks.versions.forEachPage(prefix: folder) { page in
-            try progress(1)
-            // Only reading would tell which version of a chunk is intact, so all are locked.
-            let due = page.filter { version in
-                guard !version.isMarker,
-                    let name = ChunkHash(hex: String(version.name.dropFirst(folder.count)))?.prefix,
-                    needed.contains(name)
-                else { return false }
-                missing.remove(name)
-                guard let covered else { return true }
-                return !covered.names.contains(name) || version.writtenAt >= covered.before
-            }
-            for batch in Self.batches(of: due) {
+        for folder in [chunks, spares] {
+            let prefix = locks.folder + folder
+            try locks.versions.forEachPage(prefix: prefix) { page in
                 try progress(1)
-                _ = try Self.parallelMap(batch) { try locks.extend($0, until: date) }
+                // Only reading would tell which version of a chunk is intact, so all are locked.
+                let due = page.filter { version in
+                    guard !version.isMarker,
+                        let name = chunkName(of: String(version.name.dropFirst(prefix.count)), in: folder)?.prefix,
+                        needed.contains(name)
+                    else { return false }
+                    missing.remove(name)
+                    guard let covered else { return true }
+                    return !covered.names.contains(name) || version.writtenAt >= covered.before
+                }
+                for batch in Self.batches(of: due) {
+                    try progress(1)
+                    _ = try Self.parallelMap(batch) { try locks.extend($0, until: date) }
+                }
+                return true
             }
-            return true
         }
         guard missing.isEmpty else { throw BackupError.damaged("\(missing.count) chunks of the backup are missing.") }
         try locks.declareUse(until: date)

@@ -4,6 +4,8 @@ import Glibc
 extension BackupArchive {
     /// For how long a restore that is under way waits for its repository, before it gives up what it has.
     private static let maxOutage = Duration.seconds(300)
+    /// A restore writes one batch of chunks while it loads the next, so it holds two in memory.
+    private static let (restoreBatchSize, restoreThreads) = (16, 8)
 
     /// Writes the contents of a backup to a new disk. Every chunk is verified first.
     ///
@@ -33,31 +35,44 @@ extension BackupArchive {
                 }
             }
         }
+        var loaded: [(offset: Int64, contents: [UInt8])] = []
+        func writeLoaded() throws {
+            for (offset, contents) in exchange(&loaded, with: []) {
+                try contents.withUnsafeBytes { try $0.writeSparsely(at: offset, to: write) }
+            }
+        }
         for (number, hash) in manifest.pages.enumerated() {
             let start = Int64(number) * IndexPage.span
             guard let index = try outlastingOutages({ try unlessSkipped { try page(hash) } }) else {
                 lose(IndexPage.span, at: start)
                 continue
             }
-            for batch in Self.batches(of: index.entries) {
-                let loaded = try outlastingOutages {
-                    try Self.parallelMap(batch) { entry in (entry, try unlessSkipped { try load(entry.hash) }) }
+            for batch in Self.batches(of: index.entries, size: Self.restoreBatchSize) {
+                let results = try outlastingOutages {
+                    try withoutActuallyEscaping(writeLoaded) { writeLoaded in
+                        try Self.parallelMap(batch, threads: Self.restoreThreads, meanwhile: writeLoaded) { entry in
+                            let offset = start + Int64(entry.slot * Chunk.size)
+                            return (offset, try unlessSkipped { try load(entry.hash, at: offset, of: manifest) })
+                        }
+                    }
                 }
-                for (entry, contents) in loaded {
-                    let offset = start + Int64(entry.slot * Chunk.size)
-                    guard let contents else {
-                        lose(Int64(Chunk.size), at: offset)
-                        continue
-                    }
-                    guard Int64(contents.count) == min(Int64(Chunk.size), manifest.size - offset) else {
-                        throw BackupError.damaged("Chunk \(entry.hash.hex) of the backup has the wrong length.")
-                    }
-                    try contents.withUnsafeBytes { try $0.writeSparsely(at: offset, to: write) }
+                for (offset, contents) in results {
+                    if let contents { loaded.append((offset, contents)) } else { lose(Int64(Chunk.size), at: offset) }
                 }
                 done += batch.count
             }
         }
+        try writeLoaded()
         return lost
+    }
+
+    /// The chunk that a backup has at an offset of its disk.
+    func load(_ hash: ChunkHash, at offset: Int64, of manifest: BackupManifest) throws -> [UInt8] {
+        let contents = try load(hash)
+        guard Int64(contents.count) == min(Int64(Chunk.size), manifest.size - offset) else {
+            throw BackupError.damaged("Chunk \(hash.hex) of the backup has the wrong length.")
+        }
+        return contents
     }
 
     /// Throws unless the repository lists all that these backups need. It reads only their indexes.
@@ -66,8 +81,10 @@ extension BackupArchive {
             throw BackupError.damaged("The manifest of backup \(backup) is missing.")
         }
         var missing = try chunkNames(of: backups) { _ in }
-        try repository.forEachPage(prefix: chunks) { names in
-            missing.subtract(names.compactMap { ChunkHash(hex: $0)?.prefix })
+        for folder in [chunks, spares] {
+            try repository.forEachPage(prefix: folder) { names in
+                missing.subtract(names.compactMap { chunkName(of: $0, in: folder)?.prefix })
+            }
         }
         guard missing.isEmpty else { throw BackupError.damaged("Chunks missing from \(chunks): \(missing.count).") }
     }
@@ -84,5 +101,6 @@ extension BackupArchive {
                 intact.formUnion(batch.map(\.prefix))
             }
         }
+        try repairIndex(of: manifest, progress: progress)
     }
 }

@@ -10,19 +10,24 @@ package struct BackupArchive: Sendable {
     package let repository: any BackupRepository
     /// Makes `create` read back the chunks that it finds in the repository, and replace the damaged ones.
     package var repairs = false
+    /// Objects that an earlier deletion may still remove, as its `DeletionJournal` has them. `create` relies on none.
+    package var pendingDeletions: Set<String> = []
     private let key: BackupKey?
     let chunks: String
+    let spares: String
     let manifests: String
 
     private static let threadCount = 4
-    /// Chunks between two reports of progress. A restore holds that many in memory.
+    /// Chunks between two reports of progress.
     private static let batchSize = 32
     private static let noFingerprint = ChunkHash(bytes: repeatElement(0, count: ChunkHash.length))
 
     package init(_ repository: any BackupRepository, project: String, key: BackupKey? = nil) {
         self.repository = key.map { EncryptedRepository(repository, key: $0) } ?? repository
         self.key = key
-        (chunks, manifests) = ("\(project)/chunks/", "\(project)/backups/")
+        chunks = "\(project)/chunks/"
+        spares = "\(project)/spares/"
+        manifests = "\(project)/backups/"
     }
 
     /// `nil` if there is no such backup.
@@ -47,7 +52,8 @@ package struct BackupArchive: Sendable {
         if !earlier.isEmpty {
             try repository.forEachPage(prefix: chunks) { names in
                 try progress(0)
-                present.formUnion(names.compactMap { ChunkHash(hex: $0)?.prefix })
+                let lasting = names.lazy.filter { !pendingDeletions.contains(chunks + $0) }
+                present.formUnion(lasting.compactMap { ChunkHash(hex: $0)?.prefix })
             }
         }
         let wanted = Self.chunkNumbers(in: try source.allocatedRanges())
@@ -70,7 +76,7 @@ package struct BackupArchive: Sendable {
                 done += batch.count
             }
             guard !page.entries.isEmpty else { continue }
-            let stored = try store(page.encoded)
+            let stored = try store(page: page.encoded)
             pages[number] = stored.hash
             chunkCount += page.entries.count
             addedBytes += stored.addedBytes
@@ -85,31 +91,6 @@ package struct BackupArchive: Sendable {
     /// Stores a backup under a second id, so that either can be deleted.
     package func copy(_ manifest: BackupManifest, as backup: String) throws {
         try repository.put(manifests + backup, manifest.encoded)
-    }
-
-    /// Deletes a backup and all chunks that no other one needs, among them those of backups that failed.
-    ///
-    /// `others` are the backups that the caller knows of. They count even if the repository's listing lags behind.
-    package func delete(_ backup: String, keeping others: [String], progress: Progress) throws {
-        try delete([backup], keeping: others, progress: progress)
-    }
-
-    /// The same for several backups, in one pass.
-    package func delete(_ backups: [String], keeping others: [String], progress: Progress) throws {
-        for backup in backups { try repository.delete(manifests + backup) }
-        var ids = Set(others)
-        try repository.forEachPage(prefix: manifests) { ids.formUnion($0) }
-        let live = try chunkNames(of: Array(ids.subtracting(backups)), progress: progress)
-        try repository.forEachPage(prefix: chunks) { names in
-            let garbage = names.compactMap(ChunkHash.init(hex:)).filter { !live.contains($0.prefix) }
-            for batch in Self.batches(of: garbage) {
-                try progress(0.5)
-                _ = try Self.parallelMap(batch) {
-                    // A later deletion frees a chunk that is still locked.
-                    do { try repository.delete(chunks + $0.hex) } catch BackupError.locked {}
-                }
-            }
-        }
     }
 
     // MARK: Chunks
@@ -141,33 +122,12 @@ package struct BackupArchive: Sendable {
         var contents = [UInt8](repeating: 0, count: range.count)
         try contents.withUnsafeMutableBytes { try source.read(into: $0, at: start) }
         guard !contents.withUnsafeBytes(\.isAllZeros) else { return (nil, 0) }
-        let (hash, addedBytes) = try store(contents)
+        let (hash, addedBytes) = try store(contents, copies: 1, readsBack: repairs)
         let slot = number % IndexPage.slotCount
         return (IndexPage.Entry(slot: slot, hash: hash, fingerprint: fingerprint ?? Self.noFingerprint), addedBytes)
     }
 
-    private func store(_ contents: [UInt8]) throws -> (hash: ChunkHash, addedBytes: Int) {
-        let hash = ChunkHash(of: contents)
-        guard try !(repairs ? isIntact(hash) : repository.contains(chunks + name(hash).hex)) else {
-            return (hash, 0)
-        }
-        let stored = Chunk.encode(contents)
-        let object = chunks + name(hash).hex
-        try repairs ? repository.replace(object, stored) : repository.put(object, stored)
-        return (hash, stored.count)
-    }
-
-    private func name(_ hash: ChunkHash) -> ChunkHash { key?.name(of: hash) ?? hash }
-
-    private func isIntact(_ hash: ChunkHash) throws -> Bool {
-        do { return try !load(hash).isEmpty } catch BackupError.damaged { return false }
-    }
-
-    func load(_ hash: ChunkHash) throws -> [UInt8] {
-        let contents = try repository.get(chunks + name(hash).hex) { try Chunk.decode($0, expecting: hash) }
-        guard let contents else { throw BackupError.damaged("Chunk \(name(hash).hex) of the backup is missing.") }
-        return contents
-    }
+    func name(_ hash: ChunkHash) -> ChunkHash { key?.name(of: hash) ?? hash }
 
     func page(_ hash: ChunkHash?) throws -> IndexPage {
         try hash.map { try IndexPage(decoding: load($0)) } ?? IndexPage()
@@ -184,13 +144,16 @@ package struct BackupArchive: Sendable {
 
     // MARK: Threads
 
-    static func batches<Item>(of items: [Item]) -> [[Item]] {
-        stride(from: 0, to: items.count, by: batchSize).map { Array(items[$0..<min(items.count, $0 + batchSize)]) }
+    static func batches<Item>(of items: [Item], size: Int = batchSize) -> [[Item]] {
+        stride(from: 0, to: items.count, by: size).map { Array(items[$0..<min(items.count, $0 + size)]) }
     }
 
     /// `map` on a few threads. After the first error no further item is started.
+    ///
+    /// - Parameter meanwhile: runs on the calling thread, after the others have begun.
     static func parallelMap<Item: Sendable, Output: Sendable>(
-        _ items: [Item], _ transform: @escaping @Sendable (Item) throws -> Output
+        _ items: [Item], threads threadCount: Int = threadCount, meanwhile: (() throws -> Void)? = nil,
+        _ transform: @escaping @Sendable (Item) throws -> Output
     ) throws -> [Output] {
         let state = Mutex<(next: Int, outputs: [Output?], error: (any Error)?)>((0, items.map { _ in nil }, nil))
         let work: @Sendable () -> Void = {
@@ -210,6 +173,7 @@ package struct BackupArchive: Sendable {
         }
         // The calling thread works too, so a thread that cannot be started only costs time.
         let threads = (1..<threadCount).compactMap { _ in try? ServiceThread(named: "backup", work) }
+        do { try meanwhile?() } catch { state.withLock { $0.error = error } }
         work()
         for thread in threads { thread.join() }
         let (_, outputs, error) = state.withLock { $0 }

@@ -11,6 +11,8 @@ package protocol BackupRepository: Sendable {
     func replace(_ name: String, _ bytes: [UInt8]) throws
     /// Succeeds if there is no such object.
     func delete(_ name: String) throws
+    /// The same. Returns false if it had to repeat a request, because the first may still arrive.
+    func deleteConfirming(_ name: String) throws -> Bool
     /// The next page of names in ascending order; empty after the last.
     func list(prefix: String, after marker: String) throws -> [String]
     /// `nil` unless backups have been locked here.
@@ -25,6 +27,11 @@ extension BackupRepository {
     }
 
     package func replace(_ name: String, _ bytes: [UInt8]) throws { try put(name, bytes) }
+
+    package func deleteConfirming(_ name: String) throws -> Bool {
+        try delete(name)
+        return true
+    }
 
     /// Calls `body` with each page of names, without their prefix.
     package func forEachPage(prefix: String, _ body: ([String]) throws -> Void) throws {

@@ -45,6 +45,7 @@ package struct EncryptedRepository: BackupRepository {
 
     package func contains(_ name: String) throws -> Bool { try base.contains(Self.folder + name) }
     package func delete(_ name: String) throws { try base.delete(Self.folder + name) }
+    package func deleteConfirming(_ name: String) throws -> Bool { try base.deleteConfirming(Self.folder + name) }
 
     package func list(prefix: String, after marker: String) throws -> [String] {
         try base.list(prefix: Self.folder + prefix, after: marker.isEmpty ? "" : Self.folder + marker)

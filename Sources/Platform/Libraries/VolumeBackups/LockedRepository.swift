@@ -36,10 +36,13 @@ struct LockedRepository: BackupRepository {
     func contains(_ name: String) throws -> Bool { try remote.contains(name) }
     func put(_ name: String, _ bytes: [UInt8]) throws { try remote.put(name, bytes) }
 
-    func delete(_ name: String) throws {
+    func delete(_ name: String) throws { _ = try deleteConfirming(name) }
+
+    func deleteConfirming(_ name: String) throws -> Bool {
+        var isConfirmed = true
         for version in try versions.all(of: name) {
             do {
-                _ = try remote.send("DELETE", version.target(), allowsMissing: true)
+                if try !remote.sendDeletion(version.target()) { isConfirmed = false }
             } catch BackupError.refused(let reason) where !version.isMarker {
                 guard let end = try locks?.end(of: version), end > Int64(time(nil)) - Self.maxSkew else {
                     throw BackupError.refused(reason)
@@ -47,6 +50,7 @@ struct LockedRepository: BackupRepository {
                 throw BackupError.locked(until: end)
             }
         }
+        return isConfirmed
     }
 
     func list(prefix: String, after marker: String) throws -> [String] {

@@ -9,8 +9,7 @@ struct MountedFolder: Sendable {
 
     /// The calls that were left behind, by folder. Like their threads, they belong to the process.
     ///
-    /// No call starts until they have returned. That limits the threads, and keeps a late deletion from removing a
-    /// chunk that a newer backup relies on.
+    /// No call starts until they have returned, which limits the threads.
     private static let overdue = Mutex<[String: Int]>([:])
     private static let hung = BackupError.unavailable("The folder of the backup target does not respond.")
 

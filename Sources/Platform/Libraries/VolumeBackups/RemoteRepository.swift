@@ -28,7 +28,20 @@ final class RemoteRepository: BackupRepository {
 
     func contains(_ name: String) throws -> Bool { try send("HEAD", "/\(name)", allowsMissing: true).isSuccess }
     func put(_ name: String, _ bytes: [UInt8]) throws { _ = try send("PUT", "/\(name)", body: bytes) }
-    func delete(_ name: String) throws { _ = try send("DELETE", "/\(name)", allowsMissing: true) }
+    func delete(_ name: String) throws { _ = try deleteConfirming(name) }
+    func deleteConfirming(_ name: String) throws -> Bool { try sendDeletion("/\(name)") }
+
+    /// Returns false if the first request has failed. Even an error may come from a proxy that has passed it on.
+    func sendDeletion(_ target: String) throws -> Bool {
+        let began = ContinuousClock.now
+        do {
+            _ = try sendOnce("DELETE", target, body: nil, allowsMissing: true)
+            return true
+        } catch BackupError.unavailable where ContinuousClock.now - began < Self.timeout {
+            _ = try send("DELETE", target, allowsMissing: true)
+            return false
+        }
+    }
 
     func list(prefix: String, after marker: String) throws -> [String] {
         let (prefix, marker) = (prefix.replacing("/", with: "%2F"), marker.replacing("/", with: "%2F"))

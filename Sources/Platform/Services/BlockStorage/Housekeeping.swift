@@ -75,6 +75,8 @@ struct Housekeeping: Sendable {
             try change.rows.run("DELETE FROM message WHERE created_at < ?", [.integer(now - Message.lifetime)])
             let expired = SQLValue.integer(now - VolumeAttachment.detachmentLifetime)
             try change.rows.run("DELETE FROM detachment WHERE created_at < ?", [expired])
+            try change.rows.run(
+                "DELETE FROM pending_deletion WHERE created_at < ?", [.integer(now - PendingDeletion.lifetime)])
         }
         let used = try context.read { try $0.rows("SELECT policy FROM used_policy") }
         for policy in used.compactMap({ $0.integer("policy") }) {

@@ -107,5 +107,9 @@ enum Schema {
         ALTER TABLE backup ADD COLUMN verified_at INTEGER;
         ALTER TABLE backup ADD COLUMN damage TEXT;
         """,
+        """
+        CREATE TABLE pending_deletion (
+            id TEXT PRIMARY KEY, archive TEXT NOT NULL, objects TEXT NOT NULL, created_at INTEGER NOT NULL);
+        """,
     ]
 }

@@ -45,6 +45,7 @@ private struct VolumeRestore {
         for table in ["qos_spec", "backup_target", "host_service", RewindHistory.table, "archive_damage"] {
             try merge.unite(table)
         }
+        try merge.unite(PendingDeletion.table)
         for table in ["used_policy", "detachment"] { try merge.take(table) }
         try merge.usePresent(["message", "image_base", ServerWindow.table])
         try restoration.keepWork(["garbage", "archive_lock"], in: merge)

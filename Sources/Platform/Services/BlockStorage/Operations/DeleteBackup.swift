@@ -20,12 +20,9 @@ struct DeleteBackup: VolumeOperation {
     func perform(_ work: DiskWork) throws -> Commit {
         work.backupID = BackupID(header.resourceID)
         let archive = try work.lockArchive(at: archive, exclusively: true)
-        let (backup, all) = try work.context.read { rows in
-            let backup = try header.subject(Backup.self, in: rows)
-            return (backup, try backup.archive.manifests(in: rows))
-        }
+        let backup = try work.context.read { try header.subject(Backup.self, in: $0) }
         do {
-            try archive.delete(backup.id.text, keeping: all, progress: work.progress)
+            try work.delete([backup.id.text], from: archive, at: backup.archive)
         } catch BackupError.locked(let end) where !isForced {
             return { try keep(until: end, $0) }
         } catch BackupError.damaged where backup.isDamaged {

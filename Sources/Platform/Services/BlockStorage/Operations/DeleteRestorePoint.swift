@@ -31,10 +31,9 @@ struct DeleteRestorePoint: VolumeOperation {
             } catch BackupError.locked(let end) where !isForced {
                 return { try keep(until: end, $0) }
             }
-            let known = try work.context.read(location.manifests)
             do {
                 try work.notingDamage(at: location) {
-                    try archive.delete(point.parts.map(\.id.text), keeping: known, progress: work.progress)
+                    try work.delete(point.parts.map(\.id.text), from: archive, at: location)
                 }
             } catch BackupError.damaged {
                 // Another backup's index is unreadable, so no chunk is known to be unused. A later deletion frees them.

@@ -40,6 +40,7 @@ extension DiskWork {
         }
         var archive = try context.archive(at: location)
         archive.repairs = damagedAt != nil
+        archive.pendingDeletions = try context.read { try PendingDeletion.objects(at: location, in: $0) }
         let trusted = parent.flatMap { $0.createdAt > damagedAt ?? .min ? $0.id : nil }
         let source = try driver(snapshot).open(snapshot.id, progress: progress)
         do {

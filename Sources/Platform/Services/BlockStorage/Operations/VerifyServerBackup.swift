@@ -21,8 +21,9 @@ struct VerifyServerBackup: VolumeOperation {
             _ = try ServerBackupRecord.read(RestorePointID(header.resourceID), from: archive.repository)
             try work.forEachPart(of: work.point()) { part in
                 try work.notingDamage(at: self.archive) {
-                    _ = try archive.restore(
-                        DiskWork.manifest(of: part.id, in: archive), to: { _, _ in }, progress: work.progress)
+                    let manifest = try DiskWork.manifest(of: part.id, in: archive)
+                    try archive.restore(manifest, to: { _, _ in }, progress: work.progress)
+                    try archive.repairIndex(of: manifest, progress: work.progress)
                 }
             }
         } catch BackupError.damaged(let problem) { damage = problem }

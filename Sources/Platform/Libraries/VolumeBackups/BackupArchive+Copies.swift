@@ -1,0 +1,68 @@
+package import DiskImages
+
+/// A chunk has a usual name, which all releases read, and a few spare ones. An index page always has a spare copy, and
+/// any chunk has one while a late deletion may remove it under its usual name.
+extension BackupArchive {
+    private static let spareCount = 4
+
+    /// The contents of the first copy that is intact.
+    func load(_ hash: ChunkHash) throws -> [UInt8] {
+        var damage: String?
+        for object in objects(of: hash) {
+            do {
+                if let contents = try read(object, expecting: hash) { return contents }
+            } catch BackupError.damaged(let problem) { damage = damage ?? problem }
+        }
+        throw BackupError.damaged(damage ?? "Chunk \(name(hash).hex) of the backup is missing.")
+    }
+
+    /// Makes sure that so many copies exist which no pending deletion names.
+    ///
+    /// - Parameter readsBack: whether a copy that exists is checked, and replaced if it is damaged.
+    func store(_ contents: [UInt8], copies: Int, readsBack: Bool) throws -> (hash: ChunkHash, addedBytes: Int) {
+        let hash = ChunkHash(of: contents)
+        let all = objects(of: hash)
+        let lasting = all.filter { !pendingDeletions.contains($0) }.prefix(copies)
+        guard !lasting.isEmpty else {
+            throw BackupError.refused("The backup target has left too many deletions of one chunk unconfirmed.")
+        }
+        var addedBytes = 0
+        for object in all where object == all[0] || lasting.contains(object) {
+            var isDamaged = false
+            do {
+                if try readsBack ? read(object, expecting: hash) != nil : repository.contains(object) { continue }
+            } catch BackupError.damaged { isDamaged = true }
+            let stored = Chunk.encode(contents)
+            try isDamaged ? repository.replace(object, stored) : repository.put(object, stored)
+            addedBytes += stored.count
+        }
+        return (hash, addedBytes)
+    }
+
+    /// Pages are small and each stands for a GiB, so they are always read back.
+    func store(page contents: [UInt8]) throws -> (hash: ChunkHash, addedBytes: Int) {
+        try store(contents, copies: 2, readsBack: true)
+    }
+
+    /// Gives each index page of a backup two intact copies again, unless the repository refuses writes.
+    package func repairIndex(of manifest: BackupManifest, progress: Progress) throws {
+        for batch in Self.batches(of: Array(Set(manifest.pages.compactMap(\.self)))) {
+            try progress(1)
+            do { _ = try Self.parallelMap(batch) { try store(page: load($0)) } } catch BackupError.refused { return }
+        }
+    }
+
+    /// The name of the chunk that an object in `chunks` or `spares` holds. `nil` for any other object.
+    func chunkName(of object: String, in folder: String) -> ChunkHash? {
+        ChunkHash(hex: folder == spares ? String(object.prefix { $0 != "." }) : object)
+    }
+
+    private func objects(of hash: ChunkHash) -> [String] {
+        let hex = name(hash).hex
+        return [chunks + hex] + (1...Self.spareCount).map { "\(spares)\(hex).\($0)" }
+    }
+
+    private func read(_ object: String, expecting hash: ChunkHash) throws -> [UInt8]? {
+        try repository.get(object) { try Chunk.decode($0, expecting: hash) }
+    }
+}

@@ -1,0 +1,53 @@
+package import DiskImages
+import Synchronization
+
+/// Durably records the objects of a numbered batch that may yet be removed, in place of what it had for that batch.
+///
+/// It must throw once the deletion no longer keeps backups out. Later backups get its names as `pendingDeletions`.
+package typealias DeletionJournal = (_ batch: Int, _ objects: [String]) throws -> Void
+
+extension BackupArchive {
+    private static let deletionBatchSize = 128
+
+    /// Deletes backups and all chunks that no other one needs, among them those of backups that failed.
+    ///
+    /// `others` are the backups that the caller knows of. They count even if the repository's listing lags behind.
+    package func delete(_ backups: [String], keeping others: [String], journal: DeletionJournal, progress: Progress)
+        throws
+    {
+        for backup in backups { try repository.delete(manifests + backup) }
+        var ids = Set(others)
+        try repository.forEachPage(prefix: manifests) { ids.formUnion($0) }
+        let live = try chunkNames(of: Array(ids.subtracting(backups)), progress: progress)
+        var number = 0
+        for folder in [chunks, spares] {
+            try repository.forEachPage(prefix: folder) { names in
+                let garbage = names.filter { chunkName(of: $0, in: folder).map { !live.contains($0.prefix) } == true }
+                for batch in Self.batches(of: garbage, size: Self.deletionBatchSize) {
+                    try progress(0.5)
+                    number += 1
+                    try delete(batch.map { folder + $0 }) { try journal(number, $0) }
+                }
+            }
+        }
+    }
+
+    /// A request that has timed out can take effect at any later time, so it stays in the journal.
+    private func delete(_ objects: [String], record: ([String]) throws -> Void) throws {
+        try record(objects)
+        let unconfirmed = Mutex<Set<String>>([])
+        let outcome = Result {
+            try Self.parallelMap(objects) { object in
+                unconfirmed.withLock { _ = $0.insert(object) }
+                do {
+                    guard try repository.deleteConfirming(object) else { return }
+                } catch BackupError.locked {
+                    // A later deletion frees it.
+                }
+                unconfirmed.withLock { _ = $0.remove(object) }
+            }
+        }
+        try record(unconfirmed.withLock { $0.sorted() })
+        _ = try outcome.get()
+    }
+}
