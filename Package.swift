@@ -270,7 +270,7 @@ let package = Package(
             "VolumeExport", "Platform/Host/VolumeExport",
             [
                 "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Storage", "Membership",
-                "Proxy", "VirtualDisk", "NBD", "DiskImages", "ComputeHost", "PlatformKit", "CKernel", nioCore, nioPosix,
+                "Proxy", "VirtualDisk", "NBD", "DiskImages", "ComputeHost", "PlatformKit", "CKernel", "Encoding", nioCore, nioPosix,
                 logging, .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ]),
 

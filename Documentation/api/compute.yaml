@@ -3316,6 +3316,68 @@ paths:
         "409": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/servers/{id}/os-attached-backups":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    get:
+      x-rule: "os_compute_api:os-attached-backups:index"
+      x-roles: [reader]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {attached_backups: {type: array, items: {$ref: "#/components/schemas/AttachedBackupView"}}}
+                required: [attached_backups]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    post:
+      x-rule: "os_compute_api:os-attached-backups:create"
+      x-roles: [member]
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, properties: {attached_backup: {$ref: "#/components/schemas/AttachBackupRequest.request"}}, required: [attached_backup]}
+      responses:
+        "202":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {attached_backup: {$ref: "#/components/schemas/AttachedBackupView"}}
+                required: [attached_backup]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/servers/{id}/os-attached-backups/{disk}":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/disk"}, {$ref: "#/components/parameters/microversion"}]
+    delete:
+      x-rule: "os_compute_api:os-attached-backups:delete"
+      x-roles: [member]
+      responses:
+        "202": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v2.1/servers/{id}/os-backups":
     parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
     post:
@@ -7176,6 +7238,72 @@ paths:
         "409": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/{project}/servers/{id}/os-attached-backups":
+    parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    get:
+      x-rule: "os_compute_api:os-attached-backups:index"
+      x-roles: [reader]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {attached_backups: {type: array, items: {$ref: "#/components/schemas/AttachedBackupView"}}}
+                required: [attached_backups]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    post:
+      x-rule: "os_compute_api:os-attached-backups:create"
+      x-roles: [member]
+      requestBody:
+        content:
+          application/json:
+            schema: {type: object, properties: {attached_backup: {$ref: "#/components/schemas/AttachBackupRequest.request"}}, required: [attached_backup]}
+      responses:
+        "202":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {attached_backup: {$ref: "#/components/schemas/AttachedBackupView"}}
+                required: [attached_backup]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v2.1/{project}/servers/{id}/os-attached-backups/{disk}":
+    parameters:
+    - {$ref: "#/components/parameters/project"}
+    - {$ref: "#/components/parameters/id"}
+    - {$ref: "#/components/parameters/disk"}
+    - {$ref: "#/components/parameters/microversion"}
+    delete:
+      x-rule: "os_compute_api:os-attached-backups:delete"
+      x-roles: [member]
+      responses:
+        "202": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v2.1/{project}/servers/{id}/os-backups":
     parameters: [{$ref: "#/components/parameters/project"}, {$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
     post:
@@ -7758,6 +7886,7 @@ components:
     token: {type: apiKey, in: header, name: X-Auth-Token}
   parameters:
     cdrom: {name: cdrom, in: path, required: true, schema: {type: string}}
+    disk: {name: disk, in: path, required: true, schema: {type: string}}
     id: {name: id, in: path, required: true, schema: {type: string}}
     key: {name: key, in: path, required: true, schema: {type: string}}
     microversion: {name: OpenStack-API-Version, in: header, schema: {type: string, examples: ["compute 2.96"]}}
@@ -7838,6 +7967,14 @@ components:
         metadata: {type: object, additionalProperties: {type: string}}
       required: [id, name, availability_zone, created_at, updated_at, deleted_at, deleted]
       additionalProperties: false
+    AttachBackupRequest.request:
+      type: object
+      properties:
+        kind: {type: string, enum: [snapshot, backup, volume_backup]}
+        source_id: {type: string, format: uuid}
+        source_device: {type: [string, "null"]}
+      required: [kind, source_id]
+      additionalProperties: false
     AttachPortRequest.Address.request: {type: object, properties: {ip_address: {type: string}}, required: [ip_address]}
     AttachPortRequest.request:
       type: object
@@ -7855,6 +7992,19 @@ components:
         tag: {type: [string, "null"], minLength: 1, maxLength: 60, x-since: "2.49"}
         delete_on_termination: {type: boolean, default: false, x-since: "2.79"}
       required: [volumeId]
+      additionalProperties: false
+    AttachedBackupView:
+      type: object
+      properties:
+        id: {type: string}
+        device: {type: string}
+        status: {type: string, enum: [attaching, attached, detaching]}
+        kind: {type: string, enum: [snapshot, backup, volume_backup]}
+        source_id: {type: string}
+        source_name: {type: string}
+        source_device: {type: [string, "null"]}
+        size: {type: integer}
+      required: [id, device, status, kind, source_id, source_name, source_device, size]
       additionalProperties: false
     BackupImport:
       type: object

@@ -24,22 +24,30 @@ private final class PatternDisk: BlockSource {
     }
 }
 
-/// A repository whose deletions of chunks time out, and are left for the test to carry out.
+/// A repository whose deletions of chunks time out, and are left for the test to carry out. It may retry them.
 private final class HangingRepository: BackupRepository {
     let base: StoreRepository
     let late = Mutex<[String]>([])
 
-    init(_ store: MemoryDiskStore) { base = StoreRepository(store: store) }
+    let retries: Bool
+
+    init(_ store: MemoryDiskStore, retries: Bool) {
+        base = StoreRepository(store: store)
+        self.retries = retries
+    }
 
     func get(_ name: String) throws -> [UInt8]? { try base.get(name) }
     func contains(_ name: String) throws -> Bool { try base.contains(name) }
     func put(_ name: String, _ bytes: [UInt8]) throws { try base.put(name, bytes) }
     func list(prefix: String, after marker: String) throws -> [String] { try base.list(prefix: prefix, after: marker) }
 
-    func delete(_ name: String) throws {
-        guard !name.contains("/backups/") else { return try base.delete(name) }
+    func delete(_ name: String) throws { try base.delete(name) }
+
+    func deleteConfirming(_ name: String) throws -> Bool {
         late.withLock { $0.append(name) }
-        throw BackupError.unavailable("hung")
+        guard retries else { throw BackupError.unavailable("hung") }
+        try delete(name)
+        return false
     }
 }
 
@@ -112,16 +120,16 @@ struct BackupArchiveTests {
         #expect(try restore("a") == disk)
     }
 
-    @Test func deletionsThatEndLateRemoveNothingThatLaterBackupsNeed() throws {
-        let (disk, hanging) = ([0: 1, 2048: 2] as [Int: UInt8], HangingRepository(store))
+    @Test(arguments: [false, true])
+    func deletionsThatEndLateRemoveNothingThatLaterBackupsNeed(areRetried: Bool) throws {
+        let (disk, hanging) = ([0: 1, 2048: 2] as [Int: UInt8], HangingRepository(store, retries: areRetried))
         var later = archive
         for id in ["a", "b"] {
             _ = try later.create(id, of: PatternDisk(disk), since: nil, details: .null) { _ in }
             var journal: [Int: [String]] = [:]
-            #expect(throws: BackupError.unavailable("hung")) {
-                try BackupArchive(hanging, project: "p").delete(
-                    [id], keeping: [], journal: { journal[$0] = $1 }, progress: { _ in })
-            }
+            let ended: Void? = try? BackupArchive(hanging, project: "p").delete(
+                [id], keeping: [], journal: { journal[$0] = $1 }, progress: { _ in })
+            #expect((ended != nil) == areRetried)
             later.pendingDeletions.formUnion(journal.values.joined())
         }
         for (id, parent) in [("c", nil), ("d", "c")] {

@@ -11,7 +11,7 @@ import botocore.exceptions
 import minio
 import test_s3_remote_minio
 from compute_api import ComputeAPI, ComputeCloud
-from remotes import Site
+from remotes import Relay, Site
 from ringfort import ringfort, ringfort_json
 from test_compute import ComputeTestCase, mapping
 from test_join import eventually
@@ -31,7 +31,7 @@ def versions(site, bucket):
     ]
 
 
-class BackupTargetTests(ComputeTestCase):
+class TargetTestCase(ComputeTestCase):
     def command(self, *words, cloud=None):
         return ringfort_json(*words, "--data", (cloud or self.store).data)
 
@@ -51,11 +51,17 @@ class BackupTargetTests(ComputeTestCase):
             return self.fails(fails, *words, cloud=cloud)
         return ringfort(*words, "--data", (cloud or self.store).data)
 
-    def bucket(self, site, name, locks=True):
+    def relay(self, site):
+        relay = Relay(site.port)
+        self.addCleanup(relay.server_close)
+        self.addCleanup(relay.shutdown)
+        return relay
+
+    def bucket(self, site, name, locks=True, relay=None):
         site.s3.create_bucket(Bucket=name, ObjectLockEnabledForBucket=locks)
         secret = self.store.scratch / f"secret-{site.port}"
         secret.write_text(site.secret)
-        url = f"http://127.0.0.1:{site.port}"
+        url = f"http://127.0.0.1:{relay.server_port if relay else site.port}"
         return "--s3", url, "--bucket", name, "--user", site.access_key, "--secret-file", secret
 
     def folder(self, name):
@@ -69,6 +75,7 @@ class BackupTargetTests(ComputeTestCase):
         self.admin.write(volume, DATA)
         server = self.admin.boot(self.image, name=name, block_device_mapping_v2=[mapping("volume", volume)])
         self.addCleanup(self.admin.remove, server)
+        return server
 
     def restored(self, *words, cloud=None):
         volume = self.backup("restore", *words, "--disk", "vdb", "--new-volume", "back", cloud=cloud)["id"]
@@ -93,6 +100,8 @@ class BackupTargetTests(ComputeTestCase):
 
         eventually(is_reported, f"doctor says: {text}", 60, pause=1)
 
+
+class BackupTargetTests(TargetTestCase):
     def test_locked_backups_outlive_their_cloud_and_its_credentials(self):
         self.check_locks(Site(self.addCleanup), "vault")
 
@@ -244,6 +253,29 @@ class BackupTargetTests(ComputeTestCase):
         files = set(folder.rglob("*"))
         self.admin("POST", f"/volume/v3/backups/{self.volume_backups('nfs')[0]['id']}/action", {"os-forget": {}})
         self.assertEqual((self.volume_backups("nfs"), set(folder.rglob("*"))), ([], files))
+
+    def test_deletions_that_arrive_after_the_next_backup_take_nothing_from_it(self):
+        site, late = Site(self.addCleanup), set()
+        relay = self.relay(site)
+        self.target("slow", *self.bucket(site, "slow", locks=False, relay=relay))
+        self.server_with_data("late")
+        self.backup("create", "late", "first", "--target", "slow")
+
+        def time_out_once(method, path):
+            if method == "DELETE" and path not in late:
+                late.add(path)
+                return 504
+
+        relay.fault = time_out_once
+        self.backup("delete", "late", "first")
+        relay.fault = lambda *_: None
+        self.backup("create", "late", "second", "--target", "slow")
+        for path in late:
+            site.s3.delete_object(Bucket="slow", Key=path.removeprefix("/slow/"))
+        self.assertEqual([one for one in versions(site, "slow") if "/chunks/" in one["Key"]], [])
+        self.assertTrue(self.restored("late") == DATA)
+        self.backup("delete", "late", "second")
+        self.assertEqual([one["Key"] for one in versions(site, "slow")], ["encrypted/key-check"])
 
     def test_a_deletion_that_the_bucket_refuses_leaves_the_backup_as_it_was(self):
         site = Site(self.addCleanup)

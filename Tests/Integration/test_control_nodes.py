@@ -7,8 +7,9 @@ import time
 import isolation
 from compute_api import HOST
 from control_nodes import ControlTestCase, database_url
-from ringfort import ringfort
+from ringfort import ringfort, ringfort_json
 from test_join import eventually
+from volume_export import Export
 
 
 def setUpModule():
@@ -29,11 +30,22 @@ class ControlTests(ControlTestCase):
         image = api.public_image()
         server = api.boot(image, host="four")
         self.assertEqual(api.do(server, "os-migrateLive", host="five", block_migration="auto")[HOST], "five")
+        self.check_that_a_hypervisor_reads_an_attached_backup(five, api, server)
         self.check_that_idle_hosts_read_no_table()
         self.check_steering(four)
         api = self.api(self.nodes[2])
         self.assertEqual(api.do(server, "os-migrateLive", host="three", block_migration="auto")[HOST], "three")
         self.check_that_doctor_asks_all_nodes(five)
+
+    def check_that_a_hypervisor_reads_an_attached_backup(self, host, api, server):
+        backup = ("server", "backup")
+        ringfort(*backup, "create", server, "--data", self.nodes[0].data)
+        (disk,) = ringfort_json(*backup, "attach", server, "--data", self.nodes[0].data)
+        attachment = api.volume(disk["id"])["attachments"][0]["attachment_id"]
+        export = Export(host.data, disk["id"], "--attachment", attachment).start()
+        self.addCleanup(export.kill)
+        self.assertEqual(export.io("read -P 98 0 1", "read -P 0 4k 2M", read_only=True), "")
+        self.assertEqual(export.stop(), 0)
 
     def check_that_idle_hosts_read_no_table(self):
         # Only control nodes' own hosts are left to read their servers, and they too wait for a change.

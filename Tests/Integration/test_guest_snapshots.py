@@ -115,6 +115,36 @@ class LogTests(unittest.TestCase):
         # The disks between the first and the last give a running guest the time to write.
         self.boot_and_roll_back(volumes=8)
 
+    def test_a_file_comes_back_from_an_attached_snapshot_and_backup(self):
+        key = self.api.key_pair().rename(self.remote.scratch / "ssh-key")
+        server = self.api.boot(
+            self.api.tiny_image(),
+            name="web",
+            flavorRef=self.flavor,
+            networks=[{"uuid": self.network}],
+            key_name="key",
+            block_device_mapping_v2=[{"source_type": "blank", "destination_type": "volume", "volume_size": 1}],
+        )
+        self.addCleanup(self.api.remove, server)
+        self.ssh = Shell(self.api.floating_address(server, self.public), key)
+        for kind in "snapshot", "backup":
+            self.ssh(f"echo from the {kind} | tee /precious >/dev/vdb; sync")
+            self.command("server", kind, "create", "web", "monday")
+            self.ssh("rm -f /precious; echo overwritten >/dev/vdb")
+            self.command("server", kind, "attach", "web", "monday", "--disk", "vda")
+            eventually(lambda: self.ssh.attempt("test -b /dev/vdc2").returncode == 0, "the guest has it", BOOT_SECONDS)
+            self.assertEqual(self.ssh("cat /sys/block/vdc/ro"), "1")
+            self.ssh("mkdir -p /old; mount -t ext4 -o ro,noload /dev/vdc2 /old")
+            self.command("server", "snapshot", "create", "web")
+            self.assertEqual(self.ssh("cp /old/precious /; umount /old; cat /precious"), f"from the {kind}")
+            self.command("server", kind, "detach", "web")
+            self.assertEqual(self.ssh("ls /sys/block | grep vd").split(), ["vda", "vdb"])
+        # Not the root disk, because this guest finds its root by a label that the copy has too.
+        self.command("server", "backup", "attach", "web", "monday", "--disk", "vdb")
+        self.ssh("sync")
+        self.api.do(server, "reboot", type="HARD")
+        self.assertEqual(self.ssh("head -n 1 /dev/vdc"), "from the backup")
+
     def test_the_log_is_whole_and_the_disks_agree(self):
         key = self.boot_and_roll_back(volumes=1)
         lengths = self.during(lambda: self.command("server", "backup", "create", "web"))

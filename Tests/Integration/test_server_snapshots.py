@@ -371,6 +371,9 @@ class ProtectionTests(ComputeTestCase):
         for title, is_protected in ("Protect", True), ("Remove protection", False):
             visitor.do(backup(), title)
             self.assertEqual(self.user("GET", "os-server-backups")["backups"][0]["protected"], is_protected)
+        for source in (lambda: page().row(MARKUP), backup):
+            visitor.do(source(), "Attach to a server")
+            visitor.do(page().table("attached-backups").row("/dev/vdb"), "Detach")
         visitor.do(page("disks"), "Grow root disk", size=2)
         page()
         for one in self.user("GET", "servers")["servers"]:

@@ -135,14 +135,22 @@ def measure_backup(api: Any, mebibytes: int) -> None:
         rounds.append([*backups, restore, restic("restore", "latest", "--target", cloud.scratch / f"restored{number}")])
     rates = [(mebibytes << 20) / 1e6 / statistics.median(times) for times in zip(*rounds, strict=True)]
     print("Encrypted full backup: {:.0f} MB/s, restic {:.0f}. Restore: {:.0f} MB/s, restic {:.0f}".format(*rates))
+    print("Seconds of each restore, and of restic's:", ", ".join(f"{one[2]:.2f} and {one[3]:.2f}" for one in rounds))
+    attach = ours("server", "backup", "attach", server.id, "--disk", "vdb")
+    (disk,) = api("GET", f"servers/{server.id}/os-attached-backups")["attached_backups"]
+    with api.export(disk["id"], "--attachment", api.volume(disk["id"])["attachments"][0]["attachment_id"]) as export:
+        rate = fio(nbd("Ringfort", export.uri), mebibytes, ["--rw=read", "--bs=1M", "--readonly"])["MB/s"]
+    print(f"Attaching the backup: {attach:.2f} s. Reading it in order: {rate:.0f} MB/s")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--quick", action="store_true", help="only check that it works")
-    small, *sizes = [8] * 3 if parser.parse_args().quick else [512, 1024, 10240]
+    parser.add_argument("--backups-only", action="store_true", help="only compare backups and restores with restic's")
+    options = parser.parse_args()
+    small, *sizes = [8] * 3 if options.quick else [512, 1024, 10240]
     runs = [(measure_backup, small), (measure_window, small), *itertools.product((measure_times, measure_image), sizes)]
-    for measure, mebibytes in runs:
+    for measure, mebibytes in runs[:1] if options.backups_only else runs:
         cloud: Any = ComputeCloud()
         try:
             measure(ComputeAPI(cloud.start(), cloud.cloud_port), mebibytes)

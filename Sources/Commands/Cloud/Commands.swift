@@ -10,3 +10,6 @@ package var cloudCommands: [any ParsableCommand.Type] {
 
 /// `ringfort volume rewind`
 package var volumeRewindCommand: any ParsableCommand.Type { VolumeRewindCommand.self }
+
+/// `ringfort volume backup`
+package var volumeBackupCommand: any ParsableCommand.Type { VolumeBackupCommand.self }

@@ -7,7 +7,8 @@ struct ServerBackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup", abstract: "Back servers up, to this store or another, and restore them.",
         subcommands: [
-            Create.self, List.self, Restore.self, Verify.self, Protect.self, Unprotect.self, Delete.self, Import.self,
+            Create.self, List.self, Restore.self, Attach.self, Detach.self, Verify.self, Protect.self, Unprotect.self,
+            Delete.self, Import.self,
             Forget.self,
         ])
 

@@ -6,7 +6,7 @@ import ServiceAPI
 struct ServerSnapshotCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "snapshot", abstract: "Take snapshots of servers, and roll back to them.",
-        subcommands: [Create.self, List.self, Rollback.self, Delete.self])
+        subcommands: [Create.self, List.self, Rollback.self, Attach.self, Detach.self, Delete.self])
 
     struct Create: ParsableCommand {
         static let configuration = CommandConfiguration(

@@ -59,6 +59,11 @@ final class BlockStorageAssembly: ServiceAssembly {
             let name = $0.host.nodeID == context.nodeID ? MemberOptions.machineName : $0.host.name
             return try blockStorage.exports(nodeID: $0.host.nodeID, hostName: name).respond(to: $0.value)
         }
+        context.calls.serveLater(BackupPiece.call) { piece, respond in
+            blockStorage.readBackup(piece.range, ofChunk: piece.chunk, volume: piece.volume) {
+                respond($0.map(BackupPiece.response))
+            }
+        }
     }
 
     var holdings: ProjectHoldings { blockStorage.holdings }

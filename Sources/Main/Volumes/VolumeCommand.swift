@@ -12,7 +12,8 @@ struct VolumeCommand: ParsableCommand {
         commandName: "volume", abstract: "Attach volumes to this machine, rewind them, and manage backup targets.",
         discussion: "Volumes, snapshots and backups are managed with `openstack volume`.",
         subcommands: [
-            VolumeExportCommand.self, volumeUsageCommand, volumeRewindCommand, BackupTargetCommand.self,
+            VolumeExportCommand.self, volumeUsageCommand, volumeRewindCommand, volumeBackupCommand,
+            BackupTargetCommand.self,
             VolumeExportRequestCommand.self,
         ])
 

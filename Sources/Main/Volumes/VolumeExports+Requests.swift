@@ -8,14 +8,14 @@ extension VolumeExports {
         switch (request.action, request.attachment) {
         case (.attach, let attachment):
             let export = try attach(request.volume, readOnly: request.isReadOnly, using: attachment)
-            let backend = export.disk.backend
             // The export may name the data directory by another path than the node does.
             let file = export.file(in: CloudAssembly.directory(ClusterDirectory(".")))
-            return ExportResponse(
-                volume: AttachedVolume(
-                    id: export.volumeID, attachment: export.attachmentID, disk: export.disk.id, policy: backend.policy,
-                    file: backend.driver == .file ? file : nil, isReadOnly: export.isReadOnly,
-                    hasDisplaced: export.hasDisplaced))
+            var volume = AttachedVolume(
+                id: export.volumeID, attachment: export.attachmentID, disk: export.disk?.id ?? export.volumeID,
+                policy: export.disk?.backend.policy, file: file, isReadOnly: export.isReadOnly,
+                hasDisplaced: export.hasDisplaced)
+            if export.disk == nil { volume.backupBytes = export.bytes }
+            return ExportResponse(volume: volume)
         case (.check, let attachment?): return ExportResponse(isAttached: try exists(attachment: attachment))
         case (.detach, let attachment?):
             try detach(attachment: attachment, from: request.volume)

@@ -9,6 +9,8 @@ package struct VolumeClient: Sendable {
     package static let serverDiskProject = "server-disks"
     /// In the metadata of a blank volume of the compute service: the file system to make on it.
     package static let formatKey = "ringfort:format"
+    /// In the metadata of a volume of the compute service: it only shows its snapshot or backup, and copies nothing.
+    package static let attachedBackupKey = "ringfort:attached_backup"
     /// An incremental backup was refused, because it would be the first.
     package static let noParentBackup = FaultCode("backup.noParent")
 

@@ -69,6 +69,15 @@ package final class DetachedProxy: Sendable {
         connect(map)
     }
 
+    /// The nodes that may run the OpenStack services. This machine's comes first, unless it has left them to others.
+    var serviceNodes: [RemoteNode] {
+        state.withLock { state in
+            let others = state.voters.filter { $0 !== state.own }
+            guard let own = state.own else { return others }
+            return others.count < state.voters.count ? [own] + others : others + [own]
+        }
+    }
+
     /// Switches to a newer cluster map if there is one. Blocks; call it about once a second, from one thread.
     func refresh() throws {
         let (version, last) = state.withLock { ($0.version, $0.rings) }

@@ -23,6 +23,8 @@ struct DiskExport {
     var isStandby = false
     /// A guest's directory, whose firmware files the disk keeps.
     var firmwareDirectory: String?
+    /// The size of an attached backup, whose volume `disk` names. `nil` for a virtual disk.
+    var backupBytes: Int64?
     /// Asked every second, for a detach that could not fence the disk.
     var isAttached: () -> Bool
     /// Asked once before a standby export fences the owner of the disk.
@@ -74,6 +76,9 @@ struct DiskExport {
             end.open()
             follower.join()
         }
+        if let backupBytes {
+            return try serveBackup(size: backupBytes, through: proxy, until: stop, logger: logger, onReady: onReady)
+        }
         let library = DiskLibrary(store: store, clock: ClockFile(ClusterDirectory(data)).clock)
         func attach() throws -> DiskSession { try isReadOnly ? library.attachReadOnly(disk) : library.attach(disk) }
         let session: DiskSession
@@ -113,6 +118,24 @@ struct DiskExport {
             try session.close()
         } catch {
             throw CommandError("writes since the last flush may be lost: \(error)")
+        }
+    }
+
+    /// It needs nothing from the backup's target to start, so a guest boots during an outage too.
+    private func serveBackup(
+        size: Int64, through proxy: DetachedProxy, until stop: Latch, logger: Logger, onReady: () throws -> Void
+    ) throws {
+        let fetcher = try BackupFetcher(volume: disk, proxy: proxy, directory: ClusterDirectory(data))
+        let device = BackupDisk(size: size, fetcher: fetcher, eventLoop: proxy.eventLoop, logger: logger)
+        let server = try listen(device, on: proxy.eventLoop, logger: logger)
+        defer {
+            server.close()
+            device.close()
+        }
+        try onReady()
+        while !stop.wait(seconds: 1) {
+            guard isAttached() else { throw CommandError("The backup was detached.") }
+            kernel_give_back_memory()
         }
     }
 
@@ -192,7 +215,7 @@ private final class Latch: Sendable {
 }
 
 /// Logs a recurring failure at most once a minute.
-private struct FailureLog {
+struct FailureLog {
     private let logger: Logger
     private let message: Logger.Message
     private var quietUntil = NIODeadline.distantPast

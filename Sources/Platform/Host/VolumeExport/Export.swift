@@ -68,7 +68,7 @@ package struct Export {
             let disk = DiskExport(
                 data: client.directory.path, policy: UInt8(clamping: volume.policy ?? 0), disk: volume.disk,
                 socket: socket, isReadOnly: volume.isReadOnly, isStandby: isStandby,
-                firmwareDirectory: firmwareDirectory, isAttached: isAttached,
+                firmwareDirectory: firmwareDirectory, backupBytes: volume.backupBytes, isAttached: isAttached,
                 mayTakeOver: { client.poll(volume) ?? (try? client.isAttached(volume)) ?? true })
             // The socket belongs to whoever runs the command.
             return try FileOwner.asCaller { try disk.run(onReady: onReady) }

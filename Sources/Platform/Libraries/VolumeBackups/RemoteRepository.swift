@@ -167,6 +167,8 @@ final class RemoteRepository: BackupRepository {
         guard let url = HTTPURL(url) else { throw BackupError.refused("The backup target has an invalid URL.") }
         var request = HTTPClientRequest(method, url)
         request.deadline = .now + timeout
+        // `sendDeletion` has to know of every attempt.
+        request.isRepeatable = method != "DELETE"
         return request
     }
 

@@ -10,6 +10,7 @@ final class Context: Sendable {
     let leases: Leases
     let operations: Operations
     let backends: Backends
+    let backupReads = BackupReads()
 
     init(_ configuration: BlockStorageConfiguration, logger: Logger) throws {
         self.configuration = configuration

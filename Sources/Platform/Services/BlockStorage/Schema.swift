@@ -111,5 +111,10 @@ enum Schema {
         CREATE TABLE pending_deletion (
             id TEXT PRIMARY KEY, archive TEXT NOT NULL, objects TEXT NOT NULL, created_at INTEGER NOT NULL);
         """,
+        """
+        ALTER TABLE volume ADD COLUMN origin_id TEXT;
+        ALTER TABLE volume ADD COLUMN manifest_id TEXT;
+        CREATE INDEX volume_by_origin ON volume (origin_id);
+        """,
     ]
 }

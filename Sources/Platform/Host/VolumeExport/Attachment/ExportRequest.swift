@@ -48,6 +48,8 @@ package struct AttachedVolume: StoredValue {
     let isReadOnly: Bool
     /// Whether the attachment of an earlier export was removed for this one.
     let hasDisplaced: Bool
+    /// Set for an attached backup, which has no disk.
+    package var backupBytes: Int64?
 
     package init(
         id: String, attachment: String, disk: String, policy: Int?, file: String?, isReadOnly: Bool, hasDisplaced: Bool

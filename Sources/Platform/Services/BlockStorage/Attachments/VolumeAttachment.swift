@@ -73,6 +73,9 @@ extension Volume {
         return view
     }
 
+    /// `nil` for an attached backup.
+    func diskToServe() throws -> Disk? { try manifestID == nil ? existingDisk() : nil }
+
     /// Adds an attachment. A second one is allowed only for the same server, which is then migrating.
     mutating func attach(
         instance: ServerID?, host: String?, device: String?, mode: VolumeAttachment.Mode?,
@@ -85,7 +88,7 @@ extension Volume {
             // A server that is changing hosts waits for it.
             throw fault.with(ServerFault.busy)
         }
-        _ = try existingDisk()
+        _ = try diskToServe()
         let others = try attachments(in: change.rows)
         guard others.count < 2, others.allSatisfy({ instance != nil && $0.instanceID == instance }),
             managedID != nil || !others.contains(where: \.isManaged)
@@ -107,7 +110,7 @@ extension Volume {
 
     /// Saves the status that the attachments imply, unless a job is working on the volume.
     mutating func attachmentsChanged(event: String?, _ change: Change) throws {
-        if jobID == nil, disk != nil, status != .awaitingTransfer { try settle(in: change.rows) }
+        if jobID == nil, disk != nil || manifestID != nil, status != .awaitingTransfer { try settle(in: change.rows) }
         try change.save(self, event: event)
     }
 }

@@ -9,15 +9,18 @@ package struct VolumeExports: Sendable {
     /// A volume that has been attached.
     package struct Export: Sendable {
         package let volumeID: String
-        package let disk: Disk
+        /// `nil` for an attached backup.
+        package let disk: Disk?
+        package let bytes: Int64
         package let isReadOnly: Bool
         package let attachmentID: String
         /// Whether the attachment of an earlier export was removed for this one.
         package var hasDisplaced = false
 
-        /// Where the `file` driver keeps the disk, given the service's directory.
-        package func file(in directory: String) -> String {
-            FileDriver.path(of: disk.id, in: BlockStorageConfiguration.fileDirectory(in: directory))
+        /// Where the `file` driver keeps the disk, given the service's directory. `nil` for all other volumes.
+        package func file(in directory: String) -> String? {
+            guard let disk, disk.backend.driver == .file else { return nil }
+            return FileDriver.path(of: disk.id, in: BlockStorageConfiguration.fileDirectory(in: directory))
         }
     }
 
@@ -58,11 +61,13 @@ package struct VolumeExports: Sendable {
         }
         return try database.write(locking: [Volume.lock(id)]) { rows in
             guard var volume = try Volume.find(id, in: rows) else { throw Fault.notFound(Volume.kind, reference) }
-            let disk = try volume.existingDisk()
-            guard disk.backend.driver == .store || disk.backend.node == nodeID else {
-                throw Fault.invalid("The volume is a file on another node. Export it there.")
+            let disk = try volume.diskToServe()
+            if let backend = disk?.backend, backend.driver == .file {
+                guard backend.node == nodeID else {
+                    throw Fault.invalid("The volume is a file on another node. Export it there.")
+                }
+                try volume.requireNoPendingCopy(to: "attach it", in: rows)
             }
-            if disk.backend.driver == .file { try volume.requireNoPendingCopy(to: "attach it", in: rows) }
             let isReadOnly = readOnly || volume.isReadonly == true
             if let attachment { return try serve(attachment, of: volume, isReadOnly: isReadOnly, in: rows) }
             let earlier = try volume.attachments(in: rows).filter(\.isExport)
@@ -84,7 +89,8 @@ package struct VolumeExports: Sendable {
                 try change.save(volume)
             }
             return Export(
-                volumeID: volume.id.text, disk: disk, isReadOnly: isReadOnly, attachmentID: attachment.id.text,
+                volumeID: volume.id.text, disk: disk, bytes: volume.size.gibibytes, isReadOnly: isReadOnly,
+                attachmentID: attachment.id.text,
                 hasDisplaced: !earlier.isEmpty)
         }
     }
@@ -97,7 +103,8 @@ package struct VolumeExports: Sendable {
         attachment.isServed = true
         try attachment.update(in: rows)
         return Export(
-            volumeID: volume.id.text, disk: try volume.existingDisk(), isReadOnly: isReadOnly || attachment.mode == .ro,
+            volumeID: volume.id.text, disk: try volume.diskToServe(), bytes: volume.size.gibibytes,
+            isReadOnly: isReadOnly || attachment.mode == .ro,
             attachmentID: id)
     }
 

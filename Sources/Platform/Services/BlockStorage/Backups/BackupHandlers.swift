@@ -148,7 +148,7 @@ struct BackupHandlers: Sendable {
     private func forget(_ call: Call) throws -> NoContent {
         try context.write { change in
             let backup = try call.find(Backup.self, in: change)
-            try backup.requireForgettable()
+            try backup.requireForgettable(in: change.rows)
             try backup.require(.available, .error, .errorDeleting, to: "forget it")
             try backup.delete(in: change.rows)
             try change.notify("delete.end", of: backup)

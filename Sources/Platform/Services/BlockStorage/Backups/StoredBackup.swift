@@ -30,11 +30,12 @@ extension StoredBackup {
 
     func isLocked(_ world: World) -> Bool { lockedUntil.map { $0 > world.trusted } ?? false }
 
-    func requireForgettable() throws {
+    func requireForgettable(in rows: SQLConnection) throws {
         guard location?.target != nil else {
             throw Fault.invalid("Only a backup at a target can be forgotten. Delete it instead.")
         }
         try requireUnprotected()
+        try requireDetached(in: rows)
     }
 
     /// Call it when a backup has just got its protection. Release 0.11 would prune or delete it all the same, and
@@ -52,6 +53,7 @@ extension StoredBackup {
     /// A forced deletion goes ahead, is refused by the target, and then only forgets the backup.
     func requireDeletable(isForced: Bool, _ context: Context, in rows: SQLConnection) throws {
         try requireUnprotected()
+        try requireDetached(in: rows)
         guard !isForced, let target = location?.target else { return }
         if let lockedUntil, isLocked(context.world) {
             throw Fault.conflict(BackupError.locked(until: lockedUntil / Moment.perSecond).message)

@@ -167,8 +167,8 @@ struct RestorePointHandlers: Sendable {
 
     /// Leaves the backup at its target, from where it can be imported again.
     private func forget(_ call: Call) throws -> NoContent {
-        try start(call) { point, header, _ in
-            try point.requireForgettable()
+        try start(call) { point, header, change in
+            try point.requireForgettable(in: change.rows)
             try point.require(.available, .verifying, .damaged, .error, .errorDeleting, to: "forget it")
             defer { point.begin(header, as: .deleting) }
             return DeleteRestorePoint(header: header, archive: nil, superseded: point.jobID, isForced: false)

@@ -60,7 +60,9 @@ struct RewindHistory: Record, Equatable {
 extension Volume {
     static func all(ofServer id: ServerID, in rows: SQLConnection) throws -> [Volume] {
         try all(
-            where: "id IN (SELECT volume_id FROM attachment WHERE instance_id = ? AND is_managed = 1)", [id.sql],
+            where:
+                "origin_id IS NULL AND id IN (SELECT volume_id FROM attachment WHERE instance_id = ? AND is_managed = 1)",
+            [id.sql],
             in: rows)
     }
 }

@@ -37,6 +37,10 @@ struct Volume: Resource {
     var updatedAt: Int64?
     /// A label for clients that place servers near their volumes. Every host reaches every volume.
     var zone = HostService.zone
+    /// The restore point or the volume backup that it shows to a server, and keeps from being deleted.
+    var originID: String?
+    /// Where that is a backup: what its export reads. It then has no disk.
+    var manifestID: BackupID?
 
     /// Throws unless the volume has one of these states. `action` completes "Cannot ...".
     func require(_ allowed: Status..., to action: String) throws {

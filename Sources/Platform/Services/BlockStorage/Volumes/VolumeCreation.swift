@@ -32,6 +32,9 @@ struct VolumeCreation {
             createdAt: change.now)
         let header = OperationHeader(for: volume, call, change)
         let source = try image.map { try use($0, &volume) } ?? useSource(request, &volume)
+        if volume.showsBackup, call.isByService {
+            return try prepare(attached: volume, request, source, header)
+        }
         let origin =
             try volume.sourceVolid ?? volume.snapshotID.flatMap { try Snapshot.find($0, in: change)?.volumeID }
         volume.zone =

@@ -65,6 +65,7 @@ struct VolumeHandlers: Sendable {
             throw Fault.invalid("Restore a disk of a server with the compute API.")
         }
         try context.requireZone(request.availabilityZone, call)
+        try AttachedBackups(context: context).requireReachable(request, call)
         let image = try request.imageID.flatMap {
             UUIDText.isOne($0.text) ? try context.images(for: call).find($0) : nil
         }

@@ -36,7 +36,7 @@ struct DeleteServer: ServerOperation {
             // A user's volume that the server was giving up, or had not got yet, is only detached.
             var disks = server.disks
             disks.update(where: { $0.state == .detaching || $0.state == .staged && $0.source == .existing }) {
-                $0.deletesWithServer = false
+                $0.deletesWithServer = $0.isLocal
             }
             try common.resources.release(disks)
             try common.resources.releasePorts(of: server)

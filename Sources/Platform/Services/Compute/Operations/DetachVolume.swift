@@ -23,7 +23,7 @@ struct DetachVolume: ServerOperation {
     /// Takes back what the request has recorded, even if the guest cannot be reached. The reconciler then plugs the disk.
     func fail(_ problem: String, _ server: inout Server, _ change: Change) { server.setDisks(replaced, to: .attached) }
 
-    /// A user's volume stays. The only local disk that is ever detached is a CD, which is deleted.
+    /// A user's volume stays. A local disk, which is a CD or an attached backup, is deleted.
     private func detach(_ common: ServerSteps) -> ServerStep {
         ServerStep("detach disk") { server in
             var disks = server.disks(among: replaced)

@@ -56,7 +56,8 @@ struct ImageActions: Sendable {
                 return operation
             }
             let old = server.disks.filter {
-                $0.isLocal && $0.isInGuest && ($0.role != .ephemeral || request.preserveEphemeral != true)
+                $0.isLocal && $0.isInGuest && $0.role != .backup
+                    && ($0.role != .ephemeral || request.preserveEphemeral != true)
             }
             let blank = old.filter { [.ephemeral, .swap].contains($0.role) }.map {
                 ServerDisk(

@@ -176,9 +176,11 @@ struct ServerDisk: StoredValue {
         case root, data, ephemeral, swap, cdrom, rescue, copy
         /// Holds the UEFI variables and the TPM's state. The guest does not see it as a disk.
         case firmware
+        /// Shows a disk of a snapshot or a backup, read-only.
+        case backup
     }
 
-    enum Source: String, StoredValue { case existing, image, snapshot, clone, blank, restorePoint }
+    enum Source: String, StoredValue { case existing, image, snapshot, clone, blank, restorePoint, volumeBackup }
 
     enum State: String, StoredValue {
         /// Being created or attached. The guest does not have it yet.
@@ -212,6 +214,8 @@ struct ServerDisk: StoredValue {
     var bootIndex: Int?
     var tag: String?
     var isReadOnly = false
+    /// For the role of that name.
+    var backup: AttachedBackup?
     var state = State.staged
     /// Whether reverting the pending resize discards it.
     var isTentative = false

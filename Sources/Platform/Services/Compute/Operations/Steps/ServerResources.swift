@@ -42,8 +42,10 @@ struct ServerResources: Sendable {
             case .restorePoint: volume.restorePoint = disk.restorePointSource
             case .blank:
                 volume.metadata = (disk.role == .swap ? "swap" : disk.format).map { [VolumeClient.formatKey: $0] }
+            case .volumeBackup: volume.backupID = disk.sourceID.map { BackupID($0) }
             case .existing: break
             }
+            if disk.role == .backup { volume.metadata = [VolumeClient.attachedBackupKey: "true"] }
             try client(disk).ensure(volume)
         }
     }
