@@ -12,7 +12,7 @@ final class BackgroundTurns {
     private static let slice = TimeAmount.milliseconds(10)
     private static let gap = TimeAmount.milliseconds(1)
     /// Clients may keep the loop busy, and the work must go on all the same.
-    private static let maxHold = TimeAmount.milliseconds(50)
+    private static let maxHold = TimeAmount.milliseconds(20)
 
     init(_ eventLoop: any EventLoop) { self.eventLoop = eventLoop }
 
@@ -24,10 +24,11 @@ final class BackgroundTurns {
     }
 
     private func awaitQuiet(until limit: NIODeadline) {
-        let (count, due) = (held.count, eventLoop.now + Self.gap)
+        let due = eventLoop.now + Self.gap
         eventLoop.assumeIsolated().scheduleTask(deadline: due) { [self] in
             let now = eventLoop.now
-            let wasQuiet = held.count == count && now < due + Self.gap
+            // Steps that have been held meanwhile say nothing about clients: the remote's responses bring them.
+            let wasQuiet = now < due + Self.gap
             guard wasQuiet || now >= limit else { return awaitQuiet(until: limit) }
             let steps = held
             held = []
