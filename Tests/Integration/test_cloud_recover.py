@@ -73,8 +73,13 @@ class RecoveryTests(unittest.TestCase):
 
         back_up(cls.db, cls.off, cls.web)
         shop = lost.member()
-        backup = shop("POST", "/volume/v3/backups", {"backup": {"volume_id": cls.ledger}})["backup"]["id"]
-        eventually(lambda: shop("GET", f"/volume/v3/backups/{backup}")["backup"]["status"] == "available", "it exists")
+
+        def back_up_ledger():
+            backup = shop("POST", "/volume/v3/backups", {"backup": {"volume_id": cls.ledger}})["backup"]
+            path = f"/volume/v3/backups/{backup['id']}"
+            eventually(lambda: shop("GET", path)["backup"]["status"] == "available", "the backup exists")
+
+        back_up_ledger()
         assert lost.command("cloud", "backup")["targets"] == ["old"]
         time.sleep(1)
         cls.earlier = now()
@@ -92,6 +97,15 @@ class RecoveryTests(unittest.TestCase):
 
         eventually(is_copied, "the node copies the cloud's backup", 120, pause=2)
         cls.own = lost.run("cloud", "recover", "old", "--dry-run")
+        # No copy of the database has these: a volume's backup, a volume that a server has got, and a server.
+        ringfort("volume", "backup-target", "add", "old", "--no-cloud-backups", "--data", lost.data)
+        shop.write(cls.ledger, LEDGER[::-1])
+        back_up_ledger()
+        cls.late = shop.new_volume(name="late")
+        shop("POST", f"servers/{cls.db}/os-volume_attachments", {"volumeAttachment": {"volumeId": cls.late}})
+        shop.settle(cls.db)
+        back_up(cls.db, lost.admin.boot(lost.admin.public_image(), name="stranger"))
+        cls.before["backups"] = cls.describe(lost)["backups"]
         lost.kill()
         cls.folder = cls.site.scratch / "copy"
         for version in versions(cls.site, "vault"):
@@ -204,13 +218,15 @@ class RecoveryTests(unittest.TestCase):
         self.refused(cloud, "isolated networks of a drill", "offsite")
 
         # Repeating brings back nothing that has been deleted or shelved, unless it is asked to.
-        shop.remove(self.db)
-        shop.do(self.web, "shelve", "SHELVED_OFFLOADED")
-        self.assertEqual([states(cloud.command(*drill))[name] for name in ("web", "db")], ["shelved", "deleted"])
+        shop.remove(self.web)
+        shop.do(self.db, "shelve", "SHELVED_OFFLOADED")
+        repeated = states(cloud.command(*drill))
+        self.assertEqual((repeated["web"], repeated["db"]), ("deleted", "shelved"))
         eventually(lambda: not cloud.admin.volumes("all_tenants=1&status=deleting"), "its disk is gone")
-        self.assertEqual(
-            [states(cloud.command(*drill, "--again"))[name] for name in ("web", "db")], ["shelved", "running"]
-        )
+        report = cloud.command(*drill, "--again")
+        self.assertEqual((states(report)["web"], states(report)["db"]), ("running", "shelved"))
+        self.assertIn("volume data: keeps the contents", notes(report))
+        self.assertEqual(cloud.networks.get("floatingip", self.floating)["port_id"], self.floating["port_id"])
         self.assertEqual(cloud.command("cloud", "backup")["targets"], [])
         self.assertEqual(versions(self.site, "vault"), stored)
 
@@ -235,6 +251,7 @@ class RecoveryTests(unittest.TestCase):
             "server bare: it has no backup",
             "volume scratch: it has no backup",
             "image base: upload it again",
+            "backup of server stranger: the cloud's backup does not have its server",
         ):
             self.assertIn(text, notes(report))
         self.assertEqual(cloud.token("shop", "secret", {"project": {"name": "shop", "domain": {"id": "default"}}}), 401)
@@ -242,7 +259,10 @@ class RecoveryTests(unittest.TestCase):
         cloud.member = lambda api=ComputeAPI: member(api, "shop-recovered")
         self.assertEqual(self.describe(cloud), self.before)
         self.assertTrue(cloud.contents(self.data, len(SECOND)) == SECOND)
-        self.assertTrue(cloud.contents(self.ledger, len(LEDGER)) == LEDGER)
+        self.assertTrue(cloud.contents(self.ledger, len(LEDGER)) == LEDGER[::-1])
+        late = cloud.admin.volume(self.late)
+        self.assertEqual((late["name"], [one["server_id"] for one in late["attachments"]]), ("late", [self.db]))
+        self.assertEqual([one["status"] for one in cloud.admin.local_disks(self.off)], ["in-use"])
         client(cloud.port, self.s3_keys["access"], self.s3_keys["secret"]).create_bucket(Bucket="works")
         servers = cloud.admin("GET", "servers/detail?all_tenants=1")["servers"]
         self.assertEqual(len({one["OS-EXT-SRV-ATTR:instance_name"] for one in servers}), 4)
@@ -276,6 +296,7 @@ class RecoveryTests(unittest.TestCase):
         eventually(lambda: "cloud recover usb" in cloud.run("doctor").stdout, "doctor reports it", 60, pause=1)
         request = ("POST", f"/volume/v3/volumes/{self.data}/os-recover", {"recover": {"backup_id": "none"}})
         self.assertEqual((cloud.member().status(*request), cloud.admin.status(*request)), (403, 400))
+        self.assertEqual(cloud.member().status("DELETE", f"/volume/v3/volumes/{self.data}"), 400)
 
         report = cloud.command("cloud", "recover", "usb", "--skip-damaged")
         (web,) = (one for one in report["results"] if one["name"] == "web")

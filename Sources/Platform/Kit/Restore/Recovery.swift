@@ -20,26 +20,48 @@ package final class Recovery {
         package var formerKeys: [String: [[UInt8]]] = [:]
         /// The names and aliases of this store's policies, in lower case.
         package var storagePolicies: Set<String> = []
+        /// When the lost cloud's database was copied, in microseconds since 1970.
+        package var copiedAt: Int64 = 0
         /// The plan of the previous recovery on this cloud.
         package var previous: RecoveryPlan?
+        fileprivate let fetched = Fetched()
 
         package init() {}
+    }
+
+    /// What the target has returned. The copies of a request share it.
+    fileprivate final class Fetched {
+        var values: [String: Any] = [:]
     }
 
     /// The backup that a server is recovered from.
     package struct ServerBackup {
         package let id, title: String
+        /// In microseconds since 1970.
+        package let time: Int64
         /// The compute service's description of the server.
-        package var server: JSONValue
+        package let server: JSONValue
         /// In GiB, by the id of the volume.
         package let sizes: [String: Int]
 
-        package init(id: String, title: String, server: JSONValue, sizes: [String: Int]) {
+        package init(id: String, title: String, time: Int64, server: JSONValue, sizes: [String: Int]) {
             self.id = id
             self.title = title
+            self.time = time
             self.server = server
             self.sizes = sizes
         }
+    }
+
+    /// How a recovered server has a volume.
+    package struct Disk {
+        package var server = "", attachment = "", device = ""
+        /// Whether it is a disk of the server's flavor.
+        package var isLocal = false
+        /// Whether an earlier recovery has added the server.
+        package var isServerPresent = false
+
+        package init() {}
     }
 
     package let request: Request
@@ -57,14 +79,22 @@ package final class Recovery {
     package var mtus: [String: Int] = [:]
     /// The ids of the ports that recovered servers have.
     package var ports: Set<String> = []
-    /// By the id of the volume: the recovered server that has it, and whether it is a disk of its flavor.
-    package var disks: [String: (server: String, isLocal: Bool)] = [:]
+    /// By the id of the volume.
+    package var disks: [String: Disk] = [:]
     private let clusterKey: ClusterKey
 
     package init(_ request: Request, clusterKey: ClusterKey, world: World) {
         self.request = request
         self.clusterKey = clusterKey
         self.world = world
+    }
+
+    /// Reads something from the target once for each request, so that what the plan has read holds up no writes later.
+    package func fetch<Value>(_ key: String, _ read: () throws -> Value) rethrows -> Value {
+        if let known = request.fetched.values[key].flatMap({ $0 as? [Value] })?.first { return known }
+        let value = try read()
+        request.fetched.values[key] = [value]
+        return value
     }
 
     /// Tells the operator that a resource differs from the lost cloud's, or is not recovered.

@@ -105,6 +105,7 @@ package struct CloudRecovery {
     ) throws -> RecoveryRecord {
         var request = given
         request.formerTarget = source.manifest.target.name
+        request.copiedAt = source.entry.name.time * Moment.second
         request.formerKeys = source.manifest.keys.mapValues { $0.compactMap { ByteText.bytes(hex: $0.utf8) } }
         let recovery = Recovery(request, clusterKey: clusterKey, world: backups.world)
         for name in source.damaged {
@@ -117,7 +118,8 @@ package struct CloudRecovery {
         }
         return RecoveryRecord(
             target: request.target, cloud: source.entry.cloud, backup: "\(source.entry.name)", isDrill: request.isDrill,
-            plan: recovery.plan, earlierClouds: source.manifest.predecessors)
+            plan: recovery.plan, earlierClouds: source.manifest.predecessors,
+            addedAt: backups.world.latest / Moment.second)
     }
 
     private func merge(_ lost: String, with present: String, _ recovery: Recovery) throws {

@@ -99,10 +99,10 @@ package final class OffsiteCopies: Sendable {
         let record = try RecoveryRecord.read(from: backups.archive)
         unfinished.withLock { $0 = record?.isComplete == false ? record?.command : nil }
         let now = backups.world.latest / Moment.second
-        let wanted = try all.compactMap { target in try lastChange(at: target).map { (target, $0) } }
-        guard !wanted.isEmpty,
-            let name = try backups.archive.namesByTime().last(where: { $0.time < now + 60 && $0.kind != .beforeRestore }
-            ),
+        let addedAt = min(record?.addedAt ?? 0, now)
+        let wanted = try all.compactMap { target in try lastChange(at: target).map { (target, max($0, addedAt)) } }
+        guard !wanted.isEmpty, let name = try backups.archive.namesByTime().last(where: { $0.time < now + 60 }),
+            name.kind != .beforeRestore, name.time > addedAt,
             let bytes = try backups.archive.manifest(of: name)?.bytes
         else { return }
         var failures: [String] = []

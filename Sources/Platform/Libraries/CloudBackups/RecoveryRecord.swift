@@ -8,7 +8,7 @@ package struct RecoveryRecord: StoredValue {
     private static let object = "recovery"
     private static let currentVersion = 1
 
-    private var version = currentVersion
+    var version = currentVersion
     package let target: String
     /// The id of the lost cluster, and the name of its backup.
     package let cloud, backup: String
@@ -18,15 +18,8 @@ package struct RecoveryRecord: StoredValue {
     package var isComplete = false
     /// The clouds whose place the lost one had taken.
     let earlierClouds: [String]
-
-    init(target: String, cloud: String, backup: String, isDrill: Bool, plan: RecoveryPlan, earlierClouds: [String]) {
-        self.target = target
-        self.cloud = cloud
-        self.backup = backup
-        self.isDrill = isDrill
-        self.plan = plan
-        self.earlierClouds = earlierClouds
-    }
+    /// When the rows were added, in seconds since 1970. No earlier backup of this cloud is worth a copy.
+    let addedAt: Int64
 
     /// The clouds whose backups nobody needs once this cloud has its own.
     var predecessors: [String] { isComplete && !isDrill ? earlierClouds + [cloud] : [] }

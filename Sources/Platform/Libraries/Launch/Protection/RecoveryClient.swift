@@ -32,48 +32,60 @@ package struct RecoveryClient {
     /// Asks a user at a terminal.
     package static func confirm(_ question: String) throws { if Prompt.isInteractive { try Prompt.confirm(question) } }
 
-    /// All volumes are restored at once, and each server starts when it has its own.
+    /// All volumes are restored at once, and each server starts as soon as it has its own.
     package func run(_ plan: RecoveryPlan) throws -> [Result] {
-        let refusals = try plan.volumes.compactMap { volume in try refusal { try begin(volume) }.map { (volume.id, $0) }
+        log.step("Restoring \(plan.volumes.map(\.size).reduce(0, +)) GiB of disks")
+        var volumes: [String: Result] = [:]
+        for volume in plan.volumes {
+            volumes[volume.id] = try refusal { try begin(volume) }.map { Result(volume, .failed, $0) }
         }
-        let refused = Dictionary(refusals) { first, _ in first }
+        /// `nil` while one is being restored.
+        func results(of wanted: [RecoveryPlan.Volume]) throws -> [Result]? {
+            for volume in wanted where volumes[volume.id] == nil {
+                guard let result = try result(of: volume) else { return nil }
+                volumes[volume.id] = result
+                log.show("Restored \(volumes.count) of \(plan.volumes.count) volumes")
+            }
+            return wanted.compactMap { volumes[$0.id] }
+        }
         let disks = Dictionary(grouping: plan.volumes, by: \.serverID)
-        var starting: [(server: RecoveryPlan.Server, action: String, losses: String?)] = []
-        var results: [Result] = []
-        for server in plan.servers {
-            log.step("Restoring the disks of \(server.name)")
-            let own = try disks[server.id, default: []].map { try result(of: $0, refusal: refused[$0.id]) }
-            let details = own.compactMap { disk in disk.detail.map { "volume \(disk.id): \($0)" } }
-            let detail = details.isEmpty ? nil : details.joined(separator: "; ")
-            func end(_ state: Result.State, _ detail: String?) {
-                results.append(Result(kind: "server", id: server.id, name: server.name, state: state, detail: detail))
-            }
-            let id = ServerID(server.id)
-            guard let view = try session.wait({ try settled(id) }) else {
-                end(.deleted, nil)
-                continue
-            }
-            if own.contains(where: { $0.state == .failed }) {
-                end(.failed, detail)
-            } else if try view.state == .shelved && server.wasRunning && !hasBeenShelvedHere(id) {
-                if let problem = try refusal({ starting.append((server, try session.begin(.unshelve, on: id), detail)) }
-                ) {
-                    end(.failed, problem)
+        var servers: [String: (result: Result, action: String?)] = [:]
+        let others = try session.wait { () -> [Result]? in
+            for server in plan.servers where servers[server.id] == nil {
+                servers[server.id] = try results(of: disks[server.id, default: []]).flatMap {
+                    try start(server, on: $0)
                 }
-            } else {
-                end(view.state == .shelved ? .shelved : view.state == .active ? .running : .restored, detail)
             }
+            return try servers.count == plan.servers.count ? results(of: disks[nil, default: []]) : nil
         }
-        results += try disks[nil, default: []].map { try result(of: $0, refusal: refused[$0.id]) }
-        for (server, action, losses) in starting {
-            log.step("Starting \(server.name)")
-            let problem = try refusal { try session.awaitAction(on: ServerID(server.id), id: action) }
-            results.append(
-                Result(
-                    kind: "server", id: server.id, name: server.name, state: problem == nil ? .running : .failed,
-                    detail: problem ?? losses))
+        defer { log.clear() }
+        return try plan.servers.compactMap { server in
+            guard let (result, action) = servers[server.id] else { return nil }
+            let problem = try action.flatMap { id in
+                try refusal { try session.awaitAction(on: ServerID(server.id), id: id) }
+            }
+            return problem.map { Result(server, .failed, $0) } ?? result
+        } + others
+    }
+
+    /// The result holds if the action succeeds. `nil` while the server is busy, as with an earlier command's start.
+    private func start(_ server: RecoveryPlan.Server, on disks: [Result]) throws -> (result: Result, action: String?)? {
+        let id = ServerID(server.id)
+        guard let view = try session.ifFound({ try session.server(id: id) }) else {
+            return (Result(server, .deleted), nil)
         }
-        return results
+        guard !view.isBusy else { return nil }
+        let details = disks.compactMap { disk in disk.detail.map { "volume \(disk.id): \($0)" } }
+        let detail = details.isEmpty ? nil : details.joined(separator: "; ")
+        guard !disks.contains(where: { $0.state == .failed }) else { return (Result(server, .failed, detail), nil) }
+        guard try view.state == .shelved && server.wasRunning && !hasBeenShelvedHere(id) else {
+            let state: Result.State = view.state == .shelved ? .shelved : view.state == .active ? .running : .restored
+            return (Result(server, state, detail), nil)
+        }
+        log.step("Starting \(server.name)")
+        var action: String?
+        let problem = try refusal { action = try session.begin(.unshelve, on: id) }
+        return (Result(server, problem == nil ? .running : .failed, problem ?? detail), action)
     }
 
     /// Why the cloud has refused or failed one resource. An outage ends the command.
@@ -96,33 +108,33 @@ package struct RecoveryClient {
         try session.submit(.volume, "POST", "/volumes/\(volume.id)/os-recover", request)
     }
 
-    private func result(of volume: RecoveryPlan.Volume, refusal: String?) throws -> Result {
-        func result(_ state: Result.State, _ detail: String?) -> Result {
-            Result(kind: "volume", id: volume.id, name: volume.name, state: state, detail: detail)
-        }
-        if let refusal { return result(.failed, refusal) }
-        let found = try session.wait { () -> VolumeView?? in
-            let view = try find(volume)
-            return view?.status == .creating ? nil : .some(view)
-        }
-        guard let found, found.status != .deleting else { return result(.deleted, nil) }
+    /// `nil` while it is being restored.
+    private func result(of volume: RecoveryPlan.Volume) throws -> Result? {
+        guard let found = try find(volume), found.status != .deleting else { return Result(volume, .deleted) }
+        guard found.status != .creating else { return nil }
         let hasFailed = found.status == .error
-        guard hasFailed || found.metadata[BackupProperty.lostBytes] ?? "0" != "0" else { return result(.restored, nil) }
+        guard hasFailed || found.metadata[BackupProperty.lostBytes] ?? "0" != "0" else {
+            return Result(volume, .restored)
+        }
         var query = VolumeMessageQuery { $0.resourceUUID = [volume.id] }
         query.list.allTenants = true
         let message = try session.get([VolumeMessageView].self, .volume, "/messages", query).first?.userMessage
-        return result(hasFailed ? .failed : .restored, message ?? "it could not be restored whole")
-    }
-
-    /// `nil` while an earlier command's start goes on, and `.some(nil)` if it has been deleted.
-    private func settled(_ id: ServerID) throws -> ServerView?? {
-        let view = try session.ifFound { try session.server(id: id) }
-        return view?.isBusy == true ? nil : .some(view)
+        return Result(volume, hasFailed ? .failed : .restored, message ?? "it could not be restored whole")
     }
 
     /// The history of a recovered server begins in this cloud.
     private func hasBeenShelvedHere(_ id: ServerID) throws -> Bool {
         let actions = try session.send(.compute, "GET", "/servers/\(id)/os-instance-actions")["instanceActions"]
         return actions?.array?.contains { $0["action"]?.string == "shelve" } == true
+    }
+}
+
+extension RecoveryClient.Result {
+    fileprivate init(_ server: RecoveryPlan.Server, _ state: State, _ detail: String? = nil) {
+        self.init(kind: "server", id: server.id, name: server.name, state: state, detail: detail)
+    }
+
+    fileprivate init(_ volume: RecoveryPlan.Volume, _ state: State, _ detail: String? = nil) {
+        self.init(kind: "volume", id: volume.id, name: volume.name, state: state, detail: detail)
     }
 }

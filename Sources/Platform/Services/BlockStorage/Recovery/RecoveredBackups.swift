@@ -17,14 +17,14 @@ struct RecoveredBackups {
     }
 
     func reconcile() throws {
-        try reconcileVolumeBackups()
-        try reconcileServerBackups()
+        try reconcileVolumeBackups(besides: reconcileServerBackups())
         // One that a verification has found damaged is the last resort.
         let order = "created_at <= ? ORDER BY status <> 'damaged', created_at"
         for point in try RestorePoint.all(where: order, [.integer(recovery.request.latest)], in: merge.rows) {
             let title = "\(point.name ?? point.id.text) of \(Moment.text(point.createdAt / Moment.perSecond))"
             recovery.serverBackups[point.serverID.text] = .init(
-                id: point.id.text, title: title + (point.isDamaged ? ", which is damaged" : ""), server: point.server,
+                id: point.id.text, title: title + (point.isDamaged ? ", which is damaged" : ""), time: point.createdAt,
+                server: point.server,
                 sizes: Dictionary(point.parts.map { ($0.volumeID.text, $0.size) }) { first, _ in first })
         }
         recovery.backups = Set(try merge.texts("SELECT id FROM backup UNION SELECT id FROM restore_point"))
@@ -39,28 +39,68 @@ struct RecoveredBackups {
             endpoint.repository(), project: location.project, key: location.isEncrypted == true ? endpoint.key : nil)
     }
 
-    private func reconcileVolumeBackups() throws {
-        var stored: [ArchiveLocation: Set<String>] = [:]
+    private func manifests(at place: ArchiveLocation) throws -> Set<String> {
+        try recovery.fetch("manifests \(place.stored.text)") { try archive(at: place).backups() }
+    }
+
+    /// `parts` are the ids of the manifests that belong to the backups of servers.
+    private func reconcileVolumeBackups(besides parts: Set<String>) throws {
+        var known = parts
         for var backup in try Backup.all(in: merge.rows) {
             let place = location(of: backup.archive.project, isEncrypted: backup.archive.isEncrypted)
-            let isCandidate = backup.archive.target == recovery.request.formerTarget && backup.isComplete
-            if isCandidate, stored[place] == nil { stored[place] = try archive(at: place).backups() }
-            guard isCandidate, stored[place]?.contains(backup.id.text) == true else {
+            guard backup.archive.target == recovery.request.formerTarget, backup.isComplete,
+                try manifests(at: place).contains(backup.id.text)
+            else {
                 try backup.delete(in: merge.rows)
                 continue
             }
+            known.insert(backup.id.text)
             backup.settle(as: .available)
             backup.container = recovery.request.target
             try backup.update(in: merge.rows)
             try merge.rows.run("UPDATE backup SET archive = ? WHERE id = ?", [.text(place.stored.text), backup.id.sql])
         }
+        let projects = try merge.texts("SELECT DISTINCT project_id FROM volume").filter(recovery.projects.contains)
+        for place in projects.map({ location(of: $0) }) {
+            for id in try manifests(at: place).subtracting(known).filter(UUIDText.isOne).sorted() {
+                do { try addVolumeBackup(id, at: place) } catch BackupError.damaged(let problem) {
+                    recovery.note(.skipped, "backup", id: id, name: "", problem)
+                }
+            }
+        }
     }
 
-    private func reconcileServerBackups() throws {
+    /// One that is newer than the copy of the database. That of an unknown volume may be another cloud's.
+    private func addVolumeBackup(_ id: String, at place: ArchiveLocation) throws {
+        let (manifest, lockEnd) = try recovery.fetch("manifest \(id)") {
+            (try DiskWork.manifest(of: BackupID(id), in: archive(at: place)), try archive(at: place).lockEnd(of: id))
+        }
+        guard let details = try? BackupDetails.read(manifest.details),
+            let volume = try Volume.find(details.volumeID, in: merge.rows), volume.projectID == place.project
+        else { return }
+        var backup = Backup(
+            id: BackupID(id), projectID: volume.projectID, userID: volume.userID, name: details.name,
+            description: details.description, volumeID: volume.id, size: Int((manifest.size + 1.gibibytes - 1) >> 30),
+            status: .available, container: place.target, archive: place, objectCount: manifest.chunkCount,
+            metadata: details.metadata, dataTimestamp: details.dataTimestamp, createdAt: details.dataTimestamp)
+        backup.lockedUntil = lockEnd.map { $0 * Moment.perSecond }
+        try backup.insert(in: merge.rows)
+    }
+
+    /// Returns the ids of their disks' manifests.
+    private func reconcileServerBackups() throws -> Set<String> {
         let repository = archive(at: location(of: "")).repository
-        var unknown: Set<String> = []
-        try repository.forEachPage(prefix: ServerBackupRecord.folder) { unknown.formUnion($0.filter(UUIDText.isOne)) }
+        var unknown = try recovery.fetch("records") {
+            var ids: Set<String> = []
+            try repository.forEachPage(prefix: ServerBackupRecord.folder) { ids.formUnion($0.filter(UUIDText.isOne)) }
+            return ids
+        }
+        // Clouds that share a target all have a project `admin`, so only the server tells whose backup it is.
+        let servers = Set(
+            try merge.texts("SELECT instance_id FROM attachment UNION SELECT server_id FROM restore_point"))
+        var parts: Set<String> = []
         for var point in try RestorePoint.all(in: merge.rows) {
+            parts.formUnion(point.manifestIDs.map(\.text))
             guard let old = point.archive, old.target == recovery.request.formerTarget, point.isComplete,
                 unknown.remove(point.id.text) != nil
             else {
@@ -75,17 +115,22 @@ struct RecoveredBackups {
         }
         for id in unknown.sorted() {
             do {
-                let record = try ServerBackupRecord.read(RestorePointID(id), from: repository)
-                guard recovery.projects.contains(record.projectID) else {
-                    let detail = "its project \(record.projectID) is unknown; `server backup import` takes it"
-                    recovery.note(.skipped, "backup", id: id, name: record.serverName, detail)
+                let (record, lockEnd) = try recovery.fetch("record \(id)") {
+                    let record = try ServerBackupRecord.read(RestorePointID(id), from: repository)
+                    return (record, try repository.locks?.end(of: ServerBackupRecord.folder + id))
+                }
+                parts.formUnion(record.parts.map(\.id.text))
+                guard servers.contains(record.serverID.text), recovery.projects.contains(record.projectID) else {
+                    let detail = "the cloud's backup does not have its server; `ringfort server backup import` takes it"
+                    recovery.note(.skipped, "backup of server", id: id, name: record.serverName, detail)
                     continue
                 }
                 try record.point(
-                    of: "ringfort", in: record.projectID, at: location(of: record.projectID),
-                    lockEnd: repository.locks?.end(of: ServerBackupRecord.folder + id), now: recovery.world.now
+                    of: "ringfort", in: record.projectID, at: location(of: record.projectID), lockEnd: lockEnd,
+                    now: recovery.world.now
                 ).insert(in: merge.rows)
             } catch BackupError.damaged(let problem) { recovery.note(.skipped, "backup", id: id, name: "", problem) }
         }
+        return parts
     }
 }

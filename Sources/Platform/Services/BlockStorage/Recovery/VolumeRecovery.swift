@@ -8,7 +8,7 @@ struct VolumeRecovery {
     static var steps: RecoverySteps {
         var steps = RecoverySteps(tables: [
             "quota", "qos_spec", VolumeType.table, "type_access", "default_type", Volume.table, Backup.table,
-            RestorePoint.table, ServerWindow.table,
+            RestorePoint.table, ServerWindow.table, VolumeAttachment.table,
         ])
         steps.prepare = { merge, recovery in
             try VolumeRecovery(merge: merge, recovery: recovery).matchTypes()
@@ -50,7 +50,9 @@ struct VolumeRecovery {
 
     private func selectVolumes() throws {
         try addReplacedDisks()
+        try merge.rows.run("DELETE FROM attachment")
         let newest = try newestCopies()
+        let earlier = Dictionary(recovery.request.previous?.volumes.map { ($0.id, $0) } ?? []) { first, _ in first }
         for var volume in try Volume.all(where: "1 ORDER BY created_at, id", in: merge.rows) {
             let server = recovery.disks[volume.id.text]?.server
             let isHidden =
@@ -73,14 +75,10 @@ struct VolumeRecovery {
             volume.migrationStatus = nil
             try volume.settle(as: .error, in: merge.rows)
             try volume.update(in: merge.rows)
-            // The disks of a server must all be of one backup, also if an earlier recovery has restored only some.
-            let isPresent = try merge.rows.row("SELECT 1 FROM present.volume WHERE id = ?", [volume.id.sql]) != nil
-            let earlier = isPresent ? recovery.request.previous?.volumes.first { $0.id == volume.id.text } : nil
-            recovery.plan.volumes.append(
-                earlier
-                    ?? .init(
-                        id: volume.id.text, name: volume.name ?? "", backupID: copy.backupID, serverID: server,
-                        size: volume.size))
+            let task = RecoveryPlan.Volume(
+                id: volume.id.text, name: volume.name ?? "", backupID: copy.backupID, serverID: server,
+                size: volume.size)
+            recovery.plan.volumes.append(try attach(volume) ? task : continued(task, after: earlier[task.id]))
         }
         try merge.define("kept", as: recovery.plan.servers.map(\.id))
         try merge.rows.run("DELETE FROM server_window WHERE id NOT IN kept")
@@ -88,9 +86,37 @@ struct VolumeRecovery {
         try recovery.count(Backup.table, as: "volume backups", in: merge)
     }
 
+    /// Attaches it as a shelved server has it. Returns false if this cloud has the volume, whose row prevails.
+    private func attach(_ volume: Volume) throws -> Bool {
+        guard try merge.rows.row("SELECT 1 FROM present.volume WHERE id = ?", [volume.id.sql]) == nil else {
+            return false
+        }
+        guard let use = recovery.disks[volume.id.text] else { return true }
+        try VolumeAttachment(
+            id: AttachmentID(use.attachment), projectID: volume.projectID, volumeID: volume.id,
+            instanceID: ServerID(use.server), device: use.device, mode: volume.isReadonly == true ? .ro : .rw,
+            status: .attached, isManaged: true, attachedAt: recovery.world.now, createdAt: recovery.world.now
+        ).insert(in: merge.rows)
+        return true
+    }
+
+    /// For a volume that an earlier recovery has added. The disks of a server are to be of one backup.
+    private func continued(_ task: RecoveryPlan.Volume, after earlier: RecoveryPlan.Volume?) throws
+        -> RecoveryPlan.Volume
+    {
+        if recovery.disks[task.id]?.isServerPresent == true { return earlier ?? task }
+        if try merge.rows.row("SELECT 1 FROM present.volume WHERE id = ? AND disk IS NOT NULL", [.text(task.id)]) != nil
+        {
+            recovery.note(
+                .substituted, "volume", id: task.id, name: task.name,
+                "keeps the contents that it has in this cloud; delete it first to have the backup's")
+        }
+        return task
+    }
+
     private func copy(of volume: VolumeID, with server: String) -> Copy? {
         guard let backup = recovery.serverBackups[server], let size = backup.sizes[volume.text] else { return nil }
-        return Copy(backupID: backup.id, size: size, time: 0)
+        return Copy(backupID: backup.id, size: size, time: backup.time)
     }
 
     /// Among the backups of volumes and of servers that are not known to be damaged.

@@ -65,7 +65,7 @@ struct LostServers {
             ServerDescription.self, from: recovery.applyingRenames(to: backup.server), named: "its backup",
             source: .lenientRequest)
         var server = last
-        server.disks = try disks(of: last, in: past, sizes: backup.sizes, holders: holders)
+        server.disks = try disks(of: last, in: past, backup, holders: holders)
         server.imageID = past.imageID
         server.image = past.image
         server.interfaces.removeAll { $0.portID == nil || !$0.isInGuest }
@@ -86,8 +86,14 @@ struct LostServers {
 
         // A present row prevails, so only the disks that it still has are needed.
         let present = try merge.rows.row("SELECT * FROM present.server WHERE id = ?", [server.id.sql]).map(Server.init)
-        for disk in server.disks where present?.disks.contains(where: { $0.volumeID == disk.volumeID }) ?? true {
-            recovery.disks[disk.volumeID.text] = (server.id.text, disk.isLocal)
+        for disk in (present ?? server).disks(among: server.disks.map(\.volumeID)) {
+            var use = Recovery.Disk()
+            use.server = server.id.text
+            use.attachment = disk.attachmentID.text
+            use.device = disk.device
+            use.isLocal = disk.isLocal
+            use.isServerPresent = present != nil
+            recovery.disks[disk.volumeID.text] = use
         }
         recovery.ports.formUnion(server.portIDs.map(\.text))
         recovery.plan.servers.append(
@@ -103,18 +109,22 @@ struct LostServers {
         recovery.note(.substituted, "server", id: server.id.text, name: server.name, detail)
     }
 
-    private func disks(of last: Server, in past: ServerDescription, sizes: [String: Int], holders: [VolumeID: ServerID])
-        throws -> [ServerDisk]
-    {
+    private func disks(
+        of last: Server, in past: ServerDescription, _ backup: Recovery.ServerBackup, holders: [VolumeID: ServerID]
+    ) throws -> [ServerDisk] {
         var disks: [ServerDisk] = []
         for saved in past.disks {
             let same = last.protectedDisks.first { $0.volumeID == saved.volumeID }
-            guard let size = sizes[saved.volumeID.text] else { throw Fault.conflict("its backup lacks a disk") }
+            guard let size = backup.sizes[saved.volumeID.text] else { throw Fault.conflict("its backup lacks a disk") }
             if same == nil, !saved.isLocal {
-                // The volume has been detached since.
-                guard saved.role == .root else { continue }
-                guard holders[saved.volumeID] == nil, recovery.disks[saved.volumeID.text] == nil else {
+                let isTaken = holders[saved.volumeID] != nil || recovery.disks[saved.volumeID.text] != nil
+                let isDetached = backup.time < recovery.request.copiedAt
+                guard saved.role != .root || !isTaken else {
                     throw Fault.conflict("the root volume of its backup has gone to another server")
+                }
+                guard saved.role == .root || !isTaken && !isDetached else {
+                    note(last, "lacks the volume \(saved.volumeID) of its backup, which has been detached")
+                    continue
                 }
             }
             var disk =
@@ -134,7 +144,7 @@ struct LostServers {
             note(
                 last,
                 isReplaced
-                    ? "has an earlier disk as \(newer.device)" : "lacks \(newer.device), which is newer than its backup"
+                    ? "has an earlier disk as \(newer.device)" : "lacks \(newer.device), which is not in its backup"
             )
         }
         return disks

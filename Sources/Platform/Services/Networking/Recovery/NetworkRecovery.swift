@@ -92,6 +92,15 @@ struct NetworkRecovery {
                 observed_address = NULL
             WHERE binding_host_id <> ''
             """)
+        // Deleting the ports of an earlier recovery has set these free.
+        try merge.rows.run(
+            """
+            UPDATE present.floatingip AS new SET port_id = old.port_id, fixed_ip_address = old.fixed_ip_address,
+                router_id = old.router_id
+            FROM main.floatingip AS old WHERE old.id = new.id AND new.port_id IS NULL
+                AND old.port_id IN (SELECT id FROM main.port EXCEPT SELECT id FROM present.port)
+                AND new.id NOT IN (SELECT floatingip_id FROM present.port_forwarding)
+            """)
         try replaceDefaults()
         let sameGrant = ["object_id", "action", "target_tenant"].map { "new.\($0) = rbac_policy.\($0)" }
         try merge.rows.run(
