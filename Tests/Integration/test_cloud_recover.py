@@ -59,7 +59,7 @@ class RecoveryTests(unittest.TestCase):
     def setUpClass(cls):
         cls.site = Site(cls.addClassCleanup)
         cls.site.s3.create_bucket(Bucket="vault", ObjectLockEnabledForBucket=True)
-        (cls.site.scratch / "secret").write_text(cls.site.secret)
+        (cls.site.scratch / "secret").write_text(cls.site.secret + "\r\n", encoding="utf-16")
         cls.key = ("--key-file", cls.site.scratch / "key")
         cls.bucket = ("--s3", f"http://127.0.0.1:{cls.site.port}", "--bucket", "vault", *cls.key)
         cls.bucket += ("--user", cls.site.access_key, "--secret-file", cls.site.scratch / "secret")
@@ -223,9 +223,17 @@ class RecoveryTests(unittest.TestCase):
         repeated = states(cloud.command(*drill))
         self.assertEqual((repeated["web"], repeated["db"]), ("deleted", "shelved"))
         eventually(lambda: not cloud.admin.volumes("all_tenants=1&status=deleting"), "its disk is gone")
+        plan = notes(cloud.command(*drill, "--again", "--dry-run"))
+        for text in (
+            f"server web: its volume {self.data} has other contents",
+            "server db: it stays as this cloud has it",
+        ):
+            self.assertIn(text, plan)
+        shop("DELETE", f"/volume/v3/volumes/{self.data}")
+        eventually(lambda: shop.status("GET", f"/volume/v3/volumes/{self.data}") == 404, "its volume is gone")
         report = cloud.command(*drill, "--again")
         self.assertEqual((states(report)["web"], states(report)["db"]), ("running", "shelved"))
-        self.assertIn("volume data: keeps the contents", notes(report))
+        self.assertTrue(cloud.contents(self.data, len(SECOND)) == SECOND)
         self.assertEqual(cloud.networks.get("floatingip", self.floating)["port_id"], self.floating["port_id"])
         self.assertEqual(cloud.command("cloud", "backup")["targets"], [])
         self.assertEqual(versions(self.site, "vault"), stored)
@@ -298,6 +306,15 @@ class RecoveryTests(unittest.TestCase):
         self.assertEqual((cloud.member().status(*request), cloud.admin.status(*request)), (403, 400))
         self.assertEqual(cloud.member().status("DELETE", f"/volume/v3/volumes/{self.data}"), 400)
 
+        # A new plan keeps the work that is left, and so does a cloud that takes over now.
+        self.assertEqual(cloud.run("cloud", "recover", "usb", "--again", "--at", self.earlier).returncode, 1)
+        third, source = NewCloud(self.addCleanup), ("cloud", "recover", "usb", "--folder", folder, *self.key)
+        cloud.command("cloud", "backup")
+        self.refused(third, "several clouds", *source[2:])
+        own = json.loads((cloud.data / "cluster.json").read_text())["cluster_id"]
+        servers = third.command(*source, "--dry-run", "--cloud", own)["plan"]["servers"]
+        self.assertEqual({one["name"] for one in servers if one["was_running"]}, {"web", "db"})
+
         report = cloud.command("cloud", "recover", "usb", "--skip-damaged")
         (web,) = (one for one in report["results"] if one["name"] == "web")
         self.assertEqual(web["state"], "running")
@@ -306,9 +323,8 @@ class RecoveryTests(unittest.TestCase):
 
         # Now the folder has backups of two clouds, of which one has taken the other's place.
         self.assertEqual(cloud.command("cloud", "backup")["targets"], ["usb"])
-        third = NewCloud(self.addCleanup)
-        plan = third.command("cloud", "recover", "usb", "--folder", folder, *self.key, "--dry-run")
-        self.assertNotEqual(plan["cloud"], report["cloud"])
+        plan = third.command(*source, "--dry-run")
+        self.assertEqual(plan["cloud"], own)
         self.assertEqual(len(plan["plan"]["servers"]), 3)
 
     def test_an_imported_server_keeps_its_networks_and_its_volume_its_name(self):

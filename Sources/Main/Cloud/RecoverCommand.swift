@@ -119,6 +119,7 @@ private struct RecoveryTarget {
             throw CommandError("there is no backup target \(name). Give its address with --s3, --swift or --folder")
         }
         try BackupTargets.requireValid(name: name)
+        guard old != nil || name != "local" else { throw CommandError("the name local stands for this store") }
         readOnly = try address.endpoint(replacing: old, isReadOnly: true)
         guard old?.hasAddress(of: readOnly) ?? true else {
             throw CommandError("the backup target \(name) has another address. Choose another name")

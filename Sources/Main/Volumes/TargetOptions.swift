@@ -1,5 +1,6 @@
 import ArgumentParser
 import Daemon
+import Encoding
 import Launch
 import LocalNode
 import VolumeBackups
@@ -89,10 +90,10 @@ struct TargetOptions: ParsableArguments {
         guard let bytes = try FileOwner.asCaller({ try AtomicFile.read(path, limit: 4096) }) else {
             throw CommandError("\(path) does not exist.")
         }
-        let lines = String(decoding: bytes, as: UTF8.self).trimmingPrefix("\u{FEFF}").split(
-            whereSeparator: \.isNewline)
-        guard lines.count == 1, !bytes.contains(0) else {
-            throw CommandError("\(path) must hold one line of UTF-8 text.")
+        let text = SavedText.utf8(bytes)
+        let lines = String(decoding: text, as: UTF8.self).split(whereSeparator: \.isNewline)
+        guard lines.count == 1, !text.contains(0) else {
+            throw CommandError("\(path) must hold one line of text.")
         }
         return String(lines[0])
     }

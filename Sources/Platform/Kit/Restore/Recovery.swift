@@ -22,6 +22,8 @@ package final class Recovery {
         package var storagePolicies: Set<String> = []
         /// When the lost cloud's database was copied, in microseconds since 1970.
         package var copiedAt: Int64 = 0
+        /// The servers that the lost cloud had still to start, as it was being recovered itself.
+        package var unstarted: Set<String> = []
         /// The plan of the previous recovery on this cloud.
         package var previous: RecoveryPlan?
         fileprivate let fetched = Fetched()
@@ -58,8 +60,6 @@ package final class Recovery {
         package var server = "", attachment = "", device = ""
         /// Whether it is a disk of the server's flavor.
         package var isLocal = false
-        /// Whether an earlier recovery has added the server.
-        package var isServerPresent = false
 
         package init() {}
     }
@@ -73,6 +73,10 @@ package final class Recovery {
     package var serverBackups: [String: ServerBackup] = [:]
     /// The ids of all backups that the target has, of servers and of volumes.
     package var backups: Set<String> = []
+    /// The ids of the volumes that have contents in this cloud.
+    package var presentVolumes: Set<String> = []
+    /// The ids of the servers of the previous plan that this cloud still has. That plan still holds for them.
+    package var continued: Set<String> = []
     /// The ids of the lost cloud's projects.
     package var projects: Set<String> = []
     /// By the id of the network.

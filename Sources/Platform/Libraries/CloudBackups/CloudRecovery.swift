@@ -56,8 +56,12 @@ package struct CloudRecovery {
                 "The target has only this cloud's own backups. Recover on a new cloud, or use `ringfort cloud restore`."
             )
         }
+        let spans = Dictionary(grouping: all.filter { $0.cloud != own }, by: \.cloud).map { cloud, entries in
+            "\(cloud.prefix(8)) since \(Moment.text(entries.map(\.name.time).min() ?? 0))"
+        }
         throw BackupError.refused(
-            "The target has no backup of that cloud and time. `ringfort cloud backups --target NAME` lists them.")
+            "The target has no backup of that cloud and time. It has those of \(spans.sorted().joined(separator: ", "))."
+        )
     }
 
     /// The first of these that is not damaged.
@@ -105,6 +109,7 @@ package struct CloudRecovery {
     ) throws -> RecoveryRecord {
         var request = given
         request.formerTarget = source.manifest.target.name
+        request.unstarted = Set(source.manifest.unstarted)
         request.copiedAt = source.entry.name.time * Moment.second
         request.formerKeys = source.manifest.keys.mapValues { $0.compactMap { ByteText.bytes(hex: $0.utf8) } }
         let recovery = Recovery(request, clusterKey: clusterKey, world: backups.world)

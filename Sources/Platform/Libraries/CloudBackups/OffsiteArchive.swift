@@ -33,6 +33,8 @@ package struct OffsiteArchive: Sendable {
         package let target: Target
         /// The lost clouds whose place this one has taken.
         let predecessors: [String]
+        /// The servers that its own recovery is to start, while that is unfinished.
+        let unstarted: [String]
     }
 
     private static let manifests = "cloud-backups/backups/"

@@ -134,7 +134,8 @@ package final class OffsiteCopies: Sendable {
     private func copy(_ name: BackupName, of backups: CloudBackups, to target: Target, goesOn: () -> Bool) throws {
         guard let local = try backups.archive.manifest(of: name) else { throw BackupArchive.damaged(name) }
         let recoverable = backups.recoverable.map(\.member.name)
-        let predecessors = try RecoveryRecord.read(from: backups.archive)?.predecessors ?? []
+        let record = try RecoveryRecord.read(from: backups.archive)
+        let predecessors = record?.predecessors ?? []
         let endpoint = target.endpoint
         let manifest = OffsiteArchive.Manifest(
             files: local.files.filter { recoverable.contains($0.name) },
@@ -142,7 +143,7 @@ package final class OffsiteCopies: Sendable {
             target: .init(
                 name: target.name, isDefault: target.isDefault, lockSeconds: endpoint.lockSeconds,
                 verifySeconds: endpoint.verifySeconds),
-            predecessors: predecessors)
+            predecessors: predecessors, unstarted: record?.unstarted ?? [])
         let archive = try OffsiteArchive(endpoint)
         let entry = OffsiteArchive.Entry(cloud: cloud, sequence: local.sequence ?? name.time, name: name)
         try archive.write(entry, manifest, now: backups.world.now / Moment.second) { chunkName in

@@ -24,6 +24,8 @@ package struct RecoveryRecord: StoredValue {
     /// The clouds whose backups nobody needs once this cloud has its own.
     var predecessors: [String] { isComplete && !isDrill ? earlierClouds + [cloud] : [] }
 
+    var unstarted: [String] { isComplete ? [] : plan.servers.filter(\.wasRunning).map(\.id) }
+
     package var command: String { "ringfort cloud recover \(target)\(isDrill ? " --drill" : "")" }
 
     /// `nil` if there has been no recovery.

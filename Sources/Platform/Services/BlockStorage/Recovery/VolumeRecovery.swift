@@ -13,6 +13,7 @@ struct VolumeRecovery {
         steps.prepare = { merge, recovery in
             try VolumeRecovery(merge: merge, recovery: recovery).matchTypes()
             try RecoveredBackups(merge, recovery).reconcile()
+            recovery.presentVolumes = Set(try merge.texts("SELECT id FROM present.volume WHERE disk IS NOT NULL"))
         }
         steps.select = { try VolumeRecovery(merge: $0, recovery: $1).selectVolumes() }
         return steps
@@ -52,7 +53,11 @@ struct VolumeRecovery {
         try addReplacedDisks()
         try merge.rows.run("DELETE FROM attachment")
         let newest = try newestCopies()
-        let earlier = Dictionary(recovery.request.previous?.volumes.map { ($0.id, $0) } ?? []) { first, _ in first }
+        recovery.plan.volumes = (recovery.request.previous?.volumes ?? []).filter {
+            $0.serverID.map(recovery.continued.contains) == true
+        }
+        try merge.define("continued", as: recovery.plan.volumes.map(\.id))
+        try merge.rows.run("DELETE FROM volume WHERE id IN continued")
         for var volume in try Volume.all(where: "1 ORDER BY created_at, id", in: merge.rows) {
             let server = recovery.disks[volume.id.text]?.server
             let isHidden =
@@ -75,43 +80,33 @@ struct VolumeRecovery {
             volume.migrationStatus = nil
             try volume.settle(as: .error, in: merge.rows)
             try volume.update(in: merge.rows)
-            let task = RecoveryPlan.Volume(
-                id: volume.id.text, name: volume.name ?? "", backupID: copy.backupID, serverID: server,
-                size: volume.size)
-            recovery.plan.volumes.append(try attach(volume) ? task : continued(task, after: earlier[task.id]))
+            guard server != nil || !recovery.presentVolumes.contains(volume.id.text) else {
+                recovery.note(
+                    .skipped, "volume", id: volume.id.text, name: volume.name ?? "", "it stays as this cloud has it")
+                continue
+            }
+            try attach(volume)
+            recovery.plan.volumes.append(
+                .init(
+                    id: volume.id.text, name: volume.name ?? "", backupID: copy.backupID, serverID: server,
+                    size: volume.size))
         }
-        try merge.define("kept", as: recovery.plan.servers.map(\.id))
+        try merge.define("kept", as: recovery.plan.servers.map(\.id).filter { !recovery.continued.contains($0) })
         try merge.rows.run("DELETE FROM server_window WHERE id NOT IN kept")
         try recovery.count(RestorePoint.table, as: "server backups", in: merge)
         try recovery.count(Backup.table, as: "volume backups", in: merge)
     }
 
-    /// Attaches it as a shelved server has it. Returns false if this cloud has the volume, whose row prevails.
-    private func attach(_ volume: Volume) throws -> Bool {
-        guard try merge.rows.row("SELECT 1 FROM present.volume WHERE id = ?", [volume.id.sql]) == nil else {
-            return false
-        }
-        guard let use = recovery.disks[volume.id.text] else { return true }
+    /// As a shelved server has it.
+    private func attach(_ volume: Volume) throws {
+        guard let use = recovery.disks[volume.id.text],
+            try merge.rows.row("SELECT 1 FROM present.attachment WHERE volume_id = ?", [volume.id.sql]) == nil
+        else { return }
         try VolumeAttachment(
             id: AttachmentID(use.attachment), projectID: volume.projectID, volumeID: volume.id,
             instanceID: ServerID(use.server), device: use.device, mode: volume.isReadonly == true ? .ro : .rw,
             status: .attached, isManaged: true, attachedAt: recovery.world.now, createdAt: recovery.world.now
         ).insert(in: merge.rows)
-        return true
-    }
-
-    /// For a volume that an earlier recovery has added. The disks of a server are to be of one backup.
-    private func continued(_ task: RecoveryPlan.Volume, after earlier: RecoveryPlan.Volume?) throws
-        -> RecoveryPlan.Volume
-    {
-        if recovery.disks[task.id]?.isServerPresent == true { return earlier ?? task }
-        if try merge.rows.row("SELECT 1 FROM present.volume WHERE id = ? AND disk IS NOT NULL", [.text(task.id)]) != nil
-        {
-            recovery.note(
-                .substituted, "volume", id: task.id, name: task.name,
-                "keeps the contents that it has in this cloud; delete it first to have the backup's")
-        }
-        return task
     }
 
     private func copy(of volume: VolumeID, with server: String) -> Copy? {

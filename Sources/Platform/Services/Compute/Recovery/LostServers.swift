@@ -40,6 +40,16 @@ struct LostServers {
         }
         try merge.rows.run("DELETE FROM present.server WHERE id IN (\(deleted))")
 
+        let live = Set(try merge.texts("SELECT id FROM present.server WHERE deleted_at IS NULL"))
+        for server in recovery.request.previous?.servers ?? [] where live.contains(server.id) {
+            recovery.continued.insert(server.id)
+            recovery.plan.servers.append(server)
+            recovery.note(
+                .skipped, "server", id: server.id, name: server.name,
+                "it stays as this cloud has it; for another backup, delete it and its volumes first")
+            try merge.rows.run("DELETE FROM main.server WHERE id = ?", [.text(server.id)])
+        }
+
         let servers = try Server.all(where: "1 ORDER BY created_at, id", in: merge.rows)
         let holders = Dictionary(servers.flatMap { server in server.protectedDisks.map { ($0.volumeID, server.id) } }) {
             first, _ in first
@@ -66,6 +76,13 @@ struct LostServers {
             source: .lenientRequest)
         var server = last
         server.disks = try disks(of: last, in: past, backup, holders: holders)
+        // An interrupted command has added the row, which then prevails.
+        let present = try merge.rows.row("SELECT * FROM present.server WHERE id = ?", [server.id.sql]).map(Server.init)
+        // The disks of a server must all be of one backup.
+        if present == nil, let kept = server.disks.first(where: { recovery.presentVolumes.contains($0.volumeID.text) })
+        {
+            throw Fault.conflict("its volume \(kept.volumeID) has other contents in this cloud; delete that first")
+        }
         server.imageID = past.imageID
         server.image = past.image
         server.interfaces.removeAll { $0.portID == nil || !$0.isInGuest }
@@ -78,21 +95,19 @@ struct LostServers {
             server.requestedZone = nil
             note(server, "is not in the availability zone \(zone), which this cloud lacks")
         }
-        let wasRunning = ![.stopped, .shelved].contains(last.vmState)
+        let wasRunning =
+            ![.stopped, .shelved].contains(last.vmState) || recovery.request.unstarted.contains(last.id.text)
         if last.vmState == .stopped { note(server, "was stopped, and is shelved until `ringfort server start`") }
         if let kernel = server.image.kernelID {
             note(server, "cannot start until its kernel is uploaded as the image \(kernel)")
         }
 
-        // A present row prevails, so only the disks that it still has are needed.
-        let present = try merge.rows.row("SELECT * FROM present.server WHERE id = ?", [server.id.sql]).map(Server.init)
         for disk in (present ?? server).disks(among: server.disks.map(\.volumeID)) {
             var use = Recovery.Disk()
             use.server = server.id.text
             use.attachment = disk.attachmentID.text
             use.device = disk.device
             use.isLocal = disk.isLocal
-            use.isServerPresent = present != nil
             recovery.disks[disk.volumeID.text] = use
         }
         recovery.ports.formUnion(server.portIDs.map(\.text))
@@ -140,18 +155,18 @@ struct LostServers {
             disks.append(disk)
         }
         for newer in last.protectedDisks where !disks.contains(where: { $0.volumeID == newer.volumeID }) {
-            let isReplaced = disks.contains { $0.device == newer.device }
-            note(
-                last,
-                isReplaced
-                    ? "has an earlier disk as \(newer.device)" : "lacks \(newer.device), which is not in its backup"
-            )
+            if disks.contains(where: { $0.device == newer.device }) {
+                note(last, "has the \(newer.device) of its backup, which had been replaced")
+            } else {
+                note(last, "lacks \(newer.device), as its backup does; attach the volume \(newer.volumeID) again")
+            }
         }
         return disks
     }
 
     /// The built-in flavors are as the lost cloud had them, unless this one has used or changed them.
     private func selectFlavorsAndKeys() throws {
+        try recovery.count(Flavor.table, as: "flavors", in: merge)
         try merge.rows.run(
             """
             DELETE FROM present.flavor WHERE created_at = 0 AND specs = '{}' AND description IS NULL
@@ -172,7 +187,6 @@ struct LostServers {
                 (SELECT user_id, name, public_key FROM present.key_pair)
             """)
         try recovery.avoidNames(in: "key_pair", as: "key pair", where: "old.user_id = new.user_id", in: merge)
-        try recovery.count(Flavor.table, as: "flavors", in: merge)
         try recovery.count("key_pair", as: "key pairs", in: merge)
     }
 
