@@ -299,6 +299,8 @@ class ProjectTests(CloudAccessTestCase):
             UserName="clerk", PolicyName="q", PolicyDocument=policy(statement("Deny", "s3:Delete*"))
         )
         self.assertEqual([self.refusal(change, **arguments) for change, arguments in changes], ["AccessDenied"] * 3)
+        as_app = {"RoleArn": f"arn:aws:iam::AUTH_{self.project}:role/app", "RoleSessionName": "job"}
+        self.assertEqual(self.refusal(clerk.sts.assume_role, **as_app), "AccessDenied")
 
         # The first project shares its account with users of the store, whose rights can go beyond it.
         member = self.person("admin")

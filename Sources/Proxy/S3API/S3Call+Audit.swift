@@ -8,7 +8,7 @@ extension S3Call {
     /// The fields of IAM and STS that name what a request is about. No other field is recorded.
     private static let namingFields: [StaticString] = [
         "UserName", "NewUserName", "GroupName", "RoleName", "RoleArn", "RoleSessionName", "PolicyName", "PolicyArn",
-        "VersionId", "AccessKeyId", "Status", "OpenIDConnectProviderArn",
+        "VersionId", "AccessKeyId", "Status", "OpenIDConnectProviderArn", "Name",
     ]
 
     func isConfigurationChange(_ request: GatewayRequest) -> Bool {
@@ -20,6 +20,9 @@ extension S3Call {
     }
 
     func addDetails(to record: inout AuditRecord, of request: GatewayRequest) {
+        // A project's reader owns no account.
+        let home = identity?.accountOfGroups ?? home
+        if record.principal != nil, let arn = caller?.identityARN { record.principal = String(decoding: arn, as: UTF8.self) }
         if let bucket = address.bucket {
             // Without a bucket that was found, the request stays in the sender's account.
             let resource = bucket + (address.key.map { [UInt8(ascii: "/")] + $0 } ?? [])

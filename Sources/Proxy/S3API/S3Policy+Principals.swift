@@ -8,13 +8,14 @@ extension GatewayRequest {
     /// - Parameter then: gets the reason to refuse the policy, if there is one.
     func check(principals: [NamedPrincipal], then: @escaping (S3Error?) -> Void) {
         let users = gateway.users.users(now: gateway.now()) { $0 }
+        lazy var accounts = Set(users.list.map { StorageAccount.name(of: $0.account) })
         var wanted: [WantedPrincipal] = []
         var seen: Set<NamedPrincipal> = []
         for principal in principals where seen.insert(principal).inserted {
             switch principal {
             case .identity(let named): wanted.append((named, named.arn))
             case .account(let account):
-                guard !gateway.users.knows(storageAccount: account, now: gateway.now()) else { continue }
+                guard !accounts.contains(account) else { continue }
                 guard let id = Self.shortName(of: account) else { return then(Self.missing(account)) }
                 wanted.append((IdentityPrincipal(projectOf: id), account))
             case .user(let account, let name):

@@ -20,6 +20,8 @@ package final class StoreTokens: IdentityProvider {
     private let authentication: Authentication
     private let credentials: Credentials
     private let known = Mutex<[[UInt8]: Known]>([:])
+    /// By access key. An entry lasts for its second, because memberships can end without a change of the database.
+    private let signers = Mutex<[[UInt8]: (identity: Identity, secret: [UInt8], second: UInt64, revision: UInt64)]>([:])
     private let verdicts = Mutex<[IdentityQuestion: (isYes: Bool, revision: UInt64)]>([:])
 
     init(_ authentication: Authentication, _ credentials: Credentials) {
@@ -33,7 +35,15 @@ package final class StoreTokens: IdentityProvider {
     }
 
     package func signer(_ accessKey: [UInt8], now: UInt64) -> (identity: Identity, secret: [UInt8])? {
+        let revision = revision
+        if let found = signers.withLock({ $0[accessKey] }), found.revision == revision, now == found.second {
+            return (found.identity, found.secret)
+        }
         guard let answer = try? answer(to: .accessKey(accessKey)), let identity = answer.identity else { return nil }
+        signers.withLock { signers in
+            if signers.count >= Self.most { signers.removeAll() }
+            signers[accessKey] = (identity, answer.secret, now, revision)
+        }
         return (identity, answer.secret)
     }
 

@@ -16,6 +16,12 @@ extension ServiceRequest {
         }
     }
 
+    /// Whether the caller has `AdministratorAccess`, and no `Deny` or session policy.
+    var hasEveryRight: Bool {
+        (try? signer)?.policies.contains(ManagedPolicy.administrator.policy) == true
+            && s3.policies?.hasRestrictions == false
+    }
+
     /// Lets a project's IAM user or role change IAM only if it has every right that it could give away.
     func expectMayGrant() throws(ServiceError) {
         let signer = try signer
@@ -24,9 +30,7 @@ extension ServiceRequest {
         }
         let isAboutOwnKey =
             action.hasSuffix("AccessKey") && signer.session == nil && optional("UserName") ?? user.name == user.name
-        let hasEverything =
-            signer.policies.contains(ManagedPolicy.administrator.policy) && s3.policies?.hasRestrictions == false
-        guard isAboutOwnKey || hasEverything else {
+        guard isAboutOwnKey || hasEveryRight else {
             throw ServiceError(
                 "AccessDenied", 403,
                 "A project's IAM user or role can change IAM only with AdministratorAccess, and without a Deny or a "

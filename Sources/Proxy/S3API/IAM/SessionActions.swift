@@ -178,6 +178,8 @@ extension ServiceRequest {
         guard account == place.account, let user = try? users.user(account, name),
             (try? expectMayChange([user])) != nil
         else { throw .accessDenied }
+        // No trust policy stands in between, so the other user's rights would be there for the taking.
+        if s3.signer?.user?.isOfProject == true, name != place.name, !hasEveryRight { throw .accessDenied }
         // By the path that he has, whichever was asked for.
         if name != place.name { try allow(on: PrincipalKind.role.arn(account, path: user.path, name: name)) }
         return user
@@ -188,7 +190,8 @@ extension ServiceRequest {
             return false
         }
         if let problem = trust.problem { UserPolicies.report(problem, of: role.arn, to: gateway.logger) }
-        caller.mayBeAnyMember = s3.signer?.user?.isOfProject == true && role.account != place.account
+        let isEditable = role.account == place.account && role.isOfProject
+        caller.mayBeAnyMember = s3.signer?.user?.isOfProject == true && !isEditable
         let own = s3.policies?.judge(question(on: role.arn, by: caller))
         // Whose account is trusted is so himself if that lets him.
         if own == .allowed { caller.accounts.append(caller.home) }
