@@ -15,6 +15,7 @@ from openid_provider import Provider
 from ringfort import call, ringfort
 from test_cloud_access import CloudAccessTestCase
 from test_iam import policy, statement
+from test_join import eventually
 
 EVERYTHING = "arn:aws:iam::aws:policy/AdministratorAccess"
 ALL_OF_S3 = statement("Allow", "s3:*")
@@ -161,9 +162,10 @@ class ProjectTests(CloudAccessTestCase):
         app = self.iam_user(self.ann, "app", ALL_OF_S3)
         for path in ("iam-roles?id=pod", "iam-roles?id=pod&action=trust"):
             self.assertIn("id-of-pod", visitor.get(path).main.raw_text)
-        for is_enabled in (True, False, True):
-            self.identity("PATCH", f"projects/{self.project}", project={"enabled": is_enabled})
-            self.assertEqual((self.reads(pod), self.reads(app)), (is_enabled, is_enabled))
+        self.identity("PATCH", f"projects/{self.project}", project={"enabled": False})
+        self.assertEqual((self.reads(pod), self.reads(app)), (False, False))
+        self.identity("PATCH", f"projects/{self.project}", project={"enabled": True})
+        eventually(lambda: self.reads(pod) and self.reads(app), "the account is no longer suspended")
         self.assertEqual(self.identity("DELETE", f"projects/{self.project}")[0], 204)
         self.assertEqual((self.reads(pod), self.reads(app)), (False, False))
 

@@ -23,10 +23,18 @@ extension ComputeService {
         let groups = Kind(
             "server group", .servers, in: database, table: ServerGroup.table,
             remove: { group, purge in try purge.send("DELETE", to: "compute", "v2.1", "os-server-groups", group.id) })
+        let isDeleted = "project_id = ?1 AND deleted_at IS NOT NULL"
+        let isOfDeleted = "server_id IN (SELECT id FROM server WHERE \(isDeleted))"
+        let blank = """
+            project_id = '', user_id = '', name = '', hostname = '', description = NULL, metadata = '{}', tags = '[]',
+            key_name = NULL, public_key = NULL, posted_password = NULL, fault = NULL, locked_reason = NULL
+            """
         let settings = Kind.settings(
             of: "compute", in: database,
             [
-                .init("server", where: "project_id = ?1 AND deleted_at IS NOT NULL"), .init("flavor_access"),
+                .init("server_action", where: isOfDeleted), .init("server_migration", where: isOfDeleted),
+                // A restore of the database takes a server without a row for one whose row was lost.
+                .init("server", where: isDeleted, set: blank), .init("flavor_access"),
                 // Those of single users are under PROJECT/USER.
                 .init("quota", where: "project_id = ?1 OR project_id LIKE ?1 || '/%'"),
             ])

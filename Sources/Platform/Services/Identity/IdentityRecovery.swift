@@ -20,7 +20,7 @@ package struct IdentityRecovery: Sendable {
             "credential", "application_credential", "application_credential_role", "application_credential_rule",
             "access_rule", "trust", "trust_role", "registered_limit", "project_limit", "old_password", "password_rule",
             "identity_provider", "mapping", "federation_protocol", "openid_client", "federated_user",
-            "expiring_membership", "consumer", "oauth_token", "oauth_token_role", "domain_option", "configured_domain",
+            "expiring_membership", "consumer", "oauth_token", "oauth_token_role", "domain_option", "configured_domain", "deleted_project",
         ])
         steps.prepare = { merge, recovery in
             try identifyBuiltIn(merge, recovery)
@@ -40,6 +40,9 @@ package struct IdentityRecovery: Sendable {
             try recovery.count("project", as: "projects", where: "is_domain = 0", in: merge)
             try recovery.count("user", as: "users", in: merge)
             try recovery.count("user_group", as: "groups", in: merge)
+        }
+        steps.finish = { merge, _ in
+            try merge.rows.run("DELETE FROM main.deleted_project WHERE id IN (SELECT id FROM main.project)")
         }
         return steps
     }

@@ -65,5 +65,12 @@ extension IdentityService {
         // Assignments have no foreign key to those that a newer one of the same name has displaced.
         try merge.define("displaced", as: merge.texts("SELECT id FROM former EXCEPT SELECT id FROM (\(everyone))"))
         try merge.rows.run("DELETE FROM assignment WHERE actor_id IN displaced OR target_id IN displaced")
+
+        // The account of a project that the restore removes is suspended, as after a deletion.
+        try merge.take("deleted_project")
+        try merge.rows.run(
+            "INSERT OR REPLACE INTO main.deleted_project SELECT id, name, ? FROM present.project WHERE is_domain = 0",
+            [.integer(restoration.now / 1_000_000)])
+        try merge.rows.run("DELETE FROM main.deleted_project WHERE id IN (SELECT id FROM main.project)")
     }
 }
