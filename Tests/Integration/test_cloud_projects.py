@@ -269,6 +269,7 @@ class ProjectTests(unittest.TestCase):
             headers = {"X-Auth-Token": doomed.token}
             call(self.store.port, "PUT", f"/v1/AUTH_{doomed.project}/{crowded.name}/{number}", b"x", headers)
         before, others = self.rows(doomed.project), self.rows(neighbour.project)
+        backup = json.loads(ringfort("cloud", "backup", "--json", "--data", self.store.data).stdout)["name"]
         self.assertEqual(
             self.project_columns() - STAYS_FOR_BILLING - COLLECTED - NOT_FILLED - before.keys(),
             set(),
@@ -308,6 +309,8 @@ class ProjectTests(unittest.TestCase):
         self.assertEqual(neighbour.server(server)["status"], "ACTIVE")
         self.assertEqual(neighbour.send("GET", secret + "/payload").body, b"swordfish")
         self.assertEqual(bucket.get_object(Key="note")["Body"].read(), b"new")
+        restore = ringfort("cloud", "restore", backup, "--dry-run", "--data", self.store.data).stdout
+        self.assertNotIn("Missing from the database", restore)
 
     def ask(self, project, reply):
         """Purges with a terminal on which `reply` is typed, or without one. Returns all output."""

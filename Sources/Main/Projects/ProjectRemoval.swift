@@ -200,7 +200,8 @@ final class ProjectRemoval: Sendable {
             let names = projects.map { "\($0.id) (\($0.kinds.joined(separator: ", ")))" }
             let finding = Finding.note(
                 "project-leftovers", "These deleted projects still have resources: \(Finding.list(names)).",
-                fix: "List them with `ringfort project delete ID --purge --dry-run`, and delete them without --dry-run. "
+                fix:
+                    "List them with `ringfort project delete ID --purge --dry-run`, and delete them without --dry-run. "
                     + "A project that was lost with the database looks the same, so check that they are not needed."
             )
             outcome.findings.append(finding.about(projects.map(\.id)))

@@ -22,7 +22,9 @@ extension S3Call {
     func addDetails(to record: inout AuditRecord, of request: GatewayRequest) {
         // A project's reader owns no account.
         let home = identity?.accountOfGroups ?? home
-        if record.principal != nil, let arn = caller?.identityARN { record.principal = String(decoding: arn, as: UTF8.self) }
+        if record.principal != nil, let arn = caller?.identityARN {
+            record.principal = String(decoding: arn, as: UTF8.self)
+        }
         if let bucket = address.bucket {
             // Without a bucket that was found, the request stays in the sender's account.
             let resource = bucket + (address.key.map { [UInt8(ascii: "/")] + $0 } ?? [])
@@ -32,9 +34,10 @@ extension S3Call {
         } else if let service = request as? ServiceRequest {
             if !service.action.isEmpty { record.action = service.action }
             let names = Self.namingFields.filter { !service[$0].isEmpty }.map { "\($0)=\(service[$0])" }
-            // Who has a web identity has no account, so theirs is that of the role which has admitted them.
-            let role = record.result == .success ? service["RoleArn"].split(separator: ":").dropFirst(3).first : nil
-            record.name(Array(names.joined(separator: " ").utf8), in: home ?? role.map { Array($0.utf8) })
+            // A sign-in belongs to the account of the role that has admitted it.
+            let isAdmitted = record.result == .success && service.action.hasPrefix("AssumeRole")
+            let role = isAdmitted ? try? ServiceRequest.role(in: Array(service["RoleArn"].utf8)).account : nil
+            record.name(Array(names.joined(separator: " ").utf8), in: role.map { StorageAccount.name(of: $0) } ?? home)
         }
     }
 }

@@ -118,7 +118,9 @@ package final class AuditJournal: AuditSink {
         let time = clock.latestTicks * 10
         let (isWaiting, mustWrite) = state.withLock { state -> (Bool, Bool) in
             guard !record.isLimited || state.limiter.admits(record) else { return (false, false) }
-            guard Self.append(record, at: time, share: record.isAboutObject ? 2 : 1, to: &state),
+            guard
+                Self.append(
+                    record, at: time, share: record.isAboutObject || record.result == .failure ? 2 : 1, to: &state),
                 state.status.failure == nil
             else { return (false, false) }
             let now = Self.now

@@ -110,7 +110,9 @@ package final class AuditService: Sendable {
         state.withLock { $0.isClosed = true }
         forwarder.client.close()
         guard let work = work.withLock({ $0.take() }) else { return }
-        for job in [work.keeper, work.shipper, work.forwarder] { job.stop() }
+        // It may be waiting for a dead syslog server, and sends again what it has not finished.
+        work.forwarder.cancel()
+        for job in [work.keeper, work.shipper] { job.stop() }
         journal.addCounts(isNewMinute: false)
         journal.addOwn(AuditRecord(service: "node", action: "node:stop", result: .success))
     }

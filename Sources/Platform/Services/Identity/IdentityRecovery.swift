@@ -20,7 +20,8 @@ package struct IdentityRecovery: Sendable {
             "credential", "application_credential", "application_credential_role", "application_credential_rule",
             "access_rule", "trust", "trust_role", "registered_limit", "project_limit", "old_password", "password_rule",
             "identity_provider", "mapping", "federation_protocol", "openid_client", "federated_user",
-            "expiring_membership", "consumer", "oauth_token", "oauth_token_role", "domain_option", "configured_domain", "deleted_project",
+            "expiring_membership", "consumer", "oauth_token", "oauth_token_role", "domain_option", "configured_domain",
+            "deleted_project",
         ])
         steps.prepare = { merge, recovery in
             try identifyBuiltIn(merge, recovery)

@@ -108,7 +108,7 @@ final class BulkDeletion {
 
     private func note(_ result: Result<Void, OperationError>, _ item: Item) {
         let status = if case .failure(let error) = result { UInt16(error.status) } else { UInt16(204) }
-        if item.isContainer || status == 401 || status == 403 {
+        if item.isContainer && status != 404 || status == 401 || status == 403 {
             request.audit(part: item.path, status: status, isObject: !item.isContainer)
         }
         switch result {
