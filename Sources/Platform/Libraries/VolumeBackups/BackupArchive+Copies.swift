@@ -44,11 +44,12 @@ extension BackupArchive {
         try store(contents, copies: 2, readsBack: true)
     }
 
-    /// Gives each index page of a backup two intact copies again, unless the repository refuses writes.
+    /// Gives each index page of a backup two intact copies again, unless the repository is full or takes no writes.
     package func repairIndex(of manifest: BackupManifest, progress: Progress) throws {
         for batch in Self.batches(of: Array(Set(manifest.pages.compactMap(\.self)))) {
             try progress(1)
-            do { _ = try Self.parallelMap(batch) { try store(page: load($0)) } } catch BackupError.refused { return }
+            let pages = try Self.parallelMap(batch) { try load($0) }
+            guard (try? Self.parallelMap(pages) { try store(page: $0) }) != nil else { return }
         }
     }
 

@@ -8,7 +8,7 @@ struct VolumeRecovery {
     static var steps: RecoverySteps {
         var steps = RecoverySteps(tables: [
             "quota", "qos_spec", VolumeType.table, "type_access", "default_type", Volume.table, Backup.table,
-            RestorePoint.table, ServerWindow.table, VolumeAttachment.table,
+            RestorePoint.table, ServerWindow.table, VolumeAttachment.table, PendingDeletion.table,
         ])
         steps.prepare = { merge, recovery in
             try VolumeRecovery(merge: merge, recovery: recovery).matchTypes()

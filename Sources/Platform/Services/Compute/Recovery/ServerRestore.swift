@@ -73,6 +73,9 @@ private struct ServerRestore {
         try list(interrupted.map(\.id.text), .interrupted, where: Self.isLive)
         for var server in interrupted {
             server.fail(with: Restoration.interruption, at: restoration.now)
+            // Nobody could detach these, and they would keep their backups from being deleted.
+            server.disks.update(where: { $0.role == .backup && $0.state == .staged }) { $0.discard() }
+            server.disks.update(where: { $0.role == .backup && $0.state == .detaching }) { $0.state = .attached }
             server.jobID = nil
             server.lastJobID = nil
             server.taskState = nil
