@@ -136,8 +136,11 @@ class AttachedBackupTests(TargetTestCase):
             self.assertEqual(export.io("read -P 97 0 1M", "read -P 99 2M 1M", read_only=True), "")
             self.assertIn("Input/output error", export.io("read 1536k 4k", read_only=True))
             self.assertEqual(self.backup("list", "rotting")[0]["status"], "damaged")
+            self.assertIn("is damaged", ringfort(*attach, "--data", self.store.data).stderr)
             self.backup("create", "rotting", "second", "--target", "nas")
             self.assertTrue(read(export, 0, len(DATA)) == DATA)
+        reboot = ringfort("server", "reboot", "rotting", "--hard", "--data", self.store.data)
+        self.assertIn("has the backup first attached", reboot.stderr)
 
     def test_a_locked_read_only_bucket_that_hangs_holds_up_nothing_else(self):
         site, server = Site(self.addCleanup), self.server_with_data("remote")

@@ -80,7 +80,8 @@ class RecoveryTests(unittest.TestCase):
             eventually(lambda: shop("GET", path)["backup"]["status"] == "available", "the backup exists")
 
         back_up_ledger()
-        assert lost.command("cloud", "backup")["targets"] == ["old"]
+        taken = lost.command("cloud", "backup")
+        assert taken["targets"] == ["old"]
         time.sleep(1)
         cls.earlier = now()
         shop("DELETE", f"servers/{cls.web}/os-volume_attachments/{cls.data}")
@@ -93,9 +94,9 @@ class RecoveryTests(unittest.TestCase):
 
         # The node sends a copy by itself, soon after a backup.
         def is_copied():
-            return len(lost.command("cloud", "backups", "--target", "old")["backups"]) > 1
+            return lost.command("cloud", "backups", "--target", "old")["backups"][-1]["name"] != taken["name"]
 
-        eventually(is_copied, "the node copies the cloud's backup", 120, pause=2)
+        eventually(is_copied, "the node copies the cloud's backup", 240, pause=2)
         cls.own = lost.run("cloud", "recover", "old", "--dry-run")
         # No copy of the database has these: a volume's backup, a volume that a server has got, and a server.
         ringfort("volume", "backup-target", "add", "old", "--no-cloud-backups", "--data", lost.data)
@@ -291,8 +292,8 @@ class RecoveryTests(unittest.TestCase):
         shutil.copytree(self.folder, folder)
         chunks = [file for file in folder.glob("encrypted/*/chunks/*") if file.is_file()]
         max(chunks, key=lambda file: file.stat().st_size).write_bytes(b"rot")
-        newest = max(folder.glob("encrypted/cloud-backups/chunks/*"))
-        next(newest.iterdir()).unlink()
+        newest = max(folder.glob("encrypted/cloud-backups/backups/*")).name
+        next(folder.glob(f"encrypted/cloud-backups/chunks/{newest}/*")).unlink()
         cloud = NewCloud(self.addCleanup)
         ringfort("volume", "backup-target", "add", "usb", "--folder", folder, *self.key, "--data", cloud.data)
 

@@ -16,6 +16,7 @@ package struct AttachedBackupClient {
     package func attach(_ name: String?, of server: String, disks: [String], to reader: String?) throws -> CommandResult
     {
         let point = try RestorePointClient(session, kind == .snapshot ? .snapshot : .backup).find(name, of: server)
+        if point.status == .damaged { ProgressLog().step("The backup is damaged. Reads of its bad chunks will fail.") }
         let all = point.disks.map(\.device)
         let devices = try disks.map { disk in
             guard let device = all.first(where: { [disk, "/dev/\(disk)"].contains($0) }) else {
@@ -82,6 +83,14 @@ package struct AttachedBackupClient {
         ]
         return CommandResult(
             disks.stored, table: [["NAME", "DISK", "SIZE", "ATTACHED AT", "SERIAL"]] + rows, notes: notes)
+    }
+
+    /// For a server that is about to boot. Another cloud has no such route.
+    static func warnOfCopies(on server: ServerView, _ session: CloudSession, _ log: ProgressLog) {
+        let disks = (try? session.get([AttachedBackupView].self, .compute, path(server.id))) ?? []
+        for name in Set(disks.map { "\($0.kind.noun) \($0.sourceName)" }).sorted() {
+            log.step("\(server.name) has the \(name) attached. If it does not come up, detach that.")
+        }
     }
 
     private func attached(to server: ServerID) throws -> [AttachedBackupView] {

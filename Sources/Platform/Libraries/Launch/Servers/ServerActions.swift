@@ -73,6 +73,7 @@ package struct ServerActions {
     {
         try forEach(servers.filter { $0.state != goal || $0.isBusy }) { server in
             log.step("\(verb) \(server.name)")
+            if goal != .stopped { AttachedBackupClient.warnOfCopies(on: server, session, log) }
             let action = try begin(server)
             return { try session.awaitAction(on: server.id, id: action) }
         }
