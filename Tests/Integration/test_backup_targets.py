@@ -135,7 +135,7 @@ class BackupTargetTests(TargetTestCase):
         # With these, the records are on the second page of a listing.
         for keys in [one["Key"] for one in stored], [f"encrypted/servers/- é{number}" for number in range(1000)]:
             site.s3.delete_objects(Bucket=name, Delete={"Objects": [{"Key": key} for key in keys]})
-        self.assertEqual(site.s3.list_objects_v2(Bucket=name)["KeyCount"], 0)
+        self.assertEqual([one["Key"] for one in site.s3.list_objects_v2(Bucket=name).get("Contents", [])], [])
 
         fresh, before = ComputeCloud().start(), versions(site, name)
         self.addCleanup(fresh.remove)

@@ -21,6 +21,15 @@ struct PendingDeletion: Record {
     }
 }
 
+extension Context {
+    /// For a backup, and for a verification, which restores the copies of index pages.
+    func writableArchive(at location: ArchiveLocation) throws -> BackupArchive {
+        var archive = try archive(at: location)
+        archive.pendingDeletions = try read { try PendingDeletion.objects(at: location, in: $0) }
+        return archive
+    }
+}
+
 extension DiskWork {
     /// Deletes backups and their unused chunks, under an exclusive `lockArchive`.
     func delete(_ backups: [String], from archive: BackupArchive, at location: ArchiveLocation) throws {

@@ -58,7 +58,7 @@ final class ScheduledVerification: Sendable {
         let all = try context.read { try BackupTargets.backups(at: target, in: $0) }.filter { $0.isComplete }
         var refusal: BackupError?
         for case (let location?, let backups) in Dictionary(grouping: all, by: { $0.location }) {
-            let archive = try context.archive(at: location)
+            let archive = try context.writableArchive(at: location)
             var intact: Set<UInt64> = []
             for backup in Self.due(among: backups, every: interval, at: context.world.now) where backup.jobID == nil {
                 do {

@@ -38,9 +38,8 @@ extension DiskWork {
             try $0.row("SELECT found_at FROM archive_damage WHERE id = ?", [.text(location.stored.text)])?.integer(
                 "found_at")
         }
-        var archive = try context.archive(at: location)
+        var archive = try context.writableArchive(at: location)
         archive.repairs = damagedAt != nil
-        archive.pendingDeletions = try context.read { try PendingDeletion.objects(at: location, in: $0) }
         let trusted = parent.flatMap { $0.createdAt > damagedAt ?? .min ? $0.id : nil }
         let source = try driver(snapshot).open(snapshot.id, progress: progress)
         do {

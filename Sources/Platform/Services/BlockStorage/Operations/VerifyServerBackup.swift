@@ -15,7 +15,7 @@ struct VerifyServerBackup: VolumeOperation {
     var copiesData: Bool { true }
 
     func perform(_ work: DiskWork) throws -> Commit {
-        let archive = try work.context.archive(at: archive)
+        let archive = try work.context.writableArchive(at: archive)
         var damage: String?
         do {
             _ = try ServerBackupRecord.read(RestorePointID(header.resourceID), from: archive.repository)
