@@ -1,5 +1,7 @@
 """`ringfort cloud recover`: a lost cloud with simulated guests comes back on new ones, as a drill and in earnest."""
 
+import hashlib
+import hmac
 import json
 import random
 import shutil
@@ -44,6 +46,12 @@ class NewCloud(ComputeCloud):
     def contents(self, volume, length):
         clone = self.admin.new_volume(source_volid=volume)
         return self.admin.read(clone, length)
+
+
+def chunk_name(key_file, contents):
+    """As in Documentation/formats/volume-backup.md."""
+    names = hmac.digest(bytes.fromhex(key_file.read_text()), b"names", "sha256")
+    return hmac.digest(names, hashlib.sha256(contents).digest(), "sha256").hex()
 
 
 def states(report):
@@ -290,8 +298,10 @@ class RecoveryTests(unittest.TestCase):
     def test_damage_stops_only_its_server(self):
         folder = self.site.scratch / "damaged"
         shutil.copytree(self.folder, folder)
-        chunks = [file for file in folder.glob("encrypted/*/chunks/*") if file.is_file()]
-        max(chunks, key=lambda file: file.stat().st_size).write_bytes(b"rot")
+        # Only the newest backup of web has this chunk.
+        name = chunk_name(self.site.scratch / "key", SECOND + FIRST[len(SECOND) :])
+        (chunk,) = folder.glob(f"encrypted/*/chunks/{name}")
+        chunk.write_bytes(b"rot")
         newest = max(folder.glob("encrypted/cloud-backups/backups/*")).name
         next(folder.glob(f"encrypted/cloud-backups/chunks/{newest}/*")).unlink()
         cloud = NewCloud(self.addCleanup)
