@@ -116,7 +116,10 @@ let package = Package(
         target("HAProxy", "Platform/Host/HAProxy", ["Addressing"]),
         target(
             "KeyManager", "Platform/Services/KeyManager",
-            ["Encoding", "Cryptography", "SQL", "PlatformKit", "ServiceAPI", nioCore]),
+            [
+                "Access", "Encoding", "Cryptography", "Daemon", "HTTPClient", "JSON", "SQL", "PlatformKit",
+                "ServiceAPI", nioCore,
+            ]),
         target("HostNetwork", "Platform/Host/HostNetwork", ["Addressing", "JSON", "PlatformKit"]),
         target(
             "VolumeBackups", "Platform/Libraries/VolumeBackups",

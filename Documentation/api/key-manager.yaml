@@ -241,6 +241,132 @@ paths:
         "409": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
+  "/v1/keys":
+    parameters: [{$ref: "#/components/parameters/microversion"}]
+    get:
+      x-rule: "keys:get"
+      x-roles: [member]
+      parameters:
+      - {name: name, in: query, schema: {type: array, items: {type: string}}}
+      - {name: offset, in: query, schema: {type: integer, minimum: -2147483648, maximum: 2147483647, default: 0}}
+      - {name: limit, in: query, schema: {type: integer, minimum: -2147483648, maximum: 2147483647, default: 10}}
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/WindowView.KeyView"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    post:
+      x-rule: "keys:post"
+      x-roles: [member]
+      requestBody:
+        content: {application/json: {schema: {type: object, properties: {key: {$ref: "#/components/schemas/CreateKeyRequest.request"}}, required: [key]}}}
+      responses:
+        "201":
+          description: Success
+          content:
+            application/json: {schema: {type: object, properties: {key: {$ref: "#/components/schemas/KeyView"}}, required: [key], additionalProperties: false}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v1/keys/{id}":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    get:
+      x-rule: "key:get"
+      x-roles: [member]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json: {schema: {type: object, properties: {key: {$ref: "#/components/schemas/KeyView"}}, required: [key], additionalProperties: false}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v1/keys/{id}/disable":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "key:disable"
+      x-roles: [member]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json: {schema: {type: object, properties: {key: {$ref: "#/components/schemas/KeyView"}}, required: [key], additionalProperties: false}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v1/keys/{id}/enable":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "key:enable"
+      x-roles: [member]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json: {schema: {type: object, properties: {key: {$ref: "#/components/schemas/KeyView"}}, required: [key], additionalProperties: false}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v1/keys/{id}/rotate":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "key:rotate"
+      x-roles: [member]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json: {schema: {type: object, properties: {key: {$ref: "#/components/schemas/KeyView"}}, required: [key], additionalProperties: false}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v1/keys/{id}/schedule-deletion":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/microversion"}]
+    post:
+      x-rule: "key:delete"
+      x-roles: [member]
+      requestBody: {content: {application/json: {schema: {$ref: "#/components/schemas/DeleteKeyRequest.request"}}}}
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json: {schema: {type: object, properties: {key: {$ref: "#/components/schemas/KeyView"}}, required: [key], additionalProperties: false}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
   "/v1/orders":
     parameters: [{$ref: "#/components/parameters/microversion"}]
     post:
@@ -343,6 +469,57 @@ paths:
         "403": {$ref: "#/components/responses/Error"}
         "404": {$ref: "#/components/responses/Error"}
         "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v1/root-key":
+    parameters: [{$ref: "#/components/parameters/microversion"}]
+    get:
+      x-rule: "root_key:get"
+      x-roles: [admin]
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema: {type: object, properties: {root_key: {$ref: "#/components/schemas/RootKeyView"}}, required: [root_key], additionalProperties: false}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    put:
+      x-rule: "root_key:put"
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {root_key: {$ref: "#/components/schemas/RootKeyRequest.request"}}, required: [root_key]}}
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema: {type: object, properties: {root_key: {$ref: "#/components/schemas/RootKeyView"}}, required: [root_key], additionalProperties: false}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    delete:
+      x-rule: "root_key:delete"
+      x-roles: [admin]
+      responses:
+        "204": {description: Success}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
         "429": {$ref: "#/components/responses/Error"}
         "5XX": {$ref: "#/components/responses/Error"}
   "/v1/secrets":
@@ -689,6 +866,11 @@ components:
         updated: {type: string, format: iso-8601}
       required: [URL, name, status, created, updated]
       additionalProperties: false
+    CreateKeyRequest.request:
+      type: object
+      properties: {name: {type: string, minLength: 1, maxLength: 255, pattern: "^[A-Za-z0-9\\-_./]*$"}}
+      required: [name]
+      additionalProperties: false
     CreateSecretContainerRequest.request:
       type: object
       properties:
@@ -711,11 +893,25 @@ components:
         payload_content_encoding: {type: [string, "null"]}
         metadata: {type: object, maxProperties: 100, propertyNames: {minLength: 1, maxLength: 255}, additionalProperties: {type: string, maxLength: 255}}
       additionalProperties: false
+    DeleteKeyRequest.request: {type: object, properties: {days: {type: integer, minimum: 7, maximum: 365, default: 30}}, additionalProperties: false}
     EmptyDocument: {type: object, properties: {}, additionalProperties: false}
     FaultView:
       type: object
       properties: {code: {type: integer}, title: {type: string}, description: {type: string}}
       required: [code, title, description]
+      additionalProperties: false
+    KeyView:
+      type: object
+      properties:
+        id: {type: string}
+        name: {type: [string, "null"]}
+        usage: {type: string, enum: [objects, volume]}
+        state: {type: string, enum: [enabled, disabled, pending_deletion]}
+        versions: {type: integer}
+        created: {type: string, format: iso-8601}
+        rotated: {type: [string, "null"], format: iso-8601}
+        delete_at: {type: [string, "null"], format: iso-8601}
+      required: [id, name, usage, state, versions, created, rotated, delete_at]
       additionalProperties: false
     LinkView: {type: object, properties: {rel: {type: string}, href: {type: string}}, required: [rel, href], additionalProperties: false}
     QuotaRoutes.ProjectQuotasView:
@@ -728,6 +924,22 @@ components:
       properties:
         project_quotas: {type: object, propertyNames: {enum: [cas, consumers, containers, orders, secrets]}, additionalProperties: {type: integer, minimum: -1}}
       required: [project_quotas]
+    RootKeyRequest.request:
+      type: object
+      properties:
+        url: {type: string, minLength: 1, maxLength: 1024}
+        mount: {type: string, minLength: 1, maxLength: 255, pattern: "^[A-Za-z0-9\\-_/]*$", default: transit}
+        key: {type: string, minLength: 1, maxLength: 255, pattern: "^[A-Za-z0-9\\-_]*$"}
+        namespace: {type: [string, "null"], minLength: 1, maxLength: 255, pattern: "^[A-Za-z0-9\\-_/]*$"}
+        token: {type: string, minLength: 1, maxLength: 4096}
+        ca_certificate: {type: [string, "null"], minLength: 1, maxLength: 524288}
+      required: [url, key, token]
+      additionalProperties: false
+    RootKeyView:
+      type: object
+      properties: {vault: {anyOf: [{$ref: "#/components/schemas/TransitKey"}, {type: "null"}]}, problem: {type: [string, "null"]}}
+      required: [vault, problem]
+      additionalProperties: false
     SecretConsumer:
       type: object
       properties: {resource_id: {type: string}, resource_type: {type: string}, service: {type: string}}
@@ -810,6 +1022,11 @@ components:
       type: object
       properties: {read: {anyOf: [{$ref: "#/components/schemas/SetAccessRequest.Readers.request"}, {type: "null"}]}}
       additionalProperties: false
+    TransitKey:
+      type: object
+      properties: {url: {type: string}, mount: {type: string}, key: {type: string}, namespace: {type: [string, "null"]}}
+      required: [url, mount, key, namespace]
+      additionalProperties: false
     Versions.OlderList:
       type: object
       properties: {values: {type: array, items: {$ref: "#/components/schemas/Versions.VersionView"}}}
@@ -851,6 +1068,15 @@ components:
         previous: {type: [string, "null"]}
         next: {type: [string, "null"]}
       required: [project_quotas, total]
+      additionalProperties: false
+    WindowView.KeyView:
+      type: object
+      properties:
+        keys: {type: array, items: {$ref: "#/components/schemas/KeyView"}}
+        total: {type: integer}
+        previous: {type: [string, "null"]}
+        next: {type: [string, "null"]}
+      required: [keys, total]
       additionalProperties: false
     WindowView.SecretContainerView:
       type: object

@@ -30,7 +30,7 @@ GUARDING_DATA = (
     "test_torture", "test_erasure", "test_join", "test_disks", "test_rebalance", "test_encryption", "test_replication",
     "test_cloud_restore", "test_server_snapshots", "test_volume_export", "test_volume_nodes", "test_backup",
     "test_s3_remotes", "test_s3_remote_faults", "test_s3_remote_nodes", "test_s3_remote_minio", "test_s3_races",
-    "test_backup_targets", "test_cloud_recover", "test_attached_backups",
+    "test_backup_targets", "test_cloud_recover", "test_secrets_keys", "test_attached_backups",
     "test_reaper", "test_policies", "test_users", "test_tls", "test_operations", "test_sync", "test_s3_classes",
     "test_s3_lifecycle", "test_expiry", "test_stopped", "test_tombstones", "test_compression", "test_audit",
     "test_simulation_membership", "test_secrets", "test_image_stores", "test_cloud_postgresql", "test_cloud_locks",
@@ -73,7 +73,7 @@ LONG = (
 PARTS = {
     "torture": ("test_torture",),
     "manual": ("test_manual_",),
-    "tools": ("test_tool_examples", "test_s3_remote_minio"),
+    "tools": ("test_tool_examples", "test_s3_remote_minio", "test_secrets_keys"),
     "packages": ("test_systemd",),
     "containers": ("test_containers",),
     "failover": ("test_machine_faults",),

@@ -117,6 +117,17 @@ class BucketFormTests(unittest.TestCase):
         stored = self.s3.get_object_lock_configuration(Bucket=self.name)["ObjectLockConfiguration"]
         self.assertEqual(stored, {"ObjectLockEnabled": "Enabled"})
 
+    def test_encryption_keys(self):
+        user = self.user
+        user.do(user.get("encryption-keys"), "Create encryption key", name="ledger")
+        for action, shown in (
+            ("Rotate", "Enabled 2"),
+            ("Disable", "Disabled"),
+            ("Schedule deletion", "Pending deletion"),
+        ):
+            user.do(user.get("encryption-keys"), action)
+            self.assertIn(shown, user.get("encryption-keys").text)
+
     def test_encryption(self):
         user, tab = self.user, self.tab("Lock and encryption")
 

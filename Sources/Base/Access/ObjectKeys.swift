@@ -6,7 +6,13 @@ package struct ObjectKeys: Sendable {
     package static let length = 32
     private let clusterKey: ClusterKey
 
-    package init(clusterKey: ClusterKey) { self.clusterKey = clusterKey }
+    /// The key manager's keys, where the process can reach it.
+    package let managed: ManagedKeyCache?
+
+    package init(clusterKey: ClusterKey, managed: ManagedKeyCache? = nil) {
+        self.clusterKey = clusterKey
+        self.managed = managed
+    }
 
     /// - Parameter name: of the key that it is locked with; each name has one of its own.
     package func seal(_ key: [UInt8], with name: [UInt8]) throws(CryptographyError) -> [UInt8] {

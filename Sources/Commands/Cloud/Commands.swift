@@ -4,7 +4,7 @@ package import ArgumentParser
 package var cloudCommands: [any ParsableCommand.Type] {
     [
         LoginCommand.self, LogoutCommand.self, LaunchCommand.self, ImageCommand.self, ServerCommand.self,
-        ScheduleCommand.self, ProjectCommand.self,
+        ScheduleCommand.self, ProjectCommand.self, KMSCommand.self,
     ]
 }
 

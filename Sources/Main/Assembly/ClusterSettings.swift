@@ -41,7 +41,8 @@ struct SettingsInForce {
 
     /// Gives them to an event loop. The one setting that new clusters begin with leaves requests on their short path.
     func apply(to loop: ProxyLoop) {
-        let hasOthers = values.values.keys.contains { $0 != Setting.swiftEnforcesPolicies.rawValue && !$0.hasPrefix("audit.") }
+        let apart = [Setting.swiftEnforcesPolicies, .kmsKeys].map(\.rawValue)
+        let hasOthers = values.values.keys.contains { !apart.contains($0) && !$0.hasPrefix("audit.") }
         loop.settings = hasOthers ? settings : nil
         loop.swiftEnforcesPolicies = settings?.swiftEnforcesPolicies ?? false
     }

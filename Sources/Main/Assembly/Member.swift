@@ -161,12 +161,13 @@ final class Member: Sendable {
         let last = lastRings() ?? rings.now.before
         let devices = localDevices(map)
         let start = try RandomBytes.makeUInt64()
+        let keys = KeyLookup.cache(map: self.map, calls: calls)
         let storage = try afterMap.start("devices") {
             try StorageAssembly(
                 devices: devices, directory: directory, clusterID: identity.clusterID, rings: rings, nodes: nodes,
                 group: process.group, workers: process.workers, clock: process.clock, replication: replication,
                 tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: true, start: start),
-                objectKeys: ObjectKeys(clusterKey: identity.accessKey),
+                objectKeys: ObjectKeys(clusterKey: identity.accessKey, managed: keys),
                 isFounding: isFounding && devices.allSatisfy(\.isEmpty), before: last,
                 logger: process.logger
             ) { [service = self.map, listener] in
@@ -219,6 +220,7 @@ final class Member: Sendable {
                     group: process.group, workers: process.workers, buffers: process.buffers, clock: process.clock,
                     registry: process.registry,
                     tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: false, start: start),
+                    keys: keys,
                     joins: JoinService(
                         secrets: directory.joinSecrets(identity, peerKey: places.peerKey), map: self.map,
                         workers: process.workers),

@@ -70,6 +70,14 @@ final class NodeCalls: Sendable {
         }
     }
 
+    /// The same for a call of the services whose handler does not block. The node may be this one, without a timeout.
+    func send(
+        _ request: CallRequest, toAny node: String, timeout: Duration, then: @escaping @Sendable (CallResponse?) -> Void
+    ) {
+        guard node == map.nodeID else { return send(request, to: node, timeout: timeout, then: then) }
+        (services.withLock { $0 } ?? own).receive(request, respond: then)
+    }
+
     /// Blocks. The node may be this one.
     func ask<Request, Response>(_ node: String, _ call: NodeCall<Request, Response>, _ request: Request) throws
         -> Response

@@ -37,7 +37,7 @@ final class ProxyAssembly: Sendable {
         settings values: ClusterSettings, listen: String, port: Int, certificates: ClientCertificates?,
         frontend: Frontend, group: MultiThreadedEventLoopGroup,
         workers: WorkerPool, buffers: BufferBudget, clock keeper: ClockKeeper,
-        registry: MetricsRegistry, tieBreak: UInt64, joins: JoinService? = nil,
+        registry: MetricsRegistry, tieBreak: UInt64, keys: ManagedKeyCache? = nil, joins: JoinService? = nil,
         storage: StorageAssembly? = nil, nodesLacking: Gateway.VersionCheck? = nil,
         hasOlderNodes: @escaping @Sendable () -> Bool = { false }, logger: Logger
     ) throws {
@@ -72,7 +72,7 @@ final class ProxyAssembly: Sendable {
             ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking, hasOlderNodes: hasOlderNodes,
             audit: frontend.audit)
         self.api = api
-        let objectKeys = ObjectKeys(clusterKey: identity.accessKey)
+        let objectKeys = ObjectKeys(clusterKey: identity.accessKey, managed: keys)
         let digestLanes = DigestLanes(
             workers, maxWorkers: System.coreCount / 2, patience: .milliseconds(12),
             takesSHA256: getenv("RINGFORT_TEST_SHA_LANES") == nil ? nil : true)

@@ -1,23 +1,104 @@
+import Access
+import ClusterMap
 import Daemon
 import KeyManager
+import Membership
+import NIOCore
 import PlatformKit
+import Proxy
+import Ring
+import ServiceAPI
+import Synchronization
+import VirtualDisk
 
 /// The key manager with its own request threads.
 final class KeyManagerAssembly: ServiceAssembly {
     static let database = "secrets"
+    private static let maxQueuedLookups = 1024
 
     let services: [Service]
     let catalog = [CatalogEntry(type: "key-manager", name: "barbican", path: "/key-manager")]
-    let tasks: [PeriodicTask] = []
-    let holdings: ProjectHoldings
+    let tasks: [PeriodicTask]
+    private let keyManager: KeyManagerService
+    private let map: MapService
 
     init(_ context: ServiceContext, parts: Parts) throws {
+        let map = context.machine.member.map
         let keyManager = try KeyManagerService(
-            database: context.database(Self.database), clusterKey: context.directory.open().accessKey,
-            world: context.world, caller: context.caller)
-        holdings = keyManager.holdings
+            database: context.database(Self.database), directory: context.cloudDirectory,
+            clusterKey: context.directory.open().accessKey, copies: Self.copies(in: context.proxy.cloudStores),
+            world: context.world, announceKeys: { try Self.announceKeys(in: map) },
+            isAnnounced: { KeyLookup.use(in: map) != .unused }, caller: context.caller)
+        self.map = map
+        self.keyManager = keyManager
+        context.keys = keyManager.keys
         var service = keyManager.service
         service.workers = try parts.start("requests", pool: WorkerPool(named: "secrets", threads: 2))
         services = [service]
+        tasks = try parts.startTasks { try [keyManager.chore].start(logger: context.logger) }
+        // Reads must not wait behind the API, nor behind the lookups for writes, which may write to the store.
+        let forReads = try parts.start("read lookups", pool: WorkerPool(named: "keys", threads: 2))
+        let forWrites = try parts.start("write lookups", pool: WorkerPool(named: "keys", threads: 2))
+        let queued = Atomic(0)
+        context.calls.serveLater(KeyLookup.call) { [keys = keyManager.keys] request, respond in
+            let busy = Fault(503, "The key manager is busy.")
+            guard queued.load(ordering: .relaxed) < Self.maxQueuedLookups else { return respond(.failure(busy)) }
+            queued.add(1, ordering: .relaxed)
+            let deadline = ContinuousClock.now + KeyLookup.call.timeout
+            (request.project == nil ? forReads : forWrites).submit { _ in
+                queued.subtract(1, ordering: .relaxed)
+                guard ContinuousClock.now < deadline else { return respond(.failure(busy)) }
+                respond(Result { try KeyLookup.respond(to: request, from: keys) })
+            }
+        }
+    }
+
+    var holdings: ProjectHoldings { keyManager.holdings }
+
+    var healthChecks: [HealthCheck] {
+        let check = HealthCheck("key-ids") { [map] outcome in
+            guard KeyLookup.use(in: map) == .optional else { return }
+            outcome.findings = [
+                .note(
+                    "unknown-key-ids-accepted",
+                    "SSE-KMS accepts key ids that name no key. Access to such objects cannot be revoked",
+                    fix: "Create the keys that clients name, and run `ringfort settings set s3.kms-keys required`.")
+            ]
+        }
+        return keyManager.healthChecks + [check]
+    }
+
+    func changeMark() throws -> String { try keyManager.changeMark() }
+
+    /// From then on, a proxy that reaches no key manager knows that there is one.
+    private static func announceKeys(in map: MapService) throws {
+        guard KeyLookup.use(in: map) == .unused, map.map?.isUpgraded == true else { return }
+        do {
+            _ = try MapChanger(map).change(.changeSettings([Setting.kmsKeys.rawValue: ManagedKeyUse.optional.rawValue]))
+        } catch { throw Fault(503, "The first key needs a majority of the store's nodes.", detail: "\(error)") }
+    }
+
+    private static func copies(in stores: CloudTables.Stores) -> KeyCopies {
+        @Sendable func store() throws -> any DiskStore {
+            guard let policy = stores.consistent.first else { throw CommandError("no policy is strongly consistent") }
+            return stores.open("keys", policy)
+        }
+        return KeyCopies {
+            var names: [String] = []
+            try store().forEachPage(prefix: "") { page in
+                names += page.map(\.name)
+                return true
+            }
+            return names
+        } read: { id in
+            try store().get(id).map { Array($0.readableBytesView) }
+        } write: { id, bytes in
+            let store = try store()
+            guard let body = bytes.map({ ByteBuffer(bytes: $0) }) else { return try store.delete([id]) }
+            let condition: StoreCondition = try store.get(id).map { .unchanged($0) } ?? .absent
+            guard try store.put(id, body, if: condition, reserveAccess: .limited) || store.get(id) == body else {
+                throw CommandError("another node has written the copy")
+            }
+        }
     }
 }

@@ -5,8 +5,8 @@ import PlatformKit
 /// reverse order.
 let serviceAssemblies: [(name: String, type: any ServiceAssembly.Type)] = [
     ("metering", MeteringAssembly.self),
-    ("block storage", BlockStorageAssembly.self),
     ("key manager", KeyManagerAssembly.self),
+    ("block storage", BlockStorageAssembly.self),
     ("networking", NetworkingAssembly.self),
     ("placement", PlacementAssembly.self),
     ("compute", ComputeAssembly.self),

@@ -31,6 +31,7 @@ final class ServiceContext: Sendable {
     private struct State {
         var services: [String: LocalService] = [:]
         var networking: NetworkingService?
+        var keys: (any KeyService)?
     }
     private let state = Mutex(State())
 
@@ -70,6 +71,12 @@ final class ServiceContext: Sendable {
     var networking: NetworkingService? {
         get { state.withLock { $0.networking } }
         set { state.withLock { $0.networking = newValue } }
+    }
+
+    /// Set once the key manager has started.
+    var keys: (any KeyService)? {
+        get { state.withLock { $0.keys } }
+        set { state.withLock { $0.keys = newValue } }
     }
 
     /// The path or URL of a service's database.

@@ -68,7 +68,11 @@ extension S3Error {
                 )
             case .wrongKey:
                 S3Error(.invalidRequest, "The encryption parameters are not applicable to this object.")
-            case .unavailable: S3Error(.serviceUnavailable, "The key of the object can't be had.")
+            case .unavailable: S3Error(.serviceUnavailable, KeyRefusal.unavailable.message)
+            case .refused(let refusal):
+                S3Error(
+                    refusal == .disabled ? .keyDisabled : refusal == .pendingDeletion ? .keyInvalidState : .keyNotFound,
+                    refusal.message)
             }
     }
 }
@@ -148,23 +152,26 @@ final class S3EncryptionPut: S3DocumentRequest {
         guard let document, document.has("ServerSideEncryptionConfiguration"), document.all("Rule").count == 1,
             let rule = document.child("Rule")
         else { throw S3Error(.malformedXML) }
-        let (method, blocked) = (try Self.method(rule), try Self.blocked(rule))
+        let ((method, encryption), blocked) = (try Self.method(rule), try Self.blocked(rule))
         guard !method.isEmpty || !blocked.isEmpty else { throw S3Error(.malformedXML) }
         let flag = rule.child("BucketKeyEnabled")?.trimmedText ?? []
         let others = [
             ObjectHead.Header(name: S3Item.bucketKey, value: flag.isTrueValue ? flag : []),
             ObjectHead.Header(name: S3Item.blockedEncryption, value: blocked),
         ]
-        change(S3Item.encryption, method, beside: others) { [self] in respond(.ok, headers()) }
+        guard let account else { return fail(OperationError(.notFound)) }
+        loop.findKey(for: encryption, in: account) { [self] key in
+            if case .failure(let problem) = key { return fail(S3Error(problem)) }
+            change(S3Item.encryption, method, beside: others) { [self] in respond(.ok, headers()) }
+        }
     }
 
     /// As it is stored; empty without a default.
-    private static func method(_ rule: XMLElement) throws(S3Error) -> [UInt8] {
-        guard let element = rule.child("ApplyServerSideEncryptionByDefault") else { return [] }
+    private static func method(_ rule: XMLElement) throws(S3Error) -> ([UInt8], Encryption?) {
+        guard let element = rule.child("ApplyServerSideEncryptionByDefault") else { return ([], nil) }
         guard let method = element.child("SSEAlgorithm")?.trimmedText else { throw S3Error(.malformedXML) }
         let name = element.child("KMSMasterKeyID")?.trimmedText
-        _ = try Encryption(method: method, name: name)
-        return method + (name.map { [32] + ByteText.hex($0) } ?? [])
+        return (method + (name.map { [32] + ByteText.hex($0) } ?? []), try Encryption(method: method, name: name))
     }
 
     private static func blocked(_ rule: XMLElement) throws(S3Error) -> [UInt8] {

@@ -28,8 +28,6 @@ struct Container: Item {
     let type: SecretContainerType
     var entries: [Entry]
 
-    var expiresAt: Int64? { nil }
-
     /// The names that its entries must and may have; `nil` for any.
     var allowedNames: (required: Set<String?>, optional: Set<String?>)? {
         switch type {
@@ -96,7 +94,7 @@ struct ContainerRoutes: Sendable {
         let container = Container(
             id: ResourceID(context.world.newID()), projectID: owner.project, creatorID: owner.user, name: request.name,
             createdAt: now, updatedAt: now, type: request.type, entries: request.secretRefs.map(Container.Entry.init))
-        try context.create(container) { try check(container, new: container.entries, call, $0) }
+        try context.create(container) { try check($0, new: $0.entries, call, $1) }
         let url = container.url(call)
         return FullResponse(SecretContainerReference { $0.containerRef = url }, headers: [("Location", url)])
     }

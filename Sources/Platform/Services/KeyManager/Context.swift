@@ -1,18 +1,31 @@
-import Cryptography
 import PlatformKit
 import SQL
 
 /// The database, and what the routes of secrets and containers share.
 struct Context: Sendable {
     let database: Database
-    /// Encrypts payloads.
-    let box: SealedBox
+    let root: RootKey
+    let copies: KeyCopies
     let world: World
+    /// Tells the store that there are keys for objects.
+    let announceKeys: @Sendable () throws -> Void
+
+    /// An older node would delete a key at once, and cannot read what it encrypts.
+    func requireUpgrade() throws {
+        guard !world.hasOlderNodes() else { throw Fault.conflict("Upgrade all nodes before you use encryption keys.") }
+    }
+
+    /// Changes a secret's encrypted values. If it is a key, its copy in the store changes first.
+    func changeMaterial(of secret: inout Secret, in rows: SQLConnection, _ body: (inout Secret) throws -> Void) throws {
+        if secret.keyUsage != nil { try copies.catchUp(&secret, root, in: rows) }
+        try body(&secret)
+        if secret.keyUsage != nil { try copies.save(secret) }
+    }
 
     /// An item that the caller may read.
     func readable<Value: Item>(_ type: Value.Type, _ id: Value.ID, _ call: Call, in rows: SQLConnection) throws -> Value
     {
-        guard let item = try Value.find(id, in: rows), item.expiresAt ?? .max > world.now else {
+        guard let item = try Value.find(id, in: rows), item.isVisible(at: world.now) else {
             throw Fault(404, "The \(Value.table) was not found.")
         }
         let state = try state(ofOwnerOf: item, call)
@@ -72,12 +85,16 @@ struct Context: Sendable {
     }
 
     /// Stores a new item within its project's quota.
-    func create<Value: Item>(_ item: Value, checking: (SQLConnection) throws -> Void) throws {
+    @discardableResult
+    func create<Value: Item>(_ item: Value, preparing: (inout Value, SQLConnection) throws -> Void) throws -> Value {
         try database.write(locking: ["project \(item.projectID)"]) { rows in
-            try checking(rows)
-            let used = try Value.count(where: "project_id = ?", [.text(item.projectID)], in: rows)
+            var item = item
+            try preparing(&item, rows)
+            let used = try Value.count(where: Value.quotaCondition, [.text(item.projectID)], in: rows)
             try QuotaRoutes.requireRoom(for: Value.collection, used: used, in: item.projectID, rows)
             try item.insert(in: rows)
+            if let key = item as? Secret, key.keyUsage != nil { try copies.save(key) }
+            return item
         }
     }
 
@@ -86,10 +103,10 @@ struct Context: Sendable {
         if call.caller?.isAdmin == true, let item = try database.read({ try Value.find(Value.id(in: call), in: $0) }),
             try state(ofOwnerOf: item, call) == .deleted
         {
-            try database.write(locking: ["project \(item.projectID)"]) { try item.delete(in: $0) }
+            try database.write(locking: ["project \(item.projectID)"]) { try item.remove(world, in: $0) }
             return .done
         }
-        try write(type, call) { try owned(type, call, in: $0).delete(in: $0) }
+        try write(type, call) { try owned(type, call, in: $0).remove(world, in: $0) }
         return .done
     }
 

@@ -12,13 +12,18 @@ protocol Item: Record {
     /// In microseconds since 1970, like all times here.
     var createdAt: Int64 { get }
     var updatedAt: Int64 { get set }
-    var expiresAt: Int64? { get }
     var acl: AccessList? { get set }
     /// Other members of the project than its creator have no access.
     var isPrivate: Bool { get set }
     var consumers: [Consumer<ConsumerFields>] { get set }
 
+    /// The rows that count against the quota of the project `?`.
+    static var quotaCondition: String { get }
+
     func view(for call: Call) -> View
+    func isVisible(at time: Int64) -> Bool
+    /// What a request to delete it does.
+    func remove(_ world: World, in rows: SQLConnection) throws
 }
 
 /// The users who may read an item, whatever their project.
@@ -36,6 +41,10 @@ struct Consumer<Fields: Document>: StoredValue {
 
 extension Item {
     static var collection: String { table + "s" }
+    static var quotaCondition: String { "project_id = ?" }
+
+    func isVisible(at time: Int64) -> Bool { true }
+    func remove(_ world: World, in rows: SQLConnection) throws { try delete(in: rows) }
 
     static func url(of id: ID, _ call: Call) -> String { "\(call.base)/v1/\(collection)/\(id)" }
 

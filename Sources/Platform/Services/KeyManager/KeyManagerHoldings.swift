@@ -8,8 +8,11 @@ extension Context {
             ProjectHoldings.Kind(name, .last, in: database, table: table) { item, _, _ in
                 item.name = nil
             } remove: { item, purge in
-                _ = try database.write(locking: ["project \(purge.project)"]) {
-                    try $0.run("DELETE FROM \(table) WHERE id = ?", [.text(item.id)])
+                try database.write(locking: ["project \(purge.project)"]) { rows in
+                    if let key = try Secret.find(ResourceID(item.id), in: rows), key.keyUsage != nil {
+                        try copies.delete(key.id)
+                    }
+                    try rows.run("DELETE FROM \(table) WHERE id = ?", [.text(item.id)])
                 }
             }
         }

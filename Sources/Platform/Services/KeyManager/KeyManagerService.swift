@@ -2,53 +2,56 @@ package import Cryptography
 package import PlatformKit
 import SQL
 
-/// OpenStack's key manager API (Barbican): secrets, and containers that group them.
+/// OpenStack's key manager API (Barbican): secrets, containers that group them, and encryption keys.
 package struct KeyManagerService: Sendable {
     package let service: Service
     /// What a project has in this service.
     package let holdings: ProjectHoldings
+    package let keys: KeyStore
+    package let chore: Chore
+    package let healthChecks: [HealthCheck]
+    private let database: Database
 
-    /// Secrets stay as they are now, and those that only the backup has come back.
-    package static let tables = ServiceTables(migrations: Schema.migrations, recovery: recovery) { merge, _ in
-        for table in [Secret.table, Container.table] { try merge.unite(table) }
-    }
-
-    private static let keyPurpose = "key manager"
-
-    private static var recovery: RecoverySteps {
-        var steps = RecoverySteps(tables: ["quota", Secret.table, Container.table])
-        steps.keyPurposes = [keyPurpose]
-        steps.prepare = { merge, recovery in
-            for var secret in try Secret.all(in: merge.rows) {
-                let project = recovery.renamed[secret.projectID] ?? secret.projectID
-                secret.sealedPayload = try secret.sealedPayload.map {
-                    try recovery.reencrypt(
-                        $0, for: keyPurpose, context: secret.sealingContext(in: secret.projectID),
-                        newContext: secret.sealingContext(in: project))
-                }
-                try secret.update(in: merge.rows)
-            }
-        }
-        steps.select = { try $1.count(Secret.table, as: "secrets", in: $0) }
-        return steps
-    }
-
-    /// `database` is the path of a file or the URL of a PostgreSQL schema.
+    /// - Parameters:
+    ///   - path: that of a file, or the URL of a PostgreSQL schema.
+    ///   - directory: for this node's files.
+    ///   - announceKeys: tells the store that there are keys for objects.
+    ///   - isAnnounced: whether the store knows that.
     package init(
-        database path: String, clusterKey: ClusterKey, world: World,
+        database path: String, directory: String, clusterKey: ClusterKey, copies: KeyCopies, world: World,
+        announceKeys: @escaping @Sendable () throws -> Void, isAnnounced: @escaping @Sendable () -> Bool,
         caller: @escaping @Sendable (_ token: String) throws -> Caller?
     ) throws {
+        let cluster = SealedBox(key: clusterKey.derive(Self.keyPurpose))
         let context = Context(
             database: try Database(path: path, migrations: Schema.migrations),
-            box: SealedBox(key: clusterKey.derive(Self.keyPurpose)), world: world)
-        let own =
-            SecretRoutes(context: context).all + SecretMetadataRoutes(context: context).all
-            + ContainerRoutes(context: context).all + QuotaRoutes(context: context).all
+            root: RootKey(cluster: cluster, directory: directory, world: world), copies: copies, world: world,
+            announceKeys: announceKeys)
+        let root = RootKeyRoutes(context: context)
+        let reconciler = KeyReconciler(context, isAnnounced: isAnnounced)
+        keys = KeyStore(context: context, reconciler: reconciler)
+        healthChecks = root.healthChecks + [keys.healthCheck]
+        chore = Chore("keys", everySeconds: 15) { [keys] goesOn in
+            // An upgrade or a recovery brings keys that no request has announced.
+            let query = "SELECT 1 FROM secret WHERE ifnull(key_usage, secret_type) IN ('objects', 'symmetric') LIMIT 1"
+            if try context.database.read({ try $0.row(query) != nil }) { try? announceKeys() }
+            let results = [
+                Result { try reconciler.runIfDue() }, Result { try keys.destroyDueKeys(while: goesOn) },
+                Result { try root.encryptRemainingSecrets(while: goesOn) },
+            ]
+            for result in results { try result.get() }
+        }
+        let own = [
+            SecretRoutes(context: context, reconciler: reconciler).all, SecretMetadataRoutes(context: context).all,
+            ContainerRoutes(context: context).all, QuotaRoutes(context: context).all,
+            KeyRoutes(context: context, reconciler: reconciler).all,
+            root.all,
+        ].flatMap { $0 }
         let sharing =
             AccessRoutes<Secret>(context: context).all + ConsumerRoutes<Secret>(context: context).all(since: 1)
             + AccessRoutes<Container>(context: context).all + ConsumerRoutes<Container>(context: context).all(since: 0)
         let orders = Route(.post, "/orders", .member("orders:post"), .errors(501)) { _ -> NoContent in
-            throw Fault(501, "Orders are not supported. Generate the key yourself, and store it as a secret.")
+            throw Fault(501, "Orders are not supported. Run `ringfort kms create`, or store a key as a secret.")
         }
         let routes = Versions.routes + (own + sharing + [orders]).map { $0.prefixed("/v1", $0.handler) }
         var service = Service(
@@ -62,6 +65,16 @@ package struct KeyManagerService: Sendable {
         }
         self.service = service
         holdings = context.holdings
+        database = context.database
+    }
+
+    /// Changes with each new key or version, and with the root key.
+    package func changeMark() throws -> String {
+        try database.read { rows in
+            let keys = try rows.row("SELECT max(updated_at) AS last FROM secret WHERE key_usage IS NOT NULL")
+            let roots = try StorageKey.all(in: rows).map { String($0.wrapped.suffix(8)) }.sorted()
+            return (keys?.integer("last").map { String($0) } ?? "") + roots.joined()
+        }
     }
 }
 
@@ -70,28 +83,4 @@ struct FaultView: Document {
     var code = 0
     var title = ""
     var description = ""
-}
-
-/// The tables.
-enum Schema {
-    static let migrations = [
-        Quotas.migration,
-        table(
-            "secret",
-            """
-            secret_type TEXT NOT NULL, algorithm TEXT, bit_length INTEGER, mode TEXT, expires_at INTEGER,
-            content_type TEXT, sealed_payload TEXT, metadata TEXT NOT NULL
-            """) + table("container", "type TEXT NOT NULL, entries TEXT NOT NULL"),
-    ]
-
-    private static func table(_ name: String, _ columns: String) -> String {
-        """
-        CREATE TABLE \(name) (
-            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, creator_id TEXT NOT NULL, name TEXT,
-            created_at INTEGER NOT NULL, updated_at INTEGER NOT NULL, acl TEXT, is_private INTEGER NOT NULL,
-            consumers TEXT NOT NULL, \(columns));
-        CREATE INDEX \(name)_project ON \(name) (project_id, created_at);
-
-        """
-    }
 }

@@ -121,8 +121,11 @@ class ObjectCopy: ObjectRequest {
             switch result {
             case .failure(let error): stop(error)
             case .success(let view):
-                guard let reply = unlocked(reply, of: object, read) else { return finish() }
-                copy(view, object, reply, target, keepsManifest: call.readOptions(of: self).wantsManifest)
+                loop.findKey(of: object) { [self] key in
+                    guard self.read != nil else { return }
+                    guard let reply = unlocked(reply, of: object, read, with: key) else { return finish() }
+                    copy(view, object, reply, target, keepsManifest: call.readOptions(of: self).wantsManifest)
+                }
             }
         }
     }
@@ -187,11 +190,13 @@ class ObjectCopy: ObjectRequest {
                     view: view, reply: reply, range: range.map { Int64($0.lowerBound)..<Int64($0.upperBound) } ?? whole,
                     metadata: metadata, place: place)
                 findSources(job, object) { [self] sources in
-                    guard read != nil else { return }
-                    guard let sources, sources.suit(place.encryption, customerKey: customerKey) else {
-                        return copyBytes(job, into: beginUpload(job))
+                    loop.findKey(for: place.encryption, in: place.account) { [self] key in
+                        guard read != nil else { return }
+                        guard let sources, case .success(let key) = key,
+                            sources.suit(place.encryption, customerKey: customerKey, managedKey: key)
+                        else { return copyBytes(job, into: beginUpload(job)) }
+                        share(sources, job)
                     }
-                    share(sources, job)
                 }
             }
         } catch {

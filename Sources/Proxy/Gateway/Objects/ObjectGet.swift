@@ -134,7 +134,21 @@ class ObjectGet: ObjectRequest {
 
     /// Answers with what was found, as far as the request's conditions and its range let it.
     func answer(_ view: ObjectView, _ object: ObjectHead, _ reply: ObjectReply) {
-        guard let read, let reply = unlocked(reply, of: object, read) else { return finish() }
+        guard let read else { return finish() }
+        // Clients send HEAD before they delete, which must work without the key manager's key.
+        if customerKey == nil,
+            object.item(S3Item.encryption) == nil || head.method == .head && object.bodyLock?.keyID != nil
+        {
+            return deliver(view, object, reply)
+        }
+        loop.findKey(of: object) { [self] key in
+            guard self.read === read else { return }
+            guard let reply = unlocked(reply, of: object, read, with: key) else { return finish() }
+            deliver(view, object, reply)
+        }
+    }
+
+    private func deliver(_ view: ObjectView, _ object: ObjectHead, _ reply: ObjectReply) {
         objectSize = view.size
         let modified = modified(object, reply)
         var headers = headers(of: object, view, timestamp: modified)

@@ -23,10 +23,11 @@ class ObjectRequest: GatewayRequest {
     var customerKey: CustomerKey? { nil }
 
     /// What was found, with a body that can be read; answers the request when it is encrypted and can't be.
-    func unlocked(_ reply: ObjectReply, of object: ObjectHead, _ read: ObjectRead) -> ObjectReply? {
-        guard customerKey != nil || object.item(S3Item.encryption) != nil else { return reply }
+    func unlocked(
+        _ reply: ObjectReply, of object: ObjectHead, _ read: ObjectRead, with key: ManagedKeyCache.Response?
+    ) -> ObjectReply? {
         do throws(EncryptionProblem) {
-            return try read.unlock(reply, of: object, with: customerKey, loop.objectKeys)
+            return try read.unlock(reply, of: object, with: customerKey, loop.objectKeys, managed: key)
         } catch {
             call.fail(self, with: error)
             return nil

@@ -87,6 +87,7 @@ class APICall {
 
     /// Responds that an object cannot be decrypted.
     func fail(_ request: GatewayRequest, with problem: EncryptionProblem) {
+        if case .refused(let refusal) = problem { return fail(request, with: OperationError(.forbidden, refusal.message)) }
         fail(request, with: OperationError(problem == .unavailable ? .unavailable : .forbidden))
     }
 

@@ -153,6 +153,7 @@ class GatewayRequest: HTTPRequestHandler {
 
     /// 503, or what the failure means to a client; the reason goes to the log.
     func fail(_ failure: StorageFailure) {
+        if let problem = EncryptionProblem(ending: failure) { return call.fail(self, with: problem) }
         log(failure)
         fail(OperationError(.unavailable))
     }

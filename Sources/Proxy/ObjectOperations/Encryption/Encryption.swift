@@ -21,52 +21,61 @@ struct CustomerKey: Equatable, Sendable {
 }
 
 /// Why an encrypted body can't be read.
-enum EncryptionProblem: Error {
+enum EncryptionProblem: Error, Equatable {
     /// Its owner has the key, and did not send it.
     case needsKey
     /// It is another key, or none is needed.
     case wrongKey
     case unavailable
+    /// By the key manager.
+    case refused(KeyRefusal)
 }
 
 /// What an object tells of its encryption: beside the method a key that is locked, or what makes one out of its owner's.
 ///
-///     AES256 6c1f…             aws:kms 6c1f… 6d794b6579             customer SALT CHECK
+///     AES256 6c1f…             aws:kms 6c1f… 6d794b6579             customer SALT CHECK         managed 0001… NAME KEY_ID
 struct BodyLock {
     let method: Encryption
     /// The locked key, or the salt.
     private let sealed: [UInt8]
     /// Tells a wrong key of its owner.
     private let check: [UInt8]
+    /// Of the key manager's key that has wrapped the data key. Otherwise a name's key is derived from the cluster key.
+    private(set) var keyID: String?
 
     private static let saltLength = 16
     /// Of the store's own key; no client can give this name.
     private static let storeName: [UInt8] = []
 
-    /// For a new body.
+    /// For a new body: its cipher, and a function that makes the lock once `ProxyLoop.findKey` has completed.
     ///
     /// - Parameter keys: `nil` where nobody has them.
-    /// - Returns: also what encrypts it.
-    static func make(_ method: Encryption, _ keys: ObjectKeys?) throws(EncryptionProblem) -> (BodyLock, BodyCipher) {
-        do {
-            let key: [UInt8]
-            let lock: BodyLock
-            if case .customer(let customer) = method {
-                guard let customer else { throw EncryptionProblem.needsKey }
-                let salt = try RandomBytes.make(saltLength)
-                key = ObjectKeys.derive(from: customer.key, salt: salt)
-                lock = BodyLock(method: .customer(nil), sealed: salt, check: check(key))
-            } else {
-                guard let keys else { throw EncryptionProblem.unavailable }
-                key = try RandomBytes.make(ObjectKeys.length)
-                lock = BodyLock(method: method, sealed: try keys.seal(key, with: name(method)), check: [])
-            }
-            guard let cipher = BodyCipher(key: key) else { throw EncryptionProblem.unavailable }
-            return (lock, cipher)
-        } catch {
-            throw error as? EncryptionProblem ?? .unavailable
+    static func make(_ method: Encryption, _ keys: ObjectKeys?) throws(EncryptionProblem) -> (
+        lock: (ManagedKey?) -> Result<BodyLock, EncryptionProblem>, cipher: BodyCipher
+    ) {
+        if case .customer(let customer) = method {
+            guard let customer else { throw .needsKey }
+            guard let salt = try? RandomBytes.make(saltLength) else { throw .unavailable }
+            let key = ObjectKeys.derive(from: customer.key, salt: salt)
+            guard let cipher = BodyCipher(key: key) else { throw .unavailable }
+            return ({ _ in .success(BodyLock(method: .customer(nil), sealed: salt, check: check(key))) }, cipher)
         }
+        guard let keys, let key = try? RandomBytes.make(ObjectKeys.length), let cipher = BodyCipher(key: key) else {
+            throw .unavailable
+        }
+        func lock(_ managed: ManagedKey?) -> Result<BodyLock, EncryptionProblem> {
+            guard let sealed = try? managed?.wrap(key) ?? keys.seal(key, with: name(method)) else {
+                return .failure(.unavailable)
+            }
+            var lock = BodyLock(method: method, sealed: sealed, check: [])
+            lock.keyID = managed?.id
+            return .success(lock)
+        }
+        return (lock, cipher)
     }
+
+    /// What `open` needs from the key manager.
+    var keyQuery: KeyQuery? { keyID.map { .version(ManagedKey.version(of: sealed), of: $0) } }
 
     private static func name(_ method: Encryption) -> [UInt8] {
         if case .named(let name) = method { name } else { storeName }
@@ -77,7 +86,9 @@ struct BodyLock {
     }
 
     /// What decrypts the body.
-    func open(_ customer: CustomerKey?, _ keys: ObjectKeys?) throws(EncryptionProblem) -> BodyCipher {
+    func open(
+        _ customer: CustomerKey?, _ keys: ObjectKeys?, managed: ManagedKeyCache.Response? = nil
+    ) throws(EncryptionProblem) -> BodyCipher {
         let key: [UInt8]
         if case .customer = method {
             guard let customer else { throw .needsKey }
@@ -85,7 +96,9 @@ struct BodyLock {
             guard Self.check(key) == check else { throw .wrongKey }
         } else {
             guard customer == nil else { throw .wrongKey }
-            guard let opened = try? keys?.open(sealed, with: Self.name(method)) else { throw .unavailable }
+            if case .failure(let refusal)? = managed { throw EncryptionProblem(refusal) }
+            let opened = try? keyID == nil ? keys?.open(sealed, with: Self.name(method)) : managed?.get().unwrap(sealed)
+            guard let opened else { throw .unavailable }
             key = opened
         }
         guard let cipher = BodyCipher(key: key) else { throw .unavailable }
@@ -106,7 +119,7 @@ struct BodyLock {
         }
         return switch method {
         case .store: text("AES256", sealed)
-        case .named(let name): text("aws:kms", sealed, name)
+        case .named(let name): keyID.map { text("managed", sealed, name, Array($0.utf8)) } ?? text("aws:kms", sealed, name)
         case .customer: text("customer", sealed, check)
         }
     }
@@ -121,6 +134,9 @@ struct BodyLock {
         switch String(decoding: word, as: UTF8.self) {
         case "AES256": self.init(method: .store, sealed: sealed, check: [])
         case "aws:kms": self.init(method: .named(last), sealed: sealed, check: [])
+        case "managed" where words.count == 4:
+            self.init(method: .named(last), sealed: sealed, check: [])
+            keyID = String(decoding: ByteText.bytes(hex: words[3]) ?? [], as: UTF8.self)
         case "customer": self.init(method: .customer(nil), sealed: sealed, check: last)
         default: return nil
         }
@@ -149,14 +165,15 @@ extension ObjectRead {
     /// Makes the bytes readable of what was found, here and in what is pulled of it later. Of a large object only the key is looked at: its parts are
     /// encrypted, and its manifest is not.
     func unlock(
-        _ reply: ObjectReply, of object: ObjectHead, with customer: CustomerKey?, _ keys: ObjectKeys?
+        _ reply: ObjectReply, of object: ObjectHead, with customer: CustomerKey?, _ keys: ObjectKeys?,
+        managed: ManagedKeyCache.Response?
     ) throws(EncryptionProblem) -> ObjectReply {
         guard let stored = object.item(S3Item.encryption) else {
             guard customer == nil else { throw .wrongKey }
             return reply
         }
         guard let lock = BodyLock(stored: stored) else { throw .unavailable }
-        let cipher = try lock.open(customer, keys)
+        let cipher = try lock.open(customer, keys, managed: managed)
         guard !object.isStaticManifest else { return reply }
         self.cipher = cipher
         var reply = reply

@@ -246,27 +246,35 @@ package final class SegmentStream: BodyStream {
         piece.read = read
         read.start(object.name(in: account)) { [weak self] result in
             guard let self, onEnd != nil else { return }
-            if case .success(var found) = result, object.isMet(by: found.object) {
-                // A key that the client sends may be for some segments only.
-                let own = found.object.bodyLock.map { if case .customer = $0.method { true } else { false } } ?? false
-                do throws(EncryptionProblem) {
-                    if !keepsCiphertext {
-                        found.reply = try found.read.unlock(
-                            found.reply, of: found.object, with: own ? key : nil, loop.objectKeys)
-                    }
-                    piece.state = .stored(found)
-                } catch {
-                    piece.isUnavailable = error == .unavailable
-                    problem = problem ?? "\(String(decoding: object.path, as: UTF8.self)) can't be decrypted"
-                    piece.state = .failed
-                }
-            } else {
-                if case .failure(let error) = result { piece.isUnavailable = error.kind == .unavailable }
-                problem = problem ?? "\(String(decoding: object.path, as: UTF8.self)) is not there as it was"
-                piece.state = .failed
+            if case .success(let found) = result, object.isMet(by: found.object) {
+                return loop.findKey(of: found.object) { [weak self] in self?.unlock(found, with: $0, object, piece) }
             }
+            if case .failure(let error) = result { piece.isUnavailable = error.kind == .unavailable }
+            problem = problem ?? "\(String(decoding: object.path, as: UTF8.self)) is not there as it was"
+            piece.state = .failed
             goOn()
         }
+    }
+
+    private func unlock(
+        _ found: LinkedRead.Found, with managed: ManagedKeyCache.Response?, _ object: SegmentObject, _ piece: Piece
+    ) {
+        guard onEnd != nil else { return }
+        var found = found
+        // A key that the client sends may be for some segments only.
+        let own = found.object.bodyLock.map { if case .customer = $0.method { true } else { false } } ?? false
+        do throws(EncryptionProblem) {
+            if !keepsCiphertext {
+                found.reply = try found.read.unlock(
+                    found.reply, of: found.object, with: own ? key : nil, loop.objectKeys, managed: managed)
+            }
+            piece.state = .stored(found)
+        } catch {
+            piece.isUnavailable = error == .unavailable
+            problem = problem ?? "\(String(decoding: object.path, as: UTF8.self)) can't be decrypted"
+            piece.state = .failed
+        }
+        goOn()
     }
 
     // MARK: Their bytes

@@ -55,7 +55,7 @@ final class ClassedUpload {
             },
             completion: { [self] outcome, _ in
                 switch outcome {
-                case .stored(_, let etag, let size): note { [self] in store(etag, size) }
+                case .stored(_, let etag, let size): addLock { [self] in note { [self] in store(etag, size) } }
                 case .conditionFailed, .refused: completion(outcome, nil)
                 case .unavailable: withdraw(outcome)
                 }
@@ -68,14 +68,20 @@ final class ClassedUpload {
 
     private var name: [UInt8] { UploadName.upload(target.object, id) }
 
+    /// The object says how its part is encrypted.
+    private func addLock(then: @escaping () -> Void) {
+        guard let method = target.encryption else { return then() }
+        loop.findKey(for: method, in: target.account) { [self] key in
+            do throws(EncryptionProblem) {
+                let lock = try key.flatMap(BodyLock.make(method, loop.objectKeys).lock).get()
+                metadata.items.set(MetadataItem(name: S3Item.encryption, value: lock.stored))
+            } catch { return withdraw(.unavailable(error.failure)) }
+            then()
+        }
+    }
+
     /// Notes the upload, and that it is being completed.
     private func note(then: @escaping () -> Void) {
-        if let method = target.encryption {
-            guard let (lock, _) = try? BodyLock.make(method, loop.objectKeys) else {
-                return withdraw(.unavailable(StorageFailure(.busy, "the body can't be encrypted")))
-            }
-            metadata.items.set(MetadataItem(name: S3Item.encryption, value: lock.stored))
-        }
         var type = StoredType(visible: Self.plainType[...])
         type.policy = policy
         let items = metadata.items.filter { $0.name != S3Item.checksum } + [UploadCompletion.item(choice: id)]

@@ -61,6 +61,8 @@ package final class ObjectUpload {
     private var held: ObjectReservation.Held?
     private var check: ObjectRead?
     private var refusals = 0
+    private var isHeld = false
+    private var isFinishPending = false
     private var fanOut: FanOut?
 
     /// - Parameters:
@@ -105,6 +107,8 @@ package final class ObjectUpload {
     /// The body is whole.
     package func finish() {
         guard completion != nil else { return }
+        isFinishPending = isHeld
+        guard !isHeld else { return }
         if let stream { return stream.finish() }
         let body = small ?? ByteBuffer()
         small = nil
@@ -120,6 +124,19 @@ package final class ObjectUpload {
         }
         guard body.readableBytes <= SmallDigests.longest else { return hashed(body, etag: BodyDigest.md5(body)) }
         loop.smallDigests.add(body, for: self)
+    }
+
+    /// Postpones `finish` until `proceed`.
+    func hold() { isHeld = true }
+
+    func proceed() {
+        isHeld = false
+        if isFinishPending { finish() }
+    }
+
+    /// Fails an upload that is held. Its completion runs later, because its owner may not have it yet.
+    func abort(_ failure: StorageFailure) {
+        loop.eventLoop.assumeIsolated().execute { [self] in end(.unavailable(failure)) }
     }
 
     /// Takes stored bodies in place of `write` and `finish`, without copying them.

@@ -94,6 +94,7 @@ package final class ProxySettings: Sendable {
             throw values.wrong(.cloudBrokerQueues)
         }
         cloudBrokerQueues = queueType
+        guard ManagedKeyUse(rawValue: values.text(.kmsKeys).lowercased()) != nil else { throw values.wrong(.kmsKeys) }
         let virtualIP = values.text(.cloudVirtualIP)
         cloudVirtualIP = virtualIP.isEmpty ? nil : virtualIP
         cloudRestartsServers = try values.flag(.cloudRestartServers)

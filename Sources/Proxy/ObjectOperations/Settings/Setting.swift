@@ -24,6 +24,7 @@ package enum Setting: String, CaseIterable, Sendable {
     case nameCheckLongest = "name-check.longest"
     case nameCheckPattern = "name-check.pattern"
     case swiftEnforcesPolicies = "swift.enforce-policies"
+    case kmsKeys = "s3.kms-keys"
     case quotedETags = "quoted-etags"
     case crossDomain = "cross-domain"
     case openExpired = "open-expired"
@@ -73,6 +74,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case broker = "amqp://USER:PASSWORD@HOST/ or amqps://..."
         case url = "an http or https URL without credentials or a query"
         case destination = "syslog://HOST:PORT, syslog+tcp://HOST:PORT, or https://HOST/PATH token=TOKEN"
+        case keyUse = "unused, optional or required"
         case queueType = "transient, durable or quorum"
         case targets =
             "NAME=https://HOST/PATH token=TOKEN or NAME=amqp://USER:PASSWORD@HOST/ exchange=NAME key=KEY, several separated by semicolons"
@@ -120,6 +122,8 @@ package enum Setting: String, CaseIterable, Sendable {
         case .nameCheckPattern: (.pattern, "", "Reject new names whose path matches this pattern.")
         case .swiftEnforcesPolicies:
             (.flag, "no", "Deny statements of bucket and user policies also bind the Swift API. Set in new clusters.")
+        case .kmsKeys:
+            (.keyUse, "unused", "Whether SSE-KMS key ids must name a real key. The first key makes it optional.")
         case .quotedETags:
             (
                 .flag, "no",

@@ -1,3 +1,4 @@
+import Access
 import NIOCore
 import StorageWire
 
@@ -60,9 +61,11 @@ struct CopySources {
     }
 
     /// Whether the stored bytes are what a copy with this encryption would store, given the lock of their object.
-    func suit(_ encryption: Encryption?, customerKey: CustomerKey?) -> Bool {
+    func suit(_ encryption: Encryption?, customerKey: CustomerKey?, managedKey: ManagedKey?) -> Bool {
         guard let encryption else { return objects.allSatisfy { $0.item(S3Item.encryption) == nil } }
-        guard objects.count == 1, let method = objects[0].bodyLock?.method else { return false }
-        return encryption == (method == .customer(nil) ? .customer(customerKey) : method)
+        guard objects.count == 1, let lock = objects[0].bodyLock,
+            lock.keyQuery == managedKey.map({ .version($0.version, of: $0.id) })
+        else { return false }
+        return encryption == (lock.method == .customer(nil) ? .customer(customerKey) : lock.method)
     }
 }

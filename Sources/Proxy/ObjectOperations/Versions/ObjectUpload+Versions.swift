@@ -45,16 +45,27 @@ extension ObjectUpload {
                 completion: completion)
         }
         do throws(EncryptionProblem) {
-            let (lock, cipher) = try BodyLock.make(method, loop.objectKeys)
+            let (makeLock, cipher) = try BodyLock.make(method, loop.objectKeys)
+            // The body streams to the replicas meanwhile, but is not committed without its lock.
+            var lock: [UInt8] = []
             let amend = { (metadata: ObjectMetadata) in
                 var metadata = amend(metadata)
-                metadata.items.set(MetadataItem(name: S3Item.encryption, value: lock.stored))
+                metadata.items.set(MetadataItem(name: S3Item.encryption, value: lock))
                 return metadata
             }
             let upload = plain(
                 loop, target, metadata, condition, shared, expectedLength, accepts: accepts, amend: amend,
                 completion: completion)
             upload.cipher = cipher
+            upload.hold()
+            loop.findKey(for: method, in: target.account) { key in
+                switch key.flatMap(makeLock) {
+                case .success(let made):
+                    lock = made.stored
+                    upload.proceed()
+                case .failure(let problem): upload.abort(problem.failure)
+                }
+            }
             return upload
         } catch {
             // Nothing is stored as it came where it was to be encrypted.

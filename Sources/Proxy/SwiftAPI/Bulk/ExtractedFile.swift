@@ -80,12 +80,17 @@ final class ExtractedFile {
         if let version = object.currentVersion { return find(read.target.version(version)) }
         // Another client has replaced the file with something that an archive never stores.
         guard object.link == nil, !object.isStaticManifest else { return finish(.failure(OperationError(.conflict))) }
-        do {
-            found = (try read.unlock(reply, of: object, with: nil, request.loop.objectKeys), object.size)
-        } catch {
-            return finish(.failure(OperationError(error == .unavailable ? .unavailable : .conflict)))
+        request.loop.findKey(of: object) { [self] key in
+            guard self.read === read else { return }
+            do throws(EncryptionProblem) {
+                found = (
+                    try read.unlock(reply, of: object, with: nil, request.loop.objectKeys, managed: key), object.size
+                )
+            } catch {
+                return finish(.failure(OperationError(error == .unavailable ? .unavailable : .conflict)))
+            }
+            finish(.success(object))
         }
-        finish(.success(object))
     }
 
     private func finish(_ result: Result<ObjectHead, OperationError>) {

@@ -9,6 +9,7 @@ package final class CloudSession {
         case identity, image, network, compute, database
         case volume = "block-storage"
         case store = "object-store"
+        case keyManager = "key-manager"
 
         /// The second number of the microversion that every request asks for.
         var minor: Int? { self == .compute ? computeMinor : self == .volume ? volumeMinor : nil }
@@ -176,7 +177,9 @@ package final class CloudSession {
         guard !response.isSuccess else { return response }
         // Each service wraps its message in a member of another name.
         let fault = try? document(response)
-        let message = fault?["message"]?.string ?? fault?.members?.compactMap { $0.value["message"]?.string }.first
+        let message =
+            (fault?["message"] ?? fault?["description"])?.string
+            ?? fault?.members?.compactMap { $0.value["message"]?.string }.first
         let fallback = "\(request.method) \(request.url) has failed with status \(response.status)"
         let type = fault?["NeutronError"]?["type"]?.string
         throw Refusal(

@@ -64,7 +64,7 @@ struct CertificateTrust {
         for case let path? in paths where path != used && path.contains("/ringfort/\(filePrefix)") { unlink(path) }
     }
 
-    private static func read(_ path: String) throws -> [UInt8] {
+    static func read(_ path: String) throws -> [UInt8] {
         let bytes = SavedText.utf8(try InputFile.read(path, limit: maxFileBytes))
         guard String(decoding: bytes, as: UTF8.self).contains("-----BEGIN CERTIFICATE-----") else {
             throw LaunchError("\(path) has no certificate in PEM format")

@@ -116,6 +116,35 @@ package struct VolumeExports: Sendable {
         }
     }
 
+    /// What a volume's QoS spec allows, by Cinder's names. `nil` for an unknown volume.
+    package func limits(of volumeID: String) throws -> [String: Int]? {
+        try database.read { rows in
+            let sql = "SELECT size, qos_id FROM volume JOIN volume_type ON volume_type.id = type_id WHERE volume.id = ?"
+            guard let row = try rows.row(sql, [.text(volumeID)]) else { return nil }
+            let spec = try row.text("qos_id").flatMap { try QosSpec.find(QosSpecID($0), in: rows) }
+            return try spec?.limits(size: row.value("size")) ?? [:]
+        }
+    }
+
+    /// Unwraps a data key, with no other key than that of the attached volume. Both are in hexadecimal.
+    package func unwrap(_ wrappedKey: String, for attachment: String) throws -> String {
+        guard let keyID = try keyID(for: attachment), let wrapped = ByteText.bytes(hex: wrappedKey.utf8) else {
+            throw Fault.invalid("The volume is not attached, or not encrypted.")
+        }
+        return String(decoding: ByteText.hex(try keys.unwrap(wrapped, with: keyID)), as: UTF8.self)
+    }
+
+    /// `nil` if the attachment or its key is unknown.
+    package func isKeyEnabled(for attachment: String) throws -> Bool? {
+        try keyID(for: attachment).flatMap(keys.isEnabled)
+    }
+
+    private func keyID(for attachment: String) throws -> String? {
+        try database.read {
+            try Volume.all(where: "id = (SELECT volume_id FROM attachment WHERE id = ?)", [.text(attachment)], in: $0)
+        }.first?.disk?.keyID
+    }
+
     /// Removes an attachment that `attach` created, if it still exists.
     package func detach(attachment id: String, from volumeID: String) throws {
         try database.write(locking: [Volume.lock(VolumeID(volumeID))]) { rows in

@@ -1,0 +1,104 @@
+import Encoding
+import JSON
+import PlatformKit
+import ServiceAPI
+
+/// `ringfort kms`
+package struct KeyClient {
+    /// By the last segment of their routes.
+    package enum Action: String, Sendable {
+        case enable, disable, rotate
+    }
+
+    private static let pageSize = 100
+    private let session: CloudSession
+
+    package init(_ session: CloudSession) { self.session = session }
+
+    package func create(_ name: String) throws -> CommandResult {
+        result(try session.submit(.keyManager, "POST", "/v1/keys", CreateKeyRequest { $0.name = name }).view())
+    }
+
+    package func list() throws -> CommandResult {
+        let keys = try all([])
+        let rows = keys.map(\.view).map { [$0.name ?? "-", $0.id, $0.usage.rawValue, "\($0.versions)", state(of: $0)] }
+        let headings = ["NAME", "ID", "FOR", "VERSIONS", "STATE"]
+        return CommandResult(.array(keys.map(\.document)), table: [headings] + rows, notes: [])
+    }
+
+    package func perform(_ action: Action, on key: String) throws -> CommandResult {
+        let path = try path(of: key)
+        try session.send(.keyManager, "POST", "\(path)/\(action.rawValue)")
+        return result(try session.get(Received<KeyView>.self, .keyManager, path))
+    }
+
+    package func delete(_ key: String, days: Int?) throws -> CommandResult {
+        let request = DeleteKeyRequest { $0.days = days ?? DeleteKeyRequest.defaultDays }
+        return result(try session.submit(.keyManager, "POST", path(of: key) + "/schedule-deletion", request).view())
+    }
+
+    package func showRoot() throws -> CommandResult {
+        let root = try session.get(Received<RootKeyView>.self, .keyManager, "/v1/root-key")
+        let place = root.view.vault.map { "\($0.mount)/keys/\($0.key) at \($0.url)" } ?? "the cluster key"
+        let problem = root.view.problem.map { ["It is unavailable: \($0)"] } ?? []
+        return CommandResult(root.document, lines: ["The root key is \(place)."] + problem)
+    }
+
+    package func useVault(
+        url: String, key: String, mount: String, namespace: String?, tokenFile: String, caFile: String?
+    )
+        throws -> CommandResult
+    {
+        let text = String(decoding: SavedText.utf8(try InputFile.read(tokenFile, limit: 16 << 10)), as: UTF8.self)
+        let words = text.split(whereSeparator: \.isWhitespace)
+        guard words.count == 1, words[0].count <= 4096 else {
+            throw LaunchError("\(tokenFile) must hold only the token")
+        }
+        var request = RootKeyRequest()
+        request.transit = TransitKey { transit in
+            transit.url = url
+            transit.key = key
+            transit.mount = mount
+            transit.namespace = namespace
+        }
+        request.token = String(words[0])
+        request.caCertificate = try caFile.map { String(decoding: try CertificateTrust.read($0), as: UTF8.self) }
+        try session.submit(.keyManager, "PUT", "/v1/root-key", request)
+        return try showRoot()
+    }
+
+    package func useClusterKey() throws -> CommandResult {
+        try session.send(.keyManager, "DELETE", "/v1/root-key")
+        return try showRoot()
+    }
+
+    private func all(_ filter: [(name: String, value: String)]) throws -> [Received<KeyView>] {
+        var keys: [Received<KeyView>] = []
+        while true {
+            let query = filter + [("limit", "\(Self.pageSize)"), ("offset", "\(keys.count)")]
+            let page = try session.get([Received<KeyView>].self, .keyManager, CloudSession.target("/v1/keys", query))
+            keys += page
+            if page.count < Self.pageSize { return keys }
+        }
+    }
+
+    private func path(of key: String) throws -> String {
+        if let id = key.split(separator: "/").last?.lowercased(), UUIDText.isOne(id) { return "/v1/keys/\(id)" }
+        let found = try all([("name", key)]).map { (id: $0.view.id, name: $0.view.name) }
+        return try "/v1/keys/" + CloudSession.choose(key, among: found, "key")
+    }
+
+    private func state(of key: KeyView) -> String {
+        key.deleteAt.map { "pending deletion until \(Moment.text($0.microseconds / Moment.second))" }
+            ?? key.state.rawValue
+    }
+
+    private func result(_ key: Received<KeyView>) -> CommandResult {
+        let view = key.view
+        var lines = ["Key \(view.name ?? "-") (\(view.id)), version \(view.versions), is \(state(of: view))."]
+        if view.deleteAt != nil {
+            lines.append("All data that it encrypts is then lost. To cancel: ringfort kms enable \(view.id)")
+        }
+        return CommandResult(key.document, lines: lines)
+    }
+}

@@ -1,0 +1,75 @@
+import Access
+import NIOCore
+import StorageWire
+
+/// Looks up SSE-KMS keys. Completions run on the event loop, at once if the key is cached.
+extension ProxyLoop {
+    /// The key manager's key for a new object, or `nil` if the method needs none.
+    func findKey(
+        for method: Encryption?, in account: [UInt8], then: @escaping (Result<ManagedKey?, EncryptionProblem>) -> Void
+    ) {
+        guard case .named(let name)? = method, name != Encryption.ownKeyName, let use = objectKeys?.managed?.use(),
+            use != .unused
+        else { return then(.success(nil)) }
+        findKey(.newest(account: account, name: name)) { response in
+            switch response {
+            case .success(let key): then(.success(key))
+            case .failure(.unknown) where use == .optional: then(.success(nil))
+            case .failure(let refusal): then(.failure(EncryptionProblem(refusal)))
+            }
+        }
+    }
+
+    /// The key that opens a stored object, or `nil` if it needs none of the key manager.
+    func findKey(of object: ObjectHead, then: @escaping (ManagedKeyCache.Response?) -> Void) {
+        guard let query = object.bodyLock?.keyQuery else { return then(nil) }
+        findKey(query, then: then)
+    }
+
+    private func findKey(_ query: KeyQuery, then: @escaping (ManagedKeyCache.Response) -> Void) {
+        guard let keys = objectKeys?.managed else { return then(.failure(.unavailable)) }
+        // The box is emptied on the event loop, so that the request is not released on another thread.
+        let waiting = NIOLoopBoundBox(Optional(then), eventLoop: eventLoop)
+        let cached = keys.lookUp(query) { [eventLoop] response in
+            eventLoop.execute { waiting.value.take()?(response) }
+        }
+        if let cached { waiting.value.take()?(cached) }
+    }
+}
+
+extension EncryptionProblem {
+    init(_ refusal: KeyRefusal) { self = refusal == .unavailable ? .unavailable : .refused(refusal) }
+
+    private static let failurePrefix = "the SSE-KMS key is "
+
+    /// As the outcome of an upload.
+    var failure: StorageFailure {
+        guard case .refused(let refusal) = self else {
+            return StorageFailure(.busy, "the encryption key is unavailable")
+        }
+        return StorageFailure(.refused, Self.failurePrefix + refusal.rawValue)
+    }
+
+    /// The refusal of a key that has ended an upload.
+    init?(ending failure: StorageFailure) {
+        guard failure.reason == .refused, failure.detail.hasPrefix(Self.failurePrefix),
+            let refusal = KeyRefusal(rawValue: String(failure.detail.dropFirst(Self.failurePrefix.count)))
+        else { return nil }
+        self = .refused(refusal)
+    }
+}
+
+extension KeyRefusal {
+    /// For clients of both APIs.
+    var message: String {
+        switch self {
+        case .unknown: "The bucket's project has no such encryption key."
+        case .unsuitable:
+            "The key must be a secret of the bucket's project: 32 binary bytes, not private, without an expiration."
+        case .disabled: "The encryption key is disabled."
+        case .pendingDeletion: "The encryption key is pending deletion."
+        case .destroyed: "The encryption key has been destroyed."
+        case .unavailable: "The encryption key is unavailable."
+        }
+    }
+}
