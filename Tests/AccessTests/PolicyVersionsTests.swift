@@ -69,9 +69,48 @@ import Testing
         #expect(users.serialized().starts(with: "ringfort-users 3\n".utf8))
     }
 
+    /// Adds users to a project until one is refused, and returns their number.
+    private func fill(_ project: Int, in users: inout UserFile) -> Int {
+        let account = Array("p\(project)".utf8)
+        var count = 0
+        while true {
+            var changed = users
+            let added: Void? = try? changed.withinShare(of: account) { users throws(UserFile.Failure) in
+                try users.add(account: account, name: Array("u\(count)".utf8), key: [65], roles: [], now: 100)
+            }
+            guard added != nil else { return count }
+            users = changed
+            count += 1
+        }
+    }
+
+    @Test(arguments: [(500, 1 << 30), (100_000, 45_000)])
+    func projectsLeaveRoomForOthers(_ names: Int, _ bytes: Int) throws {
+        var users = try file()
+        users.capacity = (names, bytes)
+        let first = fill(0, in: &users)
+        #expect(first > 30 && users.largestAccountIfCrowded == nil)
+        let counts = (1...250).map { fill($0, in: &users) }
+        #expect(counts[10...100].allSatisfy { $0 == 1 } && counts.last == 0)
+        #expect(users.entries.count <= names * 4 / 5 && users.serialized().count < bytes * 5 / 6)
+        #expect(users.largestAccountIfCrowded != nil)
+        try users.add(account: account, name: shared, key: [65], roles: [], now: 100)
+    }
+
+    @Test func aFileWithoutFreeNamesTakesASuspension() throws {
+        var users = try file()
+        users.capacity.names = 2
+        try addPolicy(to: &users)
+        #expect(throws: UserFile.Failure.tooManyUsers) {
+            try users.add(account: account, name: shared, key: [65], roles: [], now: 300)
+        }
+        try users.setSuspended(true, account: account, now: 300)
+        #expect(users.isSuspended(account))
+    }
+
     @Test func aProjectCannotFillTheFile() throws {
         var users = try file()
-        let document = [UInt8](repeating: 65, count: UserFile.maxProjectBytes / 2)
+        let document = [UInt8](repeating: 65, count: 2 << 20)
         func grow(_ users: inout UserFile) throws(UserFile.Failure) {
             try users.change(account, ann, now: 200) { $0.policies.append(NamedPolicy(name: [65], document: document)) }
         }

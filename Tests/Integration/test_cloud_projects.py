@@ -10,7 +10,9 @@ import re
 import sqlite3
 import subprocess
 import time
+import types
 import unittest
+import uuid
 
 import botocore.exceptions
 import isolation
@@ -297,7 +299,9 @@ class ProjectTests(unittest.TestCase):
         self.assertIn("Deleted database", said)
         self.assertEqual(self.states()[doomed.project], "disabled")
         self.assertEqual(self.admin.status("POST", path + "?only_settings=true"), 409)
+        eventually(lambda: self.is_suspended(doomed.project), "its account is suspended")
         self.assertIn("Deleted project", self.ask(doomed.name, b"y\n"))
+        eventually(lambda: not self.is_suspended(doomed.project), "the mark is removed")
 
         self.assertEqual(self.rows(doomed.project), {})
         self.assertNotIn(doomed.project, self.states())
@@ -464,7 +468,8 @@ class ProjectTests(unittest.TestCase):
         self.assertEqual(self.states()[owner.project], "deleted")
         self.assertEqual(self.purge(owner.name, "--dry-run")["id"], owner.project)
 
-        # As if an earlier release had deleted it.
+        eventually(lambda: self.is_suspended(owner.project), "its account is suspended")
+        # As if that were long ago.
         self.sql("identity", f"DELETE FROM deleted_project WHERE id = '{owner.project}'")
         finding = f"{owner.project} (access key, bucket, secret, volume)"
         doctor = ("doctor", "--data", self.store.data)
@@ -472,6 +477,25 @@ class ProjectTests(unittest.TestCase):
         self.assertEqual(self.purge(owner.project, "--yes")["status"], "done")
         self.assertEqual(self.rows(owner.project), {})
         self.assertNotIn(owner.project, self.states())
+
+    def is_suspended(self, project):
+        return f"{project}:group/ringfort.suspended .service " in (self.store.data / "users.json").read_text()
+
+    def test_an_account_of_the_store_is_not_taken_for_a_project(self):
+        account, data = uuid.uuid4().hex, ("--data", self.store.data)
+        robot = self.store_user(types.SimpleNamespace(project=account))
+        robot.create_bucket(Bucket=account)
+        robot.put_object(Bucket=account, Key="o", Body=b"dear")
+        purge, path = ("delete", account, "--purge", "--yes"), f"/identity/v3/projects/{account}/purge"
+        self.assertIn(f"the user {account}:robot", self.command(*purge, status=1).stderr)
+        self.assertEqual(self.admin.status("POST", path + "?unknown_project=true"), 409)
+        self.assertEqual(robot.get_object(Bucket=account, Key="o")["Body"].read(), b"dear")
+
+        ringfort("user", "remove", f"{account}:robot", *data)
+        eventually(lambda: not self.works(robot), "the user is gone")
+        self.assertIn("--unknown-project", self.command(*purge, status=1).stderr)
+        self.assertEqual(self.admin.status("POST", path), 409)
+        self.assertIn(f"Deleted bucket {account}", self.command(*purge, "--unknown-project").stderr)
 
     def test_creating_and_refusing(self):
         user = self.admin.new_user()

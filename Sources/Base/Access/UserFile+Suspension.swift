@@ -38,7 +38,7 @@ extension UserFile {
         try add(.group, account: account, name: Self.suspensionGroup, key: key, roles: .service, now: now)
     }
 
-    private static func isSuspension(_ entry: User) -> Bool { entry.roles == .service && entry.name == suspensionName }
+    static func isSuspension(_ entry: User) -> Bool { entry.roles == .service && entry.name == suspensionName }
 }
 
 extension UserDirectory {

@@ -128,6 +128,8 @@ package struct UserFile: Sendable {
     static let maximumTime: UInt64 = 1 << 60
 
     let box: SealedBox
+    /// What the limits of additions derive from. Tests lower it.
+    var capacity = (names: UserFile.maximumUsers, bytes: UserFile.maximumFileSize)
     /// By qualified name.
     private(set) var entries: [[UInt8]: UserEntry] = [:]
     /// Qualified names by their own ids, and those of their access keys.
@@ -181,7 +183,9 @@ package struct UserFile: Sendable {
             account: account, name: kind.name(name), roles: roles, created: 0, changed: 0, generation: 0, key: key)
         let known = entries[user.qualifiedName]
         guard known?.isRemoved ?? true else { throw .userExists }
-        guard known != nil || entries.count < Self.maximumUsers else { throw .tooManyUsers }
+        // A file without free names must not keep an account from being suspended.
+        let maxNames = Self.isSuspension(user) ? capacity.names / 2 * 3 : capacity.names
+        guard known != nil || entries.count < maxNames else { throw .tooManyUsers }
         user.created = Self.time(now, after: known)
         try write(user, isRemoved: false, now: now)
     }

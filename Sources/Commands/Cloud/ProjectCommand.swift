@@ -51,11 +51,14 @@ struct ProjectCommand: ParsableCommand {
         @OptionGroup var cloud: CloudAccessOptions
         @Flag(help: "Delete its servers, volumes, buckets and all other resources. This cannot be undone.")
         var purge = false
+        @Flag(help: "Confirm that the store's account with this id was a project's, though none is on record.")
+        var unknownProject = false
         @Flag(help: "Only list what would be deleted.") var dryRun = false
         @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
 
         func run() throws {
-            let deletion = try ProjectDeletion(of: project, cloud.signIn(), log: ProgressLog())
+            let deletion = try ProjectDeletion(
+                of: project, mayBeUnknown: unknownProject, cloud.signIn(), log: ProgressLog())
             guard !dryRun else { return print(try deletion.plan(purges: purge).text(asJSON: cloud.json)) }
             let (result, problem) = try deletion.run(purges: purge, asking: !yes)
             print(result.text(asJSON: cloud.json))

@@ -24,7 +24,7 @@ final class CloudAssembly: Sendable {
     let tokens: any IdentityProvider
     private let directorySync: PeriodicTask
     private let accountTasks: [PeriodicTask]
-    private let removal: ProjectRemoval
+    private let projectChecks: [HealthCheck]
     private let images: ImagesService
     private let assemblies: [any ServiceAssembly]
     private let events: EventPost
@@ -130,9 +130,10 @@ final class CloudAssembly: Sendable {
         let accounts = ProjectAccounts(proxy, identity) {
             try member.localAccounts + metering.flatMap { try $0.projectsWithBuckets() }
         }
-        removal.use(assemblies.map(\.holdings) + [images.holdings, accounts.holdings, identity.holdings], context)
-        try parts.onStop("project removal") { removal.use([], nil) }
-        self.removal = removal
+        removal.use(
+            assemblies.map(\.holdings) + [images.holdings, accounts.holdings, identity.holdings], accounts, context)
+        try parts.onStop("project removal") { removal.use([], nil, nil) }
+        projectChecks = [removal.healthCheck, accounts.healthCheck]
         accountTasks = try parts.startTasks("project accounts") { try [accounts.chore].start(logger: logger) }
         let services = [service, imagesService] + assemblies.flatMap(\.services)
         try APIExport.writeIfRequested(services)
@@ -232,7 +233,7 @@ final class CloudAssembly: Sendable {
 
     /// For `ringfort doctor`.
     var healthChecks: [HealthCheck] {
-        identity.healthChecks + images.healthChecks + [events.healthCheck, removal.healthCheck]
+        identity.healthChecks + images.healthChecks + [events.healthCheck] + projectChecks
             + assemblies.flatMap(\.healthChecks)
             + (database == nil ? [] : [proxy.cloudStores.healthCheck(of: member.map.nodeID)])
     }

@@ -27,7 +27,7 @@ final class ProjectAccounts: Sendable {
     /// For how long a listing looks for locks. The deletion of a bucket looks at all its versions.
     private static let scanTime = Duration.seconds(2)
     private static let progressLifetime = Duration.seconds(120)
-    /// An account that was empty is looked at again after this time.
+    /// An account that was empty, or a deleted project's that was not, is looked at again after this time.
     private static let recheckInterval = Duration.seconds(600)
 
     init(_ proxy: ProxyAssembly, _ identity: IdentityService, candidates: @escaping @Sendable () throws -> [String]) {
@@ -57,12 +57,40 @@ final class ProjectAccounts: Sendable {
         return ProjectHoldings([buckets, principals, settings])
     }
 
+    /// Why the account of an id that the identity service does not know must not be purged. An account of the store
+    /// alone can have such a name too. `isConfirmed`: the administrator says that it was a project's.
+    func obstacle(toPurgingUnknown id: String, isConfirmed: Bool) throws -> String? {
+        let account = Array(id.utf8)
+        // Only a project's account is ever suspended.
+        guard !users({ $0.isSuspended(account) }) else { return nil }
+        let doubt = "No project with this id is on record, and AUTH_\(id) may be an account of the store alone"
+        if let user = users({ $0.allPrincipals(of: account) }).first(where: { $0.kind == .user && !$0.isOfProject }) {
+            return "\(doubt): it has the user \(Self.text(user.qualifiedName)). "
+                + "If it was a project's, remove its users first."
+        }
+        guard !isConfirmed, try !isEmpty(id) else { return nil }
+        return "\(doubt). If it was a project's, add --unknown-project (unknown_project=true in the API)."
+    }
+
+    var healthCheck: HealthCheck {
+        HealthCheck("users-file", every: .seconds(30)) { [self] outcome in
+            guard let largest = users({ $0.largestAccountIfCrowded }) else { return }
+            let finding = Finding.note(
+                "users-file-crowded",
+                "The users file is half full, so projects with many IAM entries cannot add more. "
+                    + "Account \(Self.text(largest)) uses the most.",
+                fix: "Have them delete unused policies and reuse the names of deleted entries.")
+            outcome.findings.append(finding)
+        }
+    }
+
     // MARK: Suspension
 
     var chore: Chore {
         struct Known {
             var revisions: [UInt64] = []
             var empty: Set<String> = []
+            var occupied: Set<String> = []
             var since = ContinuousClock.now
         }
         let memory = Mutex(Known())
@@ -73,12 +101,17 @@ final class ProjectAccounts: Sendable {
             let revisions = [identity.revision, proxy.users.revision(now: seconds), seconds / 15]
             guard revisions != known.revisions else { return }
             defer { memory.withLock { [known] in $0 = known } }
-            if try followProjects(empty: &known.empty, goesOn: goesOn) { known.revisions = revisions }
+            if try followProjects(empty: &known.empty, occupied: &known.occupied, goesOn: goesOn) {
+                known.revisions = revisions
+            }
         }
     }
 
-    /// Marks only accounts that have something, because a mark stays in the users file. Returns whether it has finished.
-    private func followProjects(empty: inout Set<String>, goesOn: () -> Bool) throws -> Bool {
+    /// Marks only accounts that have something, because even a removed mark keeps a line in the users file. Returns
+    /// whether it has finished.
+    private func followProjects(empty: inout Set<String>, occupied: inout Set<String>, goesOn: () -> Bool) throws
+        -> Bool
+    {
         // The first account also belongs to the store's own administrator.
         let states = try identity.projectStates().filter { $0.key != IdentityService.firstProject }
         let suspended = Set(users { $0.suspendedAccounts }.map(Self.text))
@@ -97,7 +130,17 @@ final class ProjectAccounts: Sendable {
             guard goesOn() else { return false }
             if try hasBuckets(project) { try set(true, project) } else { empty.insert(project) }
         }
+        for project in suspended.subtracting(withUsers).subtracting(occupied)
+        where states[project] ?? .deleted == .deleted {
+            guard goesOn() else { return false }
+            if try isEmpty(project) { try set(false, project) } else { occupied.insert(project) }
+        }
         return true
+    }
+
+    private func isEmpty(_ project: String) throws -> Bool {
+        let contents = try run(in: project) { $0.contents(limit: 1) }
+        return contents.buckets.isEmpty && contents.items.isEmpty && !hasPrincipals(project)
     }
 
     // MARK: Buckets

@@ -18,6 +18,7 @@ final class ProjectRemoval: Sendable {
 
     private struct Cloud {
         var holdings: [ProjectHoldings] = []
+        var accounts: ProjectAccounts?
         var context: ServiceContext?
     }
 
@@ -30,8 +31,8 @@ final class ProjectRemoval: Sendable {
     init(_ identity: IdentityService) { self.identity = identity }
 
     /// The services start after the identity service, which has the routes. `nil` releases them.
-    func use(_ holdings: [ProjectHoldings], _ context: ServiceContext?) {
-        cloud.withLock { $0 = Cloud(holdings: holdings, context: context) }
+    func use(_ holdings: [ProjectHoldings], _ accounts: ProjectAccounts?, _ context: ServiceContext?) {
+        cloud.withLock { $0 = Cloud(holdings: holdings, accounts: accounts, context: context) }
     }
 
     var routes: [Route] {
@@ -46,14 +47,18 @@ final class ProjectRemoval: Sendable {
         ]
     }
 
-    private func running() throws -> (holdings: [ProjectHoldings], context: ServiceContext) {
+    private func running() throws -> (holdings: [ProjectHoldings], accounts: ProjectAccounts, context: ServiceContext) {
         let cloud = cloud.withLock { $0 }
-        guard let context = cloud.context else { throw Fault.ending }
-        return (cloud.holdings, context)
+        guard let accounts = cloud.accounts, let context = cloud.context else { throw Fault.ending }
+        return (cloud.holdings, accounts, context)
     }
 
     private func project(_ call: Call) throws -> ProjectInventory {
         var project = try identity.inventory(ofProject: call["id"])
+        if project.state == .deleted, project.name == nil {
+            project.obstacle = try running().accounts.obstacle(
+                toPurgingUnknown: project.id, isConfirmed: call.isWanted("unknown_project"))
+        }
         if project.obstacle == nil, call.caller?.project?.id == project.id {
             project.obstacle = "You are signed in to it. Sign in to another project."
         }
@@ -125,7 +130,7 @@ final class ProjectRemoval: Sendable {
 
     private func purge(_ call: Call) throws -> Reply {
         guard let caller = call.caller else { throw Fault.unauthorized }
-        if let unknown = call.query.first(where: { !["retry", "only_settings"].contains($0.name) }) {
+        if let unknown = call.query.first(where: { !["retry", "only_settings", "unknown_project"].contains($0.name) }) {
             throw Fault.invalid("Unknown parameter \(unknown.name.prefix(100)).")
         }
         guard call.body == .null else { throw Fault.invalid("A purge request has no body.") }

@@ -227,7 +227,8 @@ final class ServiceRequest: WholeBodyRequest {
         _ write: @escaping (inout XMLWriter, Outcome) -> Void = { _, _ in }
     ) {
         let bound = NIOLoopBound((request: self, write: write), eventLoop: loop.eventLoop)
-        let project = s3.signer?.isOfProject == true ? place.account : nil
+        // Disabling a key adds a few bytes, and must work in a project that has no room.
+        let project = s3.signer?.isOfProject == true && action != "UpdateAccessKey" ? place.account : nil
         let keepsFormat = gateway.hasOlderNodes()
         loop.workers.submit { [users = gateway.users] activity in
             guard case .active = activity else { return }

@@ -7,13 +7,16 @@ package struct ProjectDeletion {
     private let log: ProgressLog
     private let project: ProjectInventory
     private let path: String
+    private let confirmation: [(name: String, value: String)]
 
-    /// Finds the project and what it has. Changes nothing.
-    package init(of name: String, _ session: CloudSession, log: ProgressLog) throws {
+    /// Finds the project and what it has. Changes nothing. `mayBeUnknown` admits an id of which the cloud has no record.
+    package init(of name: String, mayBeUnknown: Bool, _ session: CloudSession, log: ProgressLog) throws {
         self.session = session
         self.log = log
         path = "/projects/\(try ProjectClient(session).projectID(name))"
-        project = try session.send(.identity, "GET", path + "/resources").decoded("project")
+        confirmation = mayBeUnknown ? [(name: "unknown_project", value: "true")] : []
+        project = try session.send(.identity, "GET", CloudSession.target(path + "/resources", confirmation)).decoded(
+            "project")
         if let obstacle = project.obstacle { throw LaunchError("project \(title) cannot be deleted. \(obstacle)") }
     }
 
@@ -65,8 +68,8 @@ package struct ProjectDeletion {
         defer { log.clear() }
         return try session.wait {
             let query = [(name: "retry", value: "\(retries)"), (name: "only_settings", value: "\(onlySettings)")]
-            let now: ProjectInventory = try session.send(.identity, "POST", CloudSession.target(path + "/purge", query))
-                .decoded("project")
+            let target = CloudSession.target(path + "/purge", query + confirmation)
+            let now: ProjectInventory = try session.send(.identity, "POST", target).decoded("project")
             report(now, since: known)
             known = now.resources
             // Failures of later stages get their attempt when it is their turn.
