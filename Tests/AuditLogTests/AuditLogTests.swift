@@ -12,6 +12,7 @@ import Testing
 
 private final class MemoryStore: AuditStore {
     let objects = Mutex<[String: [UInt8]]>([:])
+    let listed = Mutex(0)
 
     func create(_ name: String, _ bytes: [UInt8]) -> Bool {
         objects.withLock { objects in
@@ -24,7 +25,10 @@ private final class MemoryStore: AuditStore {
     func remove(_ name: String) { objects.withLock { $0[name] = nil } }
 
     func names(prefix: String, after marker: String, limit: Int) -> [String] {
-        Array(objects.withLock { $0.keys.filter { $0.hasPrefix(prefix) && $0 > marker } }.sorted().prefix(limit))
+        let page = Array(
+            objects.withLock { $0.keys.filter { $0.hasPrefix(prefix) && $0 > marker } }.sorted().prefix(limit))
+        listed.withLock { $0 += page.count }
+        return page
     }
 
     func name(ofBatch sequence: Int) throws -> String {
@@ -104,6 +108,23 @@ struct AuditChainTests {
         store.remove(try store.name(ofBatch: 6))
         _ = store.create("expired/0000009000000000", [1])
         #expect(try problems().count == 1)
+    }
+
+    @Test func anEarlyUntilSkipsLaterBatchesButNoRecord() throws {
+        var head = links[15]
+        let later: [[Int]] = (1...100).map { [$0 * 10_000] }
+        for seconds in [[199, 3799], [198, 3800], [120, 500_001]] + later {
+            head = try archive.append(lines(at: seconds), after: head, node: "one")
+        }
+        let page = try AuditSearch(["until": "1970-01-01T00:03:20Z"], limit: 100, now: 0).run(in: archive)
+        let seconds: [Int] = page.records.compactMap { $0["id"]?.string.flatMap { Int($0.prefix(10)) } }
+        #expect(seconds == [199, 198, 150, 120, 100])
+        #expect(store.listed.withLock { $0 } == 18)
+        #expect(try problems() == [])
+        store.remove(try #require(store.names(prefix: "long/", after: "", limit: 1).first))
+        #expect(try problems().count == 1)
+        try archive.expire(before: 600_000_000_000) { true }
+        #expect(try problems() == [] && store.names(prefix: "long/", after: "", limit: 1) == [])
     }
 
     @Test(arguments: [(1, Int.max), (7, Int.max), (100, 2), (3, 1)])

@@ -1,5 +1,6 @@
 """The audit log: what is recorded, who sees it, and what faults do to it."""
 
+import concurrent.futures
 import contextlib
 import http.client
 import http.server
@@ -11,6 +12,7 @@ import shutil
 import socket
 import socketserver
 import subprocess
+import time
 import unittest
 import uuid
 
@@ -30,6 +32,17 @@ from test_join import JoinTestCase, eventually
 QUICK = ("env", "RINGFORT_TEST_AUDIT_SECONDS=1")
 # POSTs that only read.
 QUERIES = re.compile(r"/metric/v1/(search/|aggregat)|/alarming/v2/query/")
+# Preloaded into the server: each write of the journal takes a second.
+SLOW_JOURNAL = r"""
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+ssize_t pwrite(int file, const void *bytes, size_t count, off_t offset) {
+    if (count > 7 && memcmp(bytes, "{\"id\":\"", 7) == 0) sleep(1);
+    return syscall(SYS_pwrite64, file, bytes, count, offset);
+}
+"""
 
 
 def search(node, **filters):
@@ -96,6 +109,7 @@ class CloudTests(unittest.TestCase):
                     if not QUERIES.match(path):
                         sent[response.headers["x-openstack-request-id"]] = (method.upper(), path, response.status)
         self.assertGreater(len(sent), 500)
+        self.assertEqual([route for route in sent.values() if route[2] == 500], [])
         found = {r.get("request_id"): (r.get("method"), r.get("resource"), r.get("status")) for r in search(self.cloud)}
         missing = [route for id, route in sent.items() if found.get(id) != (route[0], route[1].rstrip("/"), route[2])]
         self.assertEqual(missing, [])
@@ -114,7 +128,8 @@ class CloudTests(unittest.TestCase):
             response = self.send("GET", f"/store/v1/audit-records?{query}", token)
             return json.loads(response.body) if response.status == 200 else response.status
 
-        records = read("")["records"]
+        *records, grant = read("")["records"]
+        self.assertEqual(brief([grant], "user", "action"), [("admin", "identity:create_grant")])
         self.assertEqual(
             brief(records, "service", "result", "created", "detail"),
             [
@@ -128,7 +143,7 @@ class CloudTests(unittest.TestCase):
         self.assertTrue(records[2]["action"].endswith(":os-stop"), records[2])
         self.assertEqual(len(read(f"resource={network}")["records"]), 2)
         self.assertEqual(read(f"limit=4&marker={read('limit=2')['next']}")["records"], records[2:])
-        self.assertEqual(read(f"project={project}", self.admin)["records"], records)
+        self.assertEqual(read(f"project={project}", self.admin)["records"], [*records, grant])
         self.assertEqual(
             [read(f"project={other}"), read("all_projects=1"), read("", self.member("reader")[2])], [403] * 3
         )
@@ -141,6 +156,56 @@ class CloudTests(unittest.TestCase):
         self.assertNotIn(other, visitor.get("audit", all="1").main.text)
         self.assertEqual(visitor.post("sign-out", csrf="stale").status, 403)
         eventually(lambda: search(self.cloud, service="dashboard", user=name), "the dashboard's refusal is recorded")
+
+    def test_a_project_sees_what_an_administrator_does_to_it(self):
+        (_, project, token), (_, _, stranger) = self.member(), self.member()
+        neutron, sent = "/networking/v2.0", []
+
+        def make(path, body):
+            return json.loads(self.send("POST", path, token, body).body)
+
+        def change(method, path, body=None):
+            response = self.send(method, path, self.admin, body)
+            self.assertLess(response.status, 300, response.body)
+            sent.append((method, path, "admin", project, "admin"))
+            return json.loads(response.body or "null")
+
+        def read(token):
+            records = json.loads(self.send("GET", "/store/v1/audit-records", token).body)["records"]
+            return brief(records[: len(sent)], "method", "resource", "user", "project", "user_project")
+
+        group = make(f"{neutron}/security-groups", {"security_group": {"name": "g"}})["security_group"]["id"]
+        volume = make("/volume/v3/volumes", {"volume": {"size": 1}})["volume"]["id"]
+        image = make("/image/v2/images", {"name": "i"})["id"]
+        rule = {"security_group_rule": {"security_group_id": group, "direction": "ingress"}}
+        rule = change("POST", f"{neutron}/security-group-rules", rule)["security_group_rule"]["id"]
+        change("DELETE", f"{neutron}/security-group-rules/{rule}")
+        self.assertEqual(self.send("DELETE", f"{neutron}/security-groups/{group}", stranger).status, 404)
+        change("DELETE", f"/compute/v2.1/os-security-groups/{group}")
+        change("POST", f"{neutron}/networks", {"network": {"project_id": project}})
+        change("PUT", f"/volume/v3/admin/volumes/{volume}", {"volume": {"name": "renamed"}})
+        change("DELETE", f"/image/v2/images/{image}")
+        change("PUT", f"/compute/v2.1/os-quota-sets/{project}", {"quota_set": {"cores": 3}})
+        self.assertEqual((read(token), read(self.admin)), (sent, sent))
+
+    def test_the_name_of_a_stack_does_not_decide_whose_record_it_is(self):
+        def create(name, project, token):
+            body = {"stack_name": name, "template": {"heat_template_version": "2018-08-31"}}
+            return json.loads(self.send("POST", f"/orchestration/v1/{project}/stacks", token, body).body)["stack"]["id"]
+
+        (_, project, token), (_, *other) = self.member(), self.member()
+        # A name begins with a letter.
+        name = next(id for number in range(90) if (id := create(f"s{number}", *other))[0].isalpha())
+        path = f"/orchestration/v1/admin/stacks/{name}/{create(name, project, token)}"
+        self.send("DELETE", path, self.admin)
+        self.assertEqual(brief(search(self.cloud, resource=path), "project"), [(project,)])
+
+    def test_a_change_of_password_names_its_user(self):
+        name, _, _ = self.member()
+        user = self.cloud.ask("GET", f"/v3/users?name={name}", self.admin)[2]["users"][0]["id"]
+        path = f"/identity/v3/users/{user}/password"
+        self.send("POST", path, "", {"user": {"original_password": "hunter2-s3cret", "password": "other-s3cret"}})
+        self.assertEqual(brief(search(self.cloud, resource=path), "user", "user_id", "status"), [(name, user, 204)])
 
     def test_no_secret_is_recorded(self):
         name, _, token = self.member()
@@ -346,6 +411,30 @@ class FaultTests(unittest.TestCase):
         self.assertLess(len(refusals), 250)
         self.assertEqual(sum(record.get("count", 1) for record in refusals), 1000)
         self.assertEqual([record["action"] for record in search(store, service="node")].count("node:stop"), 1)
+        self.assertEqual(verify(store)["problems"], [])
+
+    @unittest.skipUnless(shutil.which("clang"), "needs clang")
+    def test_queued_changes_share_the_writes_of_a_slow_journal(self):
+        store, library = self.store, self.store.scratch / "slow.so"
+        build = ["clang", "-shared", "-fPIC", "-x", "c", "-", "-o", library]
+        subprocess.run(build, input=SLOW_JOURNAL, text=True, check=True)
+        store.prefix = ("env", f"LD_PRELOAD={library}")
+        swift = store.start().client()
+        swift("PUT", "/busy")
+        headers = {"X-Auth-Token": swift.token}
+        paths = ["/v1/AUTH_admin", "/v1/AUTH_admin/busy"] * 14
+        with concurrent.futures.ThreadPoolExecutor(len(paths)) as pool:
+            statuses = set(pool.map(lambda path: call(store.port, "POST", path, headers=headers).status, paths))
+        self.assertEqual((statuses, len(search(store, action="Post"))), ({204}, len(paths)))
+
+    def test_until_finds_a_record_that_was_stored_much_later(self):
+        store = self.store.start()
+        store.stop()
+        ringfort("user", "add", "photos:early", "--data", store.data)
+        shift(store, DAY)
+        self.assertEqual(len(search(store, until="2200-01-01T00:00:00Z", action="node:start")), 2)
+        noon = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + DAY / 2))
+        self.assertEqual(brief(search(store, until=noon), "action")[-2:], [("node:stop",), ("user add",)])
         self.assertEqual(verify(store)["problems"], [])
 
     def test_retention_waits_for_a_trusted_time(self):

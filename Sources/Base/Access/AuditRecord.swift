@@ -26,6 +26,8 @@ package struct AuditRecord: Sendable {
     package var result: Outcome
     package var status: UInt16?
     package var method, resource, created, user, userID, principal, project, address, requestID, detail: String?
+    /// The project of an administrator's token, where `project` is another.
+    package var userProject: String?
     /// Of a record that stands for several others.
     package var count: Int?
     /// Whether the sender has proved who they are. After a failed sign-in, `user` is only a claim.
@@ -84,6 +86,7 @@ package struct AuditRecord: Sendable {
         add("user_id", userID)
         add("principal", principal)
         add("project", project)
+        add("user_project", userProject)
         add("address", address)
         add("method", method)
         add("resource", resource)

@@ -31,6 +31,8 @@ package struct Call: Sendable {
     package internal(set) var address: String?
     /// Has others hear of something that is no successful change; for those there is `Service.events`.
     package internal(set) var tell: @Sendable (Event) -> Void = { _ in }
+    /// Tells the logs who has proved their password, on a route that needs no token and issues none.
+    package internal(set) var noteUser: @Sendable (Caller.Named) -> Void = { _ in }
 
     package init(
         head: RequestHead, parameters: [String: String] = [:], query: [(name: String, value: String)] = [],
@@ -57,6 +59,7 @@ package struct Call: Sendable {
             pipe: pipe, caller: caller, base: base, id: id, version: version)
         (call.isByService, call.address, call.tell) = (isByService, address, tell)
         call.dialect = dialect
+        call.noteUser = noteUser
         return call
     }
 

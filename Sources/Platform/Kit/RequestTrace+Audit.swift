@@ -59,9 +59,14 @@ extension RequestTrace {
             record.isAuthenticated = true
             record.user = caller.user.name
             record.userID = caller.user.id
-            record.project = caller.project?.id
+            record.project = state.owner ?? caller.project?.id
+            if record.project != caller.project?.id { record.userProject = caller.project?.id }
             record.principal =
                 caller.trust.map { "trust \($0)" } ?? caller.program.map { _ in "application credential" }
+        } else if let user = state.provenUser {
+            record.isAuthenticated = true
+            record.user = user.name
+            record.userID = user.id
         } else if let claimant = state.claimant {
             // Only a name that some user has: any other may be a password that was typed in the wrong place.
             record.user = state.user ?? state.subject.claimedName

@@ -18,6 +18,10 @@ final class RequestTrace: Sendable {
         var stream: (status: UInt16, requestID: String, length: Int64)?
         var isRecorded = false
         var caller: Caller?
+        /// See `Call.noteUser`.
+        var provenUser: Caller.Named?
+        /// The project whose resource an administrator's request is about.
+        var owner: String?
         var subject = Subject()
     }
 
@@ -42,6 +46,10 @@ final class RequestTrace: Sendable {
             state.caller = caller
         }
     }
+
+    func note(provenUser: Caller.Named) { state.withLock { $0.provenUser = provenUser } }
+
+    func note(owner: String?) { state.withLock { $0.owner = owner } }
 
     func note(body: JSONValue, for route: Route) { state.withLock { $0.subject = Subject(body, for: route) } }
 
@@ -90,7 +98,7 @@ final class RequestTrace: Sendable {
             api: state.api, operation: state.operation, status: status, nanoseconds: nanoseconds)
         entry.requestID = requestID
         entry.client = exchange.clientAddress?.ipAddress
-        entry.user = state.user
+        entry.user = state.user ?? state.provenUser?.name
         entry.method = String(decoding: head.methodBytes, as: UTF8.self)
         entry.path = String(decoding: head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") }, as: UTF8.self)
         entry.receivedBytes = exchange.receivedBytes

@@ -35,6 +35,8 @@ package struct Service: Sendable {
     package var events: @Sendable (Route, Call, Reply) -> [Event] = { _, _, _ in [] }
     /// Whether the audit log records a route's requests even if they are not refused.
     package var isAudited: @Sendable (Route) -> Bool = { $0.method != "GET" && $0.method != "HEAD" }
+    /// Whose resources requests are about: by the path segment before an id, or by a field of a POST that holds one.
+    package var owners: [String: ResourceOwner] = [:]
     /// How its documents are read and written.
     package internal(set) var dialect = Dialect()
     /// Of what `render` returns, where it is known.
@@ -209,6 +211,12 @@ package final class ServiceApplication: HTTPApplication {
     private func response(
         to call: Call, by route: Route, of service: Service, _ trace: RequestTrace?
     ) throws -> Response {
+        // Before the handler, which may delete the resource or give it away.
+        if let caller = call.caller, caller.isAdmin || caller.isService, audit?.isEnabled == true,
+            service.isAudited(route)
+        {
+            trace?.note(owner: try service.owner(of: call, by: route) { services[$0]?.service })
+        }
         var reply = try route.handler(call)
         trace?.note(reply)
         if !["GET", "HEAD"].contains(route.method), 200..<300 ~= reply.status {
@@ -298,6 +306,7 @@ package final class ServiceApplication: HTTPApplication {
             trace?.note($0)
             tell($0, name)
         }
+        call.noteUser = { trace?.note(provenUser: $0) }
         trace?.note(body: json, for: route)
         if let caller { try route.rule.authorize(caller, call) }
         return (route, call)

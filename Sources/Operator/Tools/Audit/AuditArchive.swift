@@ -30,19 +30,27 @@ struct BatchName: Equatable {
     let sequence: Int
 
     static let prefix = "batches/"
-    private static let maxTime = 9_999_999_999_999_999
+    /// A batch that spans more than `maxSpan` has an empty object here too, so that a search by time can skip the
+    /// names of all other batches that end much later.
+    static let longPrefix = "long/"
+    static let maxSpan = 3_600_000_000
+    static let maxTime = 9_999_999_999_999_999
 
     /// The batches after this marker have only records from before `time`.
     static func marker(before time: Int) -> String { "\(prefix)\((maxTime - time).padded(toDigits: 16))~" }
 
-    var text: String {
-        "\(Self.prefix)\((Self.maxTime - last).padded(toDigits: 16))-\(first.padded(toDigits: 16))-\(chain)-\(sequence)"
+    var text: String { Self.prefix + suffix }
+    /// `nil` unless the batch is a long one.
+    var longText: String? { last - first > Self.maxSpan ? Self.longPrefix + suffix : nil }
+
+    private var suffix: String {
+        "\((Self.maxTime - last).padded(toDigits: 16))-\(first.padded(toDigits: 16))-\(chain)-\(sequence)"
     }
 }
 
 extension BatchName {
     init?(_ text: String) {
-        let parts = text.dropFirst(Self.prefix.count).split(separator: "-")
+        let parts = text.drop { $0 != "/" }.dropFirst().split(separator: "-")
         guard parts.count == 4, let reversed = Int(parts[0]), let first = Int(parts[1]), let sequence = Int(parts[3])
         else { return nil }
         self.init(first: first, last: Self.maxTime - reversed, chain: String(parts[2]), sequence: sequence)
@@ -102,6 +110,7 @@ package struct AuditArchive: Sendable {
         var body = Header(node: node, previous: head.hash, previousTime: head.time).stored.encoded + [10]
         for line in lines { body.append(contentsOf: line.bytes) }
         let hash = signature(name.text, body[...])
+        if let entry = name.longText { _ = try store.create(entry, []) }
         if try store.create(name.text, hash + [10] + body) {
             return AuditLink(
                 chain: name.chain, node: node, sequence: name.sequence, hash: String(decoding: hash, as: UTF8.self),
@@ -130,14 +139,37 @@ package struct AuditArchive: Sendable {
     }
 
     /// Visits the batches, newest first, until `body` returns false.
-    func forEachName(after start: String = "", _ body: (BatchName) throws -> Bool) throws {
+    func forEachName(
+        under prefix: String = BatchName.prefix, after start: String = "", _ body: (BatchName) throws -> Bool
+    ) throws {
         var marker = start
         while true {
-            let page = try store.names(prefix: BatchName.prefix, after: marker, limit: Self.pageSize)
+            let page = try store.names(prefix: prefix, after: marker, limit: Self.pageSize)
             for name in page.compactMap({ BatchName($0) }) where try !body(name) { return }
             guard page.count == Self.pageSize, let last = page.last else { return }
             marker = last
         }
+    }
+
+    /// The same for the batches that have a record from before `time`.
+    func forEachName(beginningBefore time: Int, _ body: (BatchName) throws -> Bool) throws {
+        guard time < BatchName.maxTime - BatchName.maxSpan else { return try forEachName(body) }
+        let bound = time + BatchName.maxSpan
+        var goesOn = true
+        func visit(_ name: BatchName) throws -> Bool {
+            if name.first < time { goesOn = try body(name) }
+            return goesOn
+        }
+        try forEachName(under: BatchName.longPrefix) { try $0.last >= bound && visit($0) }
+        if goesOn { try forEachName(after: BatchName.marker(before: bound), visit) }
+    }
+
+    /// Whether a search by time can miss the batch.
+    func lacksLongEntry(_ name: BatchName) throws -> Bool {
+        guard let entry = name.longText, try store.names(prefix: entry, after: "", limit: 1) != [entry] else {
+            return false
+        }
+        return try name.last >= horizon()
     }
 
     // MARK: Retention
@@ -166,6 +198,7 @@ package struct AuditArchive: Sendable {
             // First, so that no batch is ever missing without a reason.
             if !isAnnounced { _ = try store.create(notice, signature(notice, [])) }
             isAnnounced = true
+            if let entry = name.longText { try store.remove(entry) }
             try store.remove(name.text)
             return goesOn()
         }

@@ -74,9 +74,8 @@ package struct AuditSearch: Sendable {
             )
             sortedCount = found.count
         }
-        try archive.forEachName { name in
+        try archive.forEachName(beginningBefore: until) { name in
             guard name.last >= since else { return false }
-            guard name.first < until else { return true }
             if found.count > limit, found.count > sortedCount { trim() }
             if found.count > limit, found[limit].time > name.last { return false }
             guard read < maxBatches else {
@@ -117,6 +116,7 @@ package struct AuditSearch: Sendable {
             switch name {
             case "since", "until", "marker": true
             case "user": record["user"]?.string == wanted || record["user_id"]?.string == wanted
+            case "project": [name, "user_project"].contains { record[$0]?.string == wanted }
             case "action": record[name]?.string?.contains(wanted) == true
             case "resource": [name, "created"].contains { record[$0]?.string?.contains(wanted) == true }
             default: record[name]?.string == wanted

@@ -49,6 +49,10 @@ package struct AuditVerification: StoredValue {
                 if expected.contains(where: { $0.hash != batch.link.hash }) {
                     problems.append("Batch \(name.sequence) of \(node), or one before it, was replaced.")
                 }
+                if try archive.lacksLongEntry(name) {
+                    problems.append(
+                        "The index entry of batch \(name.sequence) of \(node) was removed: searches can miss it.")
+                }
                 (hash, head) = (batch.link.hash, batch.link)
                 records += batch.lines.count
                 lost += Self.lostRecords(in: batch)

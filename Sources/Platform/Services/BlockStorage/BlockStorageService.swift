@@ -30,6 +30,19 @@ package final class BlockStorageService: Sendable {
             caller: context.configuration.caller, challenge: { _ in "Keystone" },
             fault: { fault, _ in FaultView.body(of: fault) })
         service.countsLastSlash = true
+        service.owners = ResourceOwner.rows(
+            in: context.database,
+            [
+                Volume.table: ["volumes", "volume_id", "volume_uuid", "source_volid"],
+                Snapshot.table: ["snapshots", "snapshot_id"], Backup.table: ["backups", "backup_id"],
+                RestorePoint.table: ["restore_points"],
+                VolumeTransfer.table: ["os-volume-transfer", "volume-transfers"], "attachment": ["attachments"],
+                "message": ["messages"],
+            ],
+            and: [
+                "os-quota-sets": .project, "default-types": .project, "project": .project,
+                "servers": .service("compute", key: "servers"),
+            ])
         service.errors = [406, 413]
         service.versions = Versions.all
         return service

@@ -22,6 +22,21 @@ package final class ComputeService: Sendable {
             let view = ComputeFaultView(code: Int(fault.status), message: HostDetail.removed(from: fault.message))
             return [Self.faultNames[fault.status] ?? "computeFault": view]
         }
+        service.owners = ResourceOwner.rows(
+            in: context.database,
+            [
+                Server.table: ["servers", "server_id"], ServerGroup.table: ["os-server-groups"],
+                Schedule.table: ["os-schedules"],
+            ],
+            and: [
+                "os-quota-sets": .project, "tenant": .project, "images": .service("image", key: "images"),
+                "os-server-backups": .service("volume", key: "restore_points"),
+                "os-server-snapshots": .service("volume", key: "restore_points"),
+                "os-volumes": .service("volume", key: "volumes"), "os-snapshots": .service("volume", key: "snapshots"),
+                "os-floating-ips": .service("networking", key: "floatingips"),
+                "os-security-groups": .service("networking", key: "security-groups"),
+                "os-security-group-rules": .service("networking", key: "security-group-rules"),
+            ])
         service.versions = Versions.all
         service.path = { Versions.resolve($0) }
         return service

@@ -68,6 +68,13 @@ package final class DatabaseService: Sendable {
                     code: Int(fault.status), message: fault.message)
             ]
         }
+        service.owners = ResourceOwner.rows(
+            in: context.database,
+            [
+                Instance.table: ["instances", "instance"], Backup.table: ["backups"],
+                ConfigurationGroup.table: ["configurations"],
+            ],
+            and: ["quotas": .project])
         service.errors = [413, 422, 501, 502]
         service.path = { Routes.resolve($0) }
         return service

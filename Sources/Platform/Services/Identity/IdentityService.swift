@@ -53,6 +53,10 @@ package final class IdentityService: Sendable {
                 ]
             ]
         }
+        service.owners = ResourceOwner.rows(
+            in: database,
+            ["credential": ["credentials"], "project_limit": ["limits"], "trust": ["trusts"]],
+            and: ["projects": .project])
         service.events = IdentityEvents(now: authentication.now).events
         service.slowQueue = { [authentication] in try authentication.directories.queue(for: $0, $1) }
         return service

@@ -134,7 +134,7 @@ struct People: Sendable {
         let known = try database.read {
             try $0.row(
                 """
-                SELECT \(Passwords.columns) FROM user JOIN project ON project.id = user.domain_id
+                SELECT \(Passwords.columns), user.name FROM user JOIN project ON project.id = user.domain_id
                 WHERE user.id = ? AND user.enabled = 1 AND project.enabled = 1
                 """, [.text(call["id"])])
         }
@@ -142,6 +142,7 @@ struct People: Sendable {
             call.tell(IdentityEvents(now: now).authentication("failure", of: known?.text("id"), call, .unauthorized))
             throw Fault.unauthorized
         }
+        call.noteUser(Caller.Named(id: call["id"], name: try known.value("name")))
         let hash = try Self.hash(new)
         try passwords.expectNew(new.string ?? "", known)
         return try database.write(locking: ["user \(call["id"])"]) { rows in

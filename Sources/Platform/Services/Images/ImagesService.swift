@@ -99,6 +99,9 @@ package struct ImagesService: Sendable {
             ["code": .string("\(fault.status) \(title)"), "message": .string(fault.message), "title": .string(title)]
         }
         service.events = ImageEvents(images: images).events
+        let image = ResourceOwner.row(images.database, table: "image", column: "owner")
+        let namespace = ResourceOwner.row(images.database, table: "namespace", id: "name", column: "owner")
+        service.owners = ["images": image, "stores": image, "namespaces": namespace, "owner": .project]
         service.errorsArePages = true
         service.path = Self.path
         return service

@@ -58,6 +58,10 @@ package struct KeyManagerService: Sendable {
             name: "key-manager", routes: routes, dialect: Dialect { $0.toleratesSpelling = true }, caller: caller,
             challenge: { _ in "Keystone" },
             fault: { FaultView(code: Int($0.status), title: $1, description: $0.message) })
+        service.owners = ResourceOwner.rows(
+            in: context.database,
+            [Secret.table: ["secrets"], Container.table: ["containers"]],
+            and: ["project-quotas": .project])
         service.versions = Microversions(of: "key-manager", Versions.known)
         // Both can return a secret's payload.
         service.isAudited = { [changes = service.isAudited] route in

@@ -171,6 +171,10 @@ package struct MeteringService: Sendable {
             name: "metric", routes: routes.joined().map(Self.speakingJSON) + report.routes, dialect: .metering,
             caller: configuration.caller, challenge: { _ in "Keystone" }, fault: { MetricFaultView($0, title: $1) })
         service.errors = [406, 415]
+        service.owners = [
+            "resource": .row(database, table: Resource.table, column: "coalesce(project_id, creator_project)"),
+            "metric": .row(database, table: Metric.table, column: "coalesce(resource_project, creator_project)"),
+        ]
         service.isAudited = { [changes = service.isAudited] route in
             changes(route) && !route.path.hasPrefix("/v1/search/") && !route.path.hasPrefix("/v1/aggregat")
         }
@@ -182,6 +186,7 @@ package struct MeteringService: Sendable {
         var service = Service(
             name: "alarming", routes: routes, dialect: .metering, caller: configuration.caller,
             challenge: { _ in "Keystone" }, fault: { fault, _ in AlarmFaultView(fault) })
+        service.owners = ["alarms": .row(archive.database, table: Alarm.table)]
         service.isAudited = { [changes = service.isAudited] in changes($0) && !$0.path.hasPrefix("/v2/query/") }
         return service
     }

@@ -45,7 +45,29 @@ package final class NetworkingService: Sendable {
             name: "load-balancer", routes: routes.balancing, dialect: .neutron, caller: caller,
             challenge: { _ in "Keystone" }, fault: OctaviaErrorView.of)
         balancing.path = { $0.first == "v2.0" ? ["v2"] + $0.dropFirst() : $0 }
+        networking.owners = owners
+        balancing.owners = owners
         return [networking, balancing]
+    }
+
+    private var owners: [String: ResourceOwner] {
+        let keys: [String: [String]] = [
+            "network": ["networks"], "subnet": ["subnets"], "port": ["ports"], "router": ["routers"],
+            "trunk": ["trunks"], "floatingip": ["floatingips"],
+            "security_group": ["security-groups", "security_group_id"], "address_group": ["address-groups"],
+            "address_scope": ["address-scopes"], "subnetpool": ["subnetpools"], "rbac_policy": ["rbac-policies"],
+            "qos_policy": ["policies"],
+            "bandwidth_limit_rule": ["alias-bandwidth-limit-rules", "alias_bandwidth_limit_rules"],
+            "dscp_marking_rule": ["alias-dscp-marking-rules", "alias_dscp_marking_rules"],
+            "loadbalancer": ["loadbalancers", "loadbalancer_id"], "listener": ["listeners", "listener_id"],
+            "pool": ["pools", "pool_id"], "healthmonitor": ["healthmonitors"], "l7policy": ["l7policies"],
+        ]
+        // A rule that an administrator has added names the administrator's project.
+        let ofGroup = "(SELECT project_id FROM security_group WHERE security_group.id = security_group_id)"
+        let rules = ResourceOwner.row(context.database, table: "security_group_rule", column: ofGroup)
+        return ResourceOwner.rows(
+            in: context.database, keys,
+            and: ["quotas": .project, "auto-allocated-topology": .project, "security-group-rules": rules])
     }
 
     /// Starts the background work. The caller stops the tasks before it closes the service.

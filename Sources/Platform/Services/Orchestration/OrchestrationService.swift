@@ -54,6 +54,7 @@ package final class OrchestrationService: Sendable {
             name: "orchestration", routes: Routes(engine: engine).all, dialect: .heat,
             caller: engine.configuration.caller,
             challenge: { _ in "Keystone" }, fault: { FaultView($0, title: $1) })
+        service.owners = ["stacks": .row(engine.store.database, table: Stack.table)]
         service.maxBodyDepth = Limits.valueDepth
         return service
     }

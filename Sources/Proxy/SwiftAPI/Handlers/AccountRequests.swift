@@ -143,6 +143,8 @@ final class AccountWrite: GatewayRequest {
     }
 
     private func done(created: Bool) {
+        // The next change need not wait for this one's audit record.
+        turn = nil
         var headers = headers()
         headers.append("Content-Type", "text/html; charset=UTF-8")
         guard head.method == .put else { return respond(.noContent, headers) }

@@ -216,6 +216,8 @@ final class ContainerWrite: GatewayRequest {
     }
 
     private func done(_ status: HTTPStatus) {
+        // The next change need not wait for this one's audit record.
+        turn = nil
         var headers = headers()
         headers.append("Content-Type", "text/html; charset=UTF-8")
         let text = status == .accepted ? SwiftErrorBody.html(202) : []
