@@ -157,6 +157,11 @@ class ProjectTests(CloudAccessTestCase):
         asked = {"RoleArn": role, "RoleSessionName": "job", "WebIdentityToken": issuer.token("pod")}
         pod = self.holder(self.ann.sts.assume_role_with_web_identity(**asked)["Credentials"])
         self.assert_limited_to_logs(pod)
+        own = policy(statement("Allow", "s3:*", self.bucket + "/logs/${jwt:sub}"))
+        arns = [{"arn": self.ann.iam.create_policy(PolicyName="own", PolicyDocument=own)["Policy"]["Arn"]}]
+        narrow = self.holder(self.ann.sts.assume_role_with_web_identity(**asked, PolicyArns=arns)["Credentials"])
+        narrow.s3.put_object(Bucket=self.bucket, Key="logs/id-of-pod")
+        self.assertFalse(self.reads(narrow))
         asked["WebIdentityToken"] = issuer.token("pod", sub="another")
         self.assertEqual(self.refusal(self.ann.sts.assume_role_with_web_identity, **asked), "AccessDenied")
         app = self.iam_user(self.ann, "app", ALL_OF_S3)
@@ -244,6 +249,61 @@ class ProjectTests(CloudAccessTestCase):
         )
         self.set_policy(("Allow", f"AUTH_{eve.project}"), ("Deny", f"arn:aws:identitystore:::user/{eve.id}"))
         self.assertEqual((self.reads(eve), self.reads(detour)), (False, False))
+
+    def test_a_denial_by_condition_binds_what_the_member_can_make(self):
+        bob = self.person(self.project)
+        app = self.iam_user(bob, "app", ALL_OF_S3)
+        role = bob.iam.create_role(RoleName="r", AssumeRolePolicyDocument=trust(f"AUTH_{self.project}"))["Role"]["Arn"]
+        bob.iam.attach_role_policy(RoleName="r", PolicyArn=EVERYTHING)
+        job = self.holder(bob.sts.assume_role(RoleArn=role, RoleSessionName="job")["Credentials"])
+        everyone = {"ann": self.ann, "bob": bob, "app": app, "job": job}
+        by_name = {"StringEquals": {"aws:username": bob.name}}
+        for condition, readers in (
+            (by_name, "ann"),
+            ({"StringNotEquals": {"aws:username": [self.ann.name, "app"]}}, "ann"),
+            ({"StringEquals": {"aws:userid": bob.id}}, "ann"),
+            ({"ArnEquals": {"aws:PrincipalArn": f"arn:aws:identitystore:::user/{bob.id}"}}, "ann"),
+            ({"ArnEquals": {"aws:PrincipalArn": f"arn:aws:iam::{self.project}:user/{bob.name}"}}, "ann"),
+            ({"ArnLike": {"aws:PrincipalArn": f"arn:aws:iam::*:user/{bob.name}"}}, "ann"),
+            (by_name | {"ArnNotEquals": {"aws:PrincipalArn": role}}, "ann job"),
+            (by_name | {"Bool": {"aws:SecureTransport": "true"}}, "ann bob app job"),
+            ({"ArnLike": {"aws:PrincipalArn": "arn:aws:iam::*:role/r"}}, "ann bob app"),
+            ({"ArnEquals": {"aws:PrincipalArn": "arn:aws:iam::AUTH_other:user/app"}}, "ann bob app job"),
+            ({"StringEquals": {"aws:userid": app.sts.get_caller_identity()["UserId"]}}, "ann bob job"),
+        ):
+            denial = statement("Deny", "s3:GetObject", f"{self.bucket}/*") | {"Principal": "*", "Condition": condition}
+            self.ann.s3.put_bucket_policy(Bucket=self.bucket, Policy=policy(denial), ConfirmRemoveSelfBucketAccess=True)
+            self.assertEqual([name for name, who in everyone.items() if self.reads(who)], readers.split(), condition)
+
+    def test_managed_policies_limit_a_session(self):
+        iam, sts = self.ann.iam, self.ann.sts
+        logs = {"PolicyName": "logs", "PolicyDocument": policy(statement("Allow", "s3:*", f"{self.bucket}/logs/*"))}
+        arn = iam.create_policy(**logs)["Policy"]["Arn"]
+        eve = self.person()
+        role = iam.create_role(RoleName="r", AssumeRolePolicyDocument=trust(f"AUTH_{eve.project}"))["Role"]["Arn"]
+        iam.attach_role_policy(RoleName="r", PolicyArn=EVERYTHING)
+
+        def assume(arns, **more):
+            asked = {"RoleArn": role, "RoleSessionName": "job", "PolicyArns": [{"arn": arn} for arn in arns]}
+            return self.holder(eve.sts.assume_role(**asked, **more)["Credentials"])
+
+        federated = self.holder(sts.get_federation_token(Name="job", PolicyArns=[{"arn": arn}])["Credentials"])
+        for key in federated, assume([arn]):
+            self.assert_limited_to_logs(key)
+        both = assume([arn], Policy=policy(statement("Allow", "s3:ListBucket"), statement("Deny", "s3:PutObject")))
+        both.s3.list_objects_v2(Bucket=self.bucket)
+        self.assertTrue(self.reads(both))
+        self.assertEqual(self.refusal(both.s3.put_object, Bucket=self.bucket, Key="logs/o"), "AccessDenied")
+        for unknown in arn + "2", eve.iam.create_policy(**logs)["Policy"]["Arn"]:
+            self.assertEqual(self.refusal(assume, arns=[unknown]), "MalformedPolicyDocument")
+        self.assertEqual(self.refusal(assume, arns=[arn] * 11), "ValidationError")
+
+        iam.create_policy_version(PolicyArn=arn, PolicyDocument=policy(ALL_OF_S3), SetAsDefault=True)
+        federated.s3.list_buckets()
+        iam.delete_policy_version(PolicyArn=arn, VersionId="v1")
+        iam.delete_policy(PolicyArn=arn)
+        iam.create_policy(**logs)
+        self.assertFalse(self.reads(federated))
 
     def test_one_project_never_reaches_another(self):
         self.iam_user(self.ann, "app", ALL_OF_S3)

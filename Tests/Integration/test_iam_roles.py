@@ -114,7 +114,9 @@ class RoleTests(PrincipalTestCase):
         self.iam.attach_role_policy(RoleName="all", PolicyArn="arn:aws:iam::aws:policy/AdministratorAccess")
         self.assertRefused("AccessDenied", self.assume, key=self.user("ann"), role=role)
         key = self.user("bob", statement("Allow", "sts:AssumeRole"))
-        self.assertRefused("ValidationError", self.assume, key=key, role=role, PolicyArns=[{"arn": READ_ONLY}])
+        limited = self.bucket_of(self.assume(key, role, PolicyArns=[{"arn": READ_ONLY}]))
+        limited.list_objects_v2()
+        self.assertRefused("AccessDenied", limited.put_object, Key="o")
         session = self.assume(key, role)
         self.bucket_of(session).put_object(Key="o")
         denial = {**statement("Deny", "s3:PutObject"), "Principal": "*", "Condition": {"ArnEquals": {"aws:PrincipalArn": role}}}

@@ -57,7 +57,7 @@ import Testing
         let none = try policy("{\"Effect\": \"Deny\", \"Action\": \"*\", \"Resource\": \"*\"}")
         let some = try policy(reads)
         func judge(_ own: [UserPolicy], _ limit: UserPolicy?, _ action: String) -> PolicyVerdict? {
-            CallerPolicies(own, limit: limit)?.judge(question(action, "cats/a"))
+            CallerPolicies(own, limits: limit.map { [$0] } ?? [])?.judge(question(action, "cats/a"))
         }
         #expect(judge([], nil, "s3:GetObject") == nil)
         #expect(judge([all, none], nil, "s3:GetObject") == .denied)

@@ -85,6 +85,17 @@ package struct PolicyVersions: Equatable, Sendable {
 extension UserFile {
     private static let denyAll = Array(#"{"Statement":{"Effect":"Deny","Action":"*","Resource":"*"}}"#.utf8)
 
+    /// A session's policies as they are now. A managed one that is gone, or has not arrived yet, may deny anything.
+    func documents(limiting session: Session) -> [[UInt8]] {
+        let managed = session.managedPolicies.map { id -> [UInt8] in
+            if let builtIn = ManagedPolicy(rawValue: String(decoding: id, as: UTF8.self)) {
+                return builtIn.policy.document
+            }
+            return principal(id: id)?.versions?.current.document ?? Self.denyAll
+        }
+        return session.policy.isEmpty ? managed : managed + [session.policy]
+    }
+
     /// Returns the customer managed policies that are attached to a user, group or role.
     func customPolicies(of owner: User) -> [NamedPolicy] {
         owner.attachedCustom.compactMap { name in

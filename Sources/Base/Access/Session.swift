@@ -21,6 +21,7 @@ package struct Session: Equatable, Sendable {
         /// `user` is an access key of the identity service.
         static let ofIdentityService = Traits(rawValue: 1)
         static let federated = Traits(rawValue: 2)
+        static let hasManagedPolicies = Traits(rawValue: 4)
     }
 
     /// `account:name`
@@ -37,6 +38,8 @@ package struct Session: Equatable, Sendable {
     var traits: Traits = []
     /// Those that the policies used when it began. One that the web identity token lacked has no values.
     package var claims: Claims = [:]
+    /// Further session policies: the names of Amazon's managed policies, and the ids of the account's own.
+    var managedPolicies: [[UInt8]] = []
 
     /// Whether it comes from GetFederationToken.
     package var isFederated: Bool { traits.contains(.federated) }
@@ -64,10 +67,12 @@ package struct Session: Equatable, Sendable {
     ///   - isOfProject: whether it needs the identity service; see `ProjectKey`.
     func credentials(box: SealedBox, isOfProject: Bool) throws(CryptographyError) -> SessionCredentials {
         let accessKey = (isOfProject ? ProjectKey.sessionPrefix : Self.prefix) + (try AccessKey.makeLetters())
+        let traits = managedPolicies.isEmpty ? self.traits : self.traits.union(.hasManagedPolicies)
         var text: [UInt8] = traits.isEmpty ? [1] : [2, traits.rawValue]
         text.append(bigEndian: expiry)
         text.append(bigEndian: generation)
         for field in [user, name, policy, secret] { text.append(lengthPrefixed: field) }
+        if !managedPolicies.isEmpty { text.append(lengthPrefixed: Array(managedPolicies.joined(separator: [32]))) }
         let token = ByteText.base64URL(try box.seal(text + Self.encoded(claims), context: accessKey))
         return SessionCredentials(accessKey: accessKey, secret: secret, token: token, expiry: expiry)
     }
@@ -78,7 +83,7 @@ package struct Session: Equatable, Sendable {
             let text = try? box.open(sealed, context: accessKey)
         else { return nil }
         var reader = ByteReader(text[...])
-        guard let format = reader.byte(), 1...2 ~= format, let traits = format == 1 ? 0 : reader.byte(), traits < 4,
+        guard let format = reader.byte(), 1...2 ~= format, let traits = format == 1 ? 0 : reader.byte(), traits < 8,
             let expiry = reader.bigEndian(), let generation = reader.bigEndian(),
             let user = reader.lengthPrefixed(), let name = reader.lengthPrefixed(),
             let policy = reader.lengthPrefixed(), let secret = reader.lengthPrefixed()
@@ -86,6 +91,10 @@ package struct Session: Equatable, Sendable {
         self.init(
             user: user, name: name, policy: policy, expiry: expiry, generation: generation, secret: secret)
         self.traits = Traits(rawValue: traits)
+        if self.traits.contains(.hasManagedPolicies) {
+            guard let list = reader.lengthPrefixed() else { return nil }
+            managedPolicies = list.split(separator: 32).map { Array($0) }
+        }
         while let key = reader.lengthPrefixed(), let count = reader.byte() {
             claims[String(decoding: key, as: UTF8.self)] = (0..<count).compactMap { _ in reader.lengthPrefixed() }
         }
@@ -121,6 +130,8 @@ package final class Signer: Sendable {
     package let policies: [NamedPolicy]
     /// `nil` where he signs with a key that is good for ever.
     package let session: Session?
+    /// The documents that limit the session.
+    package let sessionPolicies: [[UInt8]]
     /// It is OpenStack's identity service that knows him.
     package var isOfIdentityService: Bool { user == nil }
     /// Whether it is a user of the identity service, or an IAM user or role that a project has created.
@@ -135,13 +146,17 @@ package final class Signer: Sendable {
     }
 
     /// Somebody whom an identity service knows; what he may do is in his identity.
-    init(_ identity: Identity, accessKey: [UInt8], token: [UInt8]? = nil, secret: [UInt8], session: Session? = nil) {
+    init(
+        _ identity: Identity, accessKey: [UInt8], token: [UInt8]? = nil, secret: [UInt8], session: Session? = nil,
+        sessionPolicies: [[UInt8]] = []
+    ) {
         self.accessKey = accessKey
         self.token = token
         self.secret = secret
         self.identity = identity
         user = nil
         policies = []
+        self.sessionPolicies = sessionPolicies
         self.session = session
     }
 
@@ -156,5 +171,6 @@ package final class Signer: Sendable {
         identity = user.identity
         self.user = user
         policies = users.policies(of: user)
+        sessionPolicies = session.map { users.documents(limiting: $0) } ?? []
     }
 }

@@ -150,7 +150,9 @@ package final class UserDirectory: TokenVerifier {
             guard let known = identityService.withLock({ $0 })?.signer(session.user, now: now),
                 Session.generation(of: known.identity, secret: known.secret) == session.generation
             else { throw .expiredToken }
-            return Signer(known.identity, accessKey: id, token: token, secret: session.secret, session: session)
+            return Signer(
+                known.identity, accessKey: id, token: token, secret: session.secret, session: session,
+                sessionPolicies: users.documents(limiting: session))
         }
         guard let user = users[session.user], user.generation == session.generation, !users.isSuspended(user.account)
         else { throw .expiredToken }
@@ -174,7 +176,7 @@ package final class UserDirectory: TokenVerifier {
             return false
         }
         return found.secret == known.secret && found.identity == known.identity && found.roles == known.roles
-            && found.policies == known.policies
+            && found.policies == known.policies && found.sessionPolicies == known.sessionPolicies
     }
 
     /// Credentials with which somebody acts as a user for a while; `nil` when there is none of this `account:name`.
@@ -185,24 +187,27 @@ package final class UserDirectory: TokenVerifier {
     ///   - claims: see `Session.hasRoom(for:)`.
     ///   - lifetime: seconds.
     package func beginSession(
-        of user: [UInt8], name: [UInt8], policy: [UInt8], claims: Session.Claims = [:], lifetime: UInt64, now: UInt64
+        of user: [UInt8], name: [UInt8], policy: [UInt8], managedPolicies: [[UInt8]] = [],
+        claims: Session.Claims = [:], lifetime: UInt64, now: UInt64
     ) throws(CryptographyError) -> SessionCredentials? {
         guard let user = users(now: now, { $0[user] }) else { return nil }
         var session = Session(
             user: user.qualifiedName, name: name, policy: policy, expiry: now + lifetime, generation: user.generation,
             secret: try RandomBytes.makeKeyText())
         session.claims = claims
+        session.managedPolicies = managedPolicies
         return try session.credentials(box: sessions, isOfProject: user.isOfProject)
     }
 
     /// Credentials with the rights of a signer's lasting key. With a name and a policy, those of GetFederationToken.
     package func beginSession(
-        as signer: Signer, name: [UInt8], policy: [UInt8], lifetime: UInt64, now: UInt64
+        as signer: Signer, name: [UInt8], policy: [UInt8], managedPolicies: [[UInt8]] = [], lifetime: UInt64, now: UInt64
     ) throws(CryptographyError) -> SessionCredentials {
         var session = Session(
             user: signer.user?.qualifiedName ?? signer.accessKey, name: name, policy: policy, expiry: now + lifetime,
             generation: signer.user?.generation ?? Session.generation(of: signer.identity, secret: signer.secret),
             secret: try RandomBytes.makeKeyText())
+        session.managedPolicies = managedPolicies
         if signer.isOfIdentityService { session.traits.insert(.ofIdentityService) }
         if !name.isEmpty { session.traits.insert(.federated) }
         return try session.credentials(box: sessions, isOfProject: signer.isOfProject)

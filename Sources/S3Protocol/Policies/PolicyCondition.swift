@@ -248,6 +248,32 @@ struct PolicyCondition: Sendable {
         return wanted.map { (text: [UInt8]) -> [UInt8] in Array(text.prefix(while: { !special.contains($0) })) }
     }
 
+    /// Whether it picks callers by a name, an id or an ARN that a member of this project's account could have.
+    func mayName(memberOf account: [UInt8]) -> Bool {
+        // A list of exempt names exempts no IAM user, since any member can create one with such a name.
+        guard !isNegated || key == "aws:username", comparison.kind == .string else { return false }
+        switch key {
+        case "aws:username": return true
+        case "aws:userid":
+            // The others are of IAM users, root users, sessions and unsigned requests.
+            return wanted.contains { (id: [UInt8]) -> Bool in
+                if id.starts(with: "RFID") || id.starts(with: StorageAccount.resellerPrefix) { return false }
+                return !id.contains(UInt8(ascii: ":")) && !id.elementsEqual("anonymous")
+            }
+        case "aws:principalarn":
+            let byName: [UInt8] = Array("arn:aws:iam::".utf8) + account + Array(":user/".utf8)
+            let starts: [[UInt8]] = [byName.lowercased, IdentityPrincipal(.user, id: "").arn]
+            return wanted.contains { (arn: [UInt8]) -> Bool in
+                let fixed = Array(arn.prefix { !"*?$".utf8.contains($0) }).lowercased
+                if starts.contains(where: { fixed.starts(with: $0) }) { return true }
+                let resource = Array(arn.split(separator: UInt8(ascii: ":")).last ?? [])
+                if resource.starts(with: "role/") || resource.elementsEqual("root") { return false }
+                return fixed.count < arn.count && starts.contains { $0.starts(with: fixed) }
+            }
+        default: return false
+        }
+    }
+
     /// Whether it lets in only who comes from a certain place or is somebody certain.
     var isNarrow: Bool {
         guard !isNegated, !ifExists, quantifier != .all, comparison != .null else { return false }

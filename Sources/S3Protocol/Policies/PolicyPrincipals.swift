@@ -15,6 +15,8 @@ package struct PolicyCaller: Sendable {
     fileprivate var principals: Set<IdentityPrincipal> = []
     /// Whether any member of a project could hold these credentials. A `Deny` for any of its users or groups binds them.
     package var mayBeAnyMember = false
+    /// Whether it stands for a temporary URL, a form or container sync. Conditions see only the account's owner there.
+    package var isKeyHolder = false
 
     package init(accounts: [[UInt8]], user: [UInt8]) {
         self.accounts = accounts

@@ -161,7 +161,15 @@ struct PolicyStatement: Sendable {
         // The action that a misspelled `NotAction` was meant to exclude could be this one.
         if actions.isInverse, unknownAction != nil { outcome.mustHold = false }
         if outcome.mayHold { outcome.require(resources.match(question.resource, context)) }
-        for condition in conditions where outcome.mayHold { outcome.require(condition.outcome(context)) }
+        for condition in conditions where outcome.mayHold {
+            // The member whom a denial singles out could hold the key of this IAM user or role.
+            if isDenial, principals != nil, let caller = question.caller, caller.mayBeAnyMember, !caller.isKeyHolder,
+                condition.mayName(memberOf: caller.home)
+            {
+                continue
+            }
+            outcome.require(condition.outcome(context))
+        }
         return outcome
     }
 

@@ -62,28 +62,34 @@ package struct UserPolicy: Sendable {
 package struct CallerPolicies: Sendable {
     private let own: [UserPolicy]
     /// What his credentials are good for at most.
-    private let limit: UserPolicy?
+    private let limits: [UserPolicy]
     private let claims: Session.Claims
 
     /// `nil` where nothing is said: that is so for most.
-    package init?(_ own: [UserPolicy], limit: UserPolicy?, claims: Session.Claims = [:]) {
-        guard !own.isEmpty || limit != nil else { return nil }
+    package init?(_ own: [UserPolicy], limits: [UserPolicy], claims: Session.Claims = [:]) {
+        guard !own.isEmpty || !limits.isEmpty else { return nil }
         self.own = own
-        self.limit = limit
+        self.limits = limits
         self.claims = claims
     }
 
     /// Whether a `Deny` or a session policy takes away from what is allowed.
-    package var hasRestrictions: Bool { limit != nil || own.contains(where: \.hasDenials) }
+    package var hasRestrictions: Bool { !limits.isEmpty || own.contains(where: \.hasDenials) }
 
     /// Whether a condition looks at something whose name begins so, in lower case.
-    package func looks(at key: String) -> Bool { limit?.looks(at: key) ?? false || own.contains { $0.looks(at: key) } }
+    package func looks(at key: String) -> Bool {
+        limits.contains { $0.looks(at: key) } || own.contains { $0.looks(at: key) }
+    }
 
     package func judge(_ question: PolicyQuestion) -> PolicyVerdict {
         var question = question
         question.claims = claims
-        if let limit, limit.judge(question) != .allowed { return .denied }
-        let verdicts = own.map { $0.judge(question) }
+        if !limits.isEmpty, Self.judge(question, by: limits) != .allowed { return .denied }
+        return Self.judge(question, by: own)
+    }
+
+    private static func judge(_ question: PolicyQuestion, by policies: [UserPolicy]) -> PolicyVerdict {
+        let verdicts = policies.map { $0.judge(question) }
         return verdicts.contains(.denied) ? .denied : verdicts.contains(.allowed) ? .allowed : .silent
     }
 }

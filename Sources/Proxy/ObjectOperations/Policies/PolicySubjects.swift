@@ -72,6 +72,7 @@ final class PolicySubjects: Sendable {
             let root = PolicyCaller(accounts: [account], user: name + [UInt8(ascii: ":")] + name)
             var holders = owners.isEmpty ? [PolicySubject(caller: root)] : owners.map { Self.subject($0, of: users) }
             holders[0].caller?.mayBeAnyMember = true
+            holders[0].caller?.isKeyHolder = true
             return holders
         }
     }
@@ -97,7 +98,7 @@ final class PolicySubjects: Sendable {
         let policies = documents.compactMap { try? UserPolicy(stored: $0.document) }
         return PolicySubject(
             caller: PolicyCaller(accounts: user.identity.ownedAccounts, user: user.qualifiedName), user: user,
-            policies: CallerPolicies(policies.filter(\.hasDenials), limit: nil),
+            policies: CallerPolicies(policies.filter(\.hasDenials), limits: []),
             hasUnreadablePolicy: policies.count < documents.count)
     }
 }

@@ -32,10 +32,9 @@ extension S3Call {
             try gateway.userPolicies.policy(document, of: signer.identity.user, logger: gateway.logger)
         }
         do {
-            let limit = signer.session.flatMap { $0.policy.isEmpty ? nil : $0.policy }
             policies = CallerPolicies(
                 try signer.policies.map { policy throws(S3Error) in try read(policy.document) },
-                limit: try limit.map { document throws(S3Error) in try read(document) },
+                limits: try signer.sessionPolicies.map { document throws(S3Error) in try read(document) },
                 claims: signer.session?.claims ?? [:])
         } catch {
             // It may forbid something.

@@ -36,6 +36,9 @@ enum AttachablePolicy {
         }
     }
 
+    /// What a session's token has of it. A later policy of the same name has another.
+    var sessionID: [UInt8] { entry?.id ?? name }
+
     /// Orders lists. An account can give its own policy the name of one of Amazon's.
     var sortKey: [UInt8] { entry == nil ? name + [UInt8(ascii: "!")] : name }
 
@@ -238,15 +241,17 @@ extension ServiceRequest {
         return policy
     }
 
-    private func find(policy arn: [UInt8]) -> AttachablePolicy? {
+    /// Among Amazon's and those of an account, by default the caller's.
+    func find(policy arn: [UInt8], in account: [UInt8]? = nil) -> AttachablePolicy? {
+        let account = account ?? place.account
         if let policy = ManagedPolicy.allCases.first(where: { arn.elementsEqual($0.arn.utf8) }) {
             return .builtIn(policy)
         }
         let parts = arn.split(separator: UInt8(ascii: ":"), maxSplits: 5, omittingEmptySubsequences: false)
         guard arn.starts(with: "arn:aws:iam::".utf8), parts.count == 6,
-            ARNAccount.id(parts[4]) == StorageAccount.name(of: place.account),
+            ARNAccount.id(parts[4]) == StorageAccount.name(of: account),
             let name = parts[5].split(separator: UInt8(ascii: "/")).last,
-            let entry = try? users.user(place.account, PrincipalKind.policy.name(name)),
+            let entry = try? users.user(account, PrincipalKind.policy.name(name)),
             parts[5].elementsEqual(Array("policy".utf8) + entry.path + name)
         else { return nil }
         return AttachablePolicy(entry)

@@ -4,6 +4,7 @@ import S3Protocol
 /// Operations of STS: keys that are good for a while.
 extension ServiceRequest {
     private static let longestPolicy = 2048
+    private static let maxPolicyARNs = 10
 
     func performForSession() throws(ServiceError) {
         switch action {
@@ -65,8 +66,10 @@ extension ServiceRequest {
             throw .accessDenied
         }
         let lifetime = try number("DurationSeconds", in: 900...129_600) ?? 43_200
-        _ = try required("Policy")
-        let credentials = try beginOwnSession(name: name, policy: try sessionPolicy(allowsClaims: false), lifetime)
+        let managed = try managedSessionPolicies(in: place.account)
+        if managed.isEmpty { _ = try required("Policy") }
+        let credentials = try beginOwnSession(
+            name: name, policy: try sessionPolicy(allowsClaims: false), managed: managed, lifetime)
         answer { xml in
             xml.add(credentials)
             xml.add("FederatedUser") { xml in
@@ -85,14 +88,15 @@ extension ServiceRequest {
     }
 
     private func beginOwnSession(
-        name: [UInt8], policy: [UInt8], _ lifetime: UInt64
+        name: [UInt8], policy: [UInt8], managed: [AttachablePolicy] = [], _ lifetime: UInt64
     ) throws(ServiceError) -> SessionCredentials {
         let signer = try signer
         // They would refuse the token.
         if signer.isOfIdentityService || !name.isEmpty, gateway.hasOlderNodes() { throw ServiceError(.olderNodes) }
         do {
             return try gateway.users.beginSession(
-                as: signer, name: name, policy: policy, lifetime: lifetime, now: gateway.now())
+                as: signer, name: name, policy: policy, managedPolicies: managed.map(\.sessionID), lifetime: lifetime,
+                now: gateway.now())
         } catch { throw ServiceError(.cryptography(error)) }
     }
 
@@ -102,6 +106,7 @@ extension ServiceRequest {
         /// Seconds.
         let lifetime: UInt64
         let policy: [UInt8]
+        var managed: [AttachablePolicy] = []
         var claims: Session.Claims = [:]
     }
 
@@ -122,7 +127,7 @@ extension ServiceRequest {
 
     /// Empty if the request has none.
     private func sessionPolicy(allowsClaims: Bool) throws(ServiceError) -> [UInt8] {
-        try refuse("PolicyArns.member.1.arn", "Tags.member.1.Key")
+        try refuse("Tags.member.1.Key")
         let policy = optional("Policy") ?? []
         guard policy.count <= Self.longestPolicy else {
             throw ServiceError("PackedPolicyTooLarge", 400, "Policy has \(Self.longestPolicy) bytes at most.")
@@ -135,10 +140,29 @@ extension ServiceRequest {
         return policy
     }
 
+    /// Those of `PolicyArns`. Call it only for a caller who may act in the account: it tells which policies exist.
+    func managedSessionPolicies(in account: [UInt8]) throws(ServiceError) -> [AttachablePolicy] {
+        let arns = fields.all(from: "PolicyArns.").map(\.value)
+        guard arns.count <= Self.maxPolicyARNs, self["PolicyArns"].isEmpty else {
+            throw .invalid("PolicyArns is a list of at most \(Self.maxPolicyARNs) members.")
+        }
+        // They would refuse the token.
+        if !arns.isEmpty, gateway.hasOlderNodes() { throw ServiceError(.olderNodes) }
+        return try arns.map { arn throws(ServiceError) in
+            guard let policy = find(policy: arn, in: account) else {
+                throw ServiceError(
+                    "MalformedPolicyDocument", 400, "A policy in PolicyArns does not exist in the session's account.")
+            }
+            return policy
+        }
+    }
+
     private func assumeRole() throws(ServiceError) {
         try requireLastingKey()
-        let terms = try sessionTerms()
-        try grant(try assumed(try required("RoleArn")), terms)
+        var terms = try sessionTerms()
+        let role = try assumed(try required("RoleArn"))
+        terms.managed = try managedSessionPolicies(in: role.account)
+        try grant(role, terms)
     }
 
     /// Responds with credentials for a role, and with what `details` writes.
@@ -202,8 +226,8 @@ extension ServiceRequest {
         let credentials: SessionCredentials?
         do {
             credentials = try gateway.users.beginSession(
-                of: user, name: terms.name, policy: terms.policy, claims: terms.claims, lifetime: terms.lifetime,
-                now: gateway.now())
+                of: user, name: terms.name, policy: terms.policy, managedPolicies: terms.managed.map(\.sessionID),
+                claims: terms.claims, lifetime: terms.lifetime, now: gateway.now())
         } catch { throw ServiceError(.cryptography(error)) }
         guard let credentials else { throw .accessDenied }
         return credentials

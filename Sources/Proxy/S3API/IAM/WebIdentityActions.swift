@@ -91,8 +91,10 @@ extension ServiceRequest {
         }
         guard trust.judge(question) == .allowed else { throw .accessDenied }
         var terms = terms
+        terms.managed = try managedSessionPolicies(in: role.account)
+        let limits = terms.managed.map(\.versions.current.document) + [terms.policy]
         terms.claims = try claims(
-            of: holder, at: principal, usedBy: users.policies(of: role).map(\.document) + [terms.policy])
+            of: holder, at: principal, usedBy: users.policies(of: role).map(\.document) + limits)
         try grant(role, terms) { xml in
             xml.add("SubjectFromWebIdentityToken", holder.subject.utf8)
             xml.add("Provider", principal.arn)
