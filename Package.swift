@@ -137,7 +137,7 @@ let package = Package(
         target(
             "ObjectServer", "ObjectServer",
             ["Ring", "Daemon", "StorageWire", "DeviceLog", "ErasureCoding", nioCore, nioPosix, logging]),
-        target("VirtualDisk", "VirtualDisk", ["Cryptography", "Daemon", "Ring", nioCore]),
+        target("VirtualDisk", "VirtualDisk", ["Cryptography", "CCrypto", "Daemon", "Ring", nioCore]),
         target("NBD", "NBD", [nioCore, nioPosix, logging]),
         target("Hypervisor", "Platform/Host/Hypervisor", [nioCore]),
         target("Libvirt", "Platform/Host/Libvirt", ["Daemon"]),

@@ -116,6 +116,7 @@ bench-volumes: release
 	.venv/bin/python benchmarks/Volumes/bench.py $(ARGS)
 	.venv/bin/python benchmarks/Volumes/protection.py $(ARGS)
 	.venv/bin/python benchmarks/Volumes/shares.py $(ARGS)
+	.venv/bin/python benchmarks/Volumes/encryption.py $(ARGS)
 
 # The server list and a folder, in the dashboard and in Horizon. `make bench-dashboard ARGS="--servers 100 --objects 20000"`.
 bench-dashboard: release

@@ -2273,7 +2273,9 @@ paths:
       x-rule: "volume_extension:types_manage"
       x-roles: [admin]
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/EmptyDocument"}}}}
+        "200":
+          description: Success
+          content: {application/json: {schema: {anyOf: [{$ref: "#/components/schemas/EncryptionDetails"}, {$ref: "#/components/schemas/EmptyDocument"}]}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -2285,8 +2287,73 @@ paths:
     post:
       x-rule: "volume_extension:types_manage"
       x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {encryption: {$ref: "#/components/schemas/EncryptionSpec.request"}}, required: [encryption]}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/EmptyDocument"}}}}
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {encryption: {$ref: "#/components/schemas/EncryptionView"}}
+                required: [encryption]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/types/{id}/encryption/{key}":
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/key"}, {$ref: "#/components/parameters/microversion"}]
+    get:
+      x-rule: "volume_extension:types_manage"
+      x-roles: [admin]
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/EncryptionField"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    put:
+      x-rule: "volume_extension:types_manage"
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {encryption: {$ref: "#/components/schemas/EncryptionSpec.update"}}, required: [encryption]}}
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {encryption: {$ref: "#/components/schemas/EncryptionSpec"}}
+                required: [encryption]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    delete:
+      x-rule: "volume_extension:types_manage"
+      x-roles: [admin]
+      responses:
+        "202": {description: Success}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -4893,7 +4960,9 @@ paths:
       x-rule: "volume_extension:types_manage"
       x-roles: [admin]
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/EmptyDocument"}}}}
+        "200":
+          description: Success
+          content: {application/json: {schema: {anyOf: [{$ref: "#/components/schemas/EncryptionDetails"}, {$ref: "#/components/schemas/EmptyDocument"}]}}}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -4905,8 +4974,77 @@ paths:
     post:
       x-rule: "volume_extension:types_manage"
       x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {encryption: {$ref: "#/components/schemas/EncryptionSpec.request"}}, required: [encryption]}}
       responses:
-        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/EmptyDocument"}}}}
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {encryption: {$ref: "#/components/schemas/EncryptionView"}}
+                required: [encryption]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+  "/v3/{project}/types/{id}/encryption/{key}":
+    parameters:
+    - {$ref: "#/components/parameters/project"}
+    - {$ref: "#/components/parameters/id"}
+    - {$ref: "#/components/parameters/key"}
+    - {$ref: "#/components/parameters/microversion"}
+    get:
+      x-rule: "volume_extension:types_manage"
+      x-roles: [admin]
+      responses:
+        "200": {description: Success, content: {application/json: {schema: {$ref: "#/components/schemas/EncryptionField"}}}}
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    put:
+      x-rule: "volume_extension:types_manage"
+      x-roles: [admin]
+      requestBody:
+        content:
+          application/json: {schema: {type: object, properties: {encryption: {$ref: "#/components/schemas/EncryptionSpec.update"}}, required: [encryption]}}
+      responses:
+        "200":
+          description: Success
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: {encryption: {$ref: "#/components/schemas/EncryptionSpec"}}
+                required: [encryption]
+                additionalProperties: false
+        "400": {$ref: "#/components/responses/Error"}
+        "401": {$ref: "#/components/responses/Error"}
+        "403": {$ref: "#/components/responses/Error"}
+        "404": {$ref: "#/components/responses/Error"}
+        "406": {$ref: "#/components/responses/Error"}
+        "409": {$ref: "#/components/responses/Error"}
+        "413": {$ref: "#/components/responses/Error"}
+        "429": {$ref: "#/components/responses/Error"}
+        "5XX": {$ref: "#/components/responses/Error"}
+    delete:
+      x-rule: "volume_extension:types_manage"
+      x-roles: [admin]
+      responses:
+        "202": {description: Success}
         "400": {$ref: "#/components/responses/Error"}
         "401": {$ref: "#/components/responses/Error"}
         "403": {$ref: "#/components/responses/Error"}
@@ -5783,6 +5921,7 @@ components:
         "os-backup-project-attr:project_id": {type: string, x-required: true, x-since: "3.18"}
         metadata: {type: object, additionalProperties: {type: string}, x-required: true, x-since: "3.43"}
         user_id: {type: string, x-required: true, x-since: "3.56"}
+        encryption_key_id: {type: [string, "null"], x-since: "3.64"}
       required: [id, name, description, container, fail_reason, links, status, size, volume_id, snapshot_id, availability_zone, object_count, is_incremental, has_dependent_backups, data_timestamp, created_at, updated_at]
       additionalProperties: false
     BootableRequest.request: {type: object, properties: {bootable: {type: boolean}}, required: [bootable], additionalProperties: false}
@@ -5863,6 +6002,61 @@ components:
       required: [id, disks]
       additionalProperties: false
     EmptyDocument: {type: object, properties: {}, additionalProperties: false}
+    EncryptionDetails:
+      type: object
+      properties:
+        volume_type_id: {type: string}
+        encryption_id: {type: string}
+        provider: {type: string}
+        control_location: {type: string}
+        cipher: {type: [string, "null"]}
+        key_size: {type: [integer, "null"]}
+        created_at: {type: string, format: iso-8601}
+        updated_at: {type: [string, "null"], format: iso-8601}
+        deleted: {type: boolean}
+        deleted_at: {type: "null"}
+      required: [volume_type_id, encryption_id, provider, control_location, cipher, key_size, created_at, updated_at, deleted, deleted_at]
+      additionalProperties: false
+    EncryptionField:
+      type: object
+      properties:
+        encryption_id: {type: [string, "null"]}
+        provider: {type: [string, "null"]}
+        control_location: {type: [string, "null"]}
+        cipher: {type: [string, "null"]}
+        key_size: {type: [integer, "null"]}
+      additionalProperties: false
+    EncryptionSpec:
+      type: object
+      properties: {provider: {type: string}, control_location: {type: string}, cipher: {type: [string, "null"]}, key_size: {type: [integer, "null"]}}
+      required: [provider, control_location, cipher, key_size]
+      additionalProperties: false
+    EncryptionSpec.request:
+      type: object
+      properties:
+        provider: {type: string, minLength: 1, maxLength: 255}
+        control_location: {type: string, enum: [front-end, back-end], default: front-end}
+        cipher: {type: [string, "null"], maxLength: 255}
+        key_size: {type: [integer, "null"], minimum: 0, maximum: 2147483647}
+      required: [provider]
+    EncryptionSpec.update:
+      type: object
+      properties:
+        provider: {type: string, minLength: 1, maxLength: 255}
+        control_location: {type: string, enum: [front-end, back-end]}
+        cipher: {type: [string, "null"], maxLength: 255}
+        key_size: {type: [integer, "null"], minimum: 0, maximum: 2147483647}
+    EncryptionView:
+      type: object
+      properties:
+        volume_type_id: {type: string}
+        encryption_id: {type: string}
+        provider: {type: string}
+        control_location: {type: string}
+        cipher: {type: [string, "null"]}
+        key_size: {type: [integer, "null"]}
+      required: [volume_type_id, encryption_id, provider, control_location, cipher, key_size]
+      additionalProperties: false
     ExtendVolumeRequest.request:
       type: object
       properties: {new_size: {type: integer, minimum: 1, maximum: 16384}}
@@ -6422,6 +6616,7 @@ components:
         "os-vol-mig-status-attr:migstat": {type: [string, "null"]}
         "os-vol-mig-status-attr:name_id": {type: "null"}
         encrypted: {type: boolean}
+        encryption_key_id: {type: [string, "null"], x-since: "3.64"}
         multiattach: {type: boolean}
         replication_status: {type: "null"}
         consistencygroup_id: {type: "null"}

@@ -11,6 +11,7 @@ final class NBDConnection: ChannelDuplexHandler, @unchecked Sendable {
     typealias OutboundOut = ByteBuffer
 
     private let device: any BlockDevice
+    private let gate: RequestGate?
     private let export: Negotiation.Export
     private let eventLoop: any EventLoop
     private let logger: Logger
@@ -28,8 +29,9 @@ final class NBDConnection: ChannelDuplexHandler, @unchecked Sendable {
     /// The connection closes when the requests in progress have been answered.
     private var isEnding = false
 
-    init(device: any BlockDevice, name: String, eventLoop: any EventLoop, logger: Logger) {
+    init(device: any BlockDevice, name: String, gate: RequestGate? = nil, eventLoop: any EventLoop, logger: Logger) {
         self.device = device
+        self.gate = gate
         self.eventLoop = eventLoop
         self.logger = logger
         export = Negotiation.Export(name: name, size: device.size, isReadOnly: device.isReadOnly)
@@ -46,6 +48,7 @@ final class NBDConnection: ChannelDuplexHandler, @unchecked Sendable {
 
     func channelInactive(context: ChannelHandlerContext) {
         self.context = nil
+        gate?.forget(ObjectIdentifier(self))
         timeout.take()?.cancel()
     }
 
@@ -92,7 +95,7 @@ final class NBDConnection: ChannelDuplexHandler, @unchecked Sendable {
     private func processMessage() throws(ProtocolViolation) -> Bool {
         if let features = decoder?.features {
             guard let request = try decoder?.next(&input) else { return false }
-            start(request, ReplyEncoder(cookie: request.cookie, isStructured: features.hasStructuredReplies))
+            admit(request, ReplyEncoder(cookie: request.cookie, isStructured: features.hasStructuredReplies))
             return true
         }
         switch try negotiation.receive(&input) {
@@ -107,10 +110,23 @@ final class NBDConnection: ChannelDuplexHandler, @unchecked Sendable {
         return true
     }
 
+    private func admit(_ request: Request, _ reply: ReplyEncoder) {
+        requestsInFlight += 1
+        bytesInFlight += request.cost
+        guard let gate, !gate.isOpen else { return start(request, reply) }
+        func enqueue(isWrite: Bool, bytes: Int) {
+            gate.add(isWrite: isWrite, bytes: bytes, from: ObjectIdentifier(self)) { [self] in start(request, reply) }
+        }
+        switch request.operation {
+        case .read(let range): enqueue(isWrite: false, bytes: range.count)
+        case .write(let bytes, _): enqueue(isWrite: true, bytes: bytes.readableBytes)
+        case .zero: enqueue(isWrite: true, bytes: 0)
+        case .flush, .blockStatus, .refused, .disconnect: start(request, reply)
+        }
+    }
+
     private func start(_ request: Request, _ reply: ReplyEncoder) {
         let cost = request.cost
-        requestsInFlight += 1
-        bytesInFlight += cost
         let finish: DeviceCompletion<[ByteBuffer]> = { [self] result in
             switch result {
             case .success(let parts): complete(parts, cost: cost)

@@ -32,7 +32,10 @@ package final class NBDServer: Sendable {
     /// - Parameters:
     ///   - name: of the export. Clients may also ask for the empty name.
     ///   - path: where no file exists yet.
-    package init(device: any BlockDevice, name: String, path: String, eventLoop: any EventLoop, logger: Logger) throws {
+    package init(
+        device: any BlockDevice, name: String, path: String, gate: RequestGate? = nil, eventLoop: any EventLoop,
+        logger: Logger
+    ) throws {
         let clients = Clients()
         self.clients = clients
         listener = try ServerBootstrap(group: eventLoop)
@@ -47,7 +50,7 @@ package final class NBDServer: Sendable {
                     return channel.eventLoop.makeFailedFuture(ProtocolViolation("too many connections"))
                 }
                 return channel.pipeline.addHandler(
-                    NBDConnection(device: device, name: name, eventLoop: channel.eventLoop, logger: logger))
+                    NBDConnection(device: device, name: name, gate: gate, eventLoop: channel.eventLoop, logger: logger))
             }
             .bind(unixDomainSocketPath: path).wait()
     }

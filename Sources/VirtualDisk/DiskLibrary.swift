@@ -5,12 +5,16 @@ package import Daemon
 /// It keeps no state, so any process may call it. Every call blocks, throws `DiskError`, and is safe to repeat after a
 /// crash. Ids are chosen by the caller and may be used again after a delete.
 package struct DiskLibrary: Sendable {
+    /// Needed to create, clone and open encrypted disks, and for nothing else.
+    package var keys: (any DiskKeys)?
     let catalog: Catalog
     private let limits: DiskLimits
     private let random: @Sendable () -> UInt64
 
     /// A read-only open gives up after the owner has moved the head under it so many times.
     private static let maximumOpenAttempts = 8
+    /// A clone with more ancestors reads the map, to inherit only the keys that it needs.
+    private static let uncheckedAncestors = 16
 
     package init(
         store: any DiskStore, limits: DiskLimits = DiskLimits(), clock: WallClock = .system,
@@ -23,10 +27,12 @@ package struct DiskLibrary: Sendable {
 
     // MARK: Creating
 
-    /// Creates a disk of zeros. Does nothing if the disk exists.
-    package func create(_ disk: String, size: Int64) throws {
+    /// Creates a disk of zeros, encrypted if it has a key. Does nothing if the disk exists.
+    package func create(_ disk: String, size: Int64, keyID: String? = nil) throws {
         try Self.check(size: size, atLeast: 1)
-        try catalog.create(DiskRecord(key: try reserveDisk(disk), id: disk, size: size))
+        let key = try reserveDisk(disk)
+        let encryption = try keyID.map { try Keyring().encryption(ofNew: key, keyID: $0, keys: keys) }
+        try catalog.create(DiskRecord(key: key, id: disk, size: size, encryption: encryption))
     }
 
     /// Takes a snapshot with every write that was flushed before the call. The disk's owner is not disturbed.
@@ -47,13 +53,23 @@ package struct DiskLibrary: Sendable {
     }
 
     /// Creates a disk with a snapshot's contents, without copying anything. Does nothing if the disk exists.
-    package func clone(_ snapshot: String, as disk: String, size: Int64) throws {
+    ///
+    /// The blocks that it shares stay as they are stored, but it needs only its own key to read them.
+    package func clone(_ snapshot: String, as disk: String, size: Int64, keyID: String? = nil) throws {
         if try unlessNotFound({ try catalog.disk(disk) }) != nil { return }
         let (source, found) = try catalog.snapshot(snapshot)
         try Self.check(size: size, atLeast: found.size)
-        let base = Pointer(disk: source, key: found.key)
+        guard keyID != nil || source.encryption == nil else {
+            throw DiskError.invalid("the clone of an encrypted disk needs a key")
+        }
+        var inherited = try Keyring(of: source, keys: keys)
+        if inherited.disks.count > Self.uncheckedAncestors {
+            inherited.keep(only: Set(try catalog.loadMap(found.head.map).batches.all.map(\.batch.id.disk)))
+        }
+        let base = Pointer(disk: source.key, key: found.key)
         var record = DiskRecord(key: try reserveDisk(disk), id: disk, size: size, base: base)
         record.head.map = found.head.map
+        if let keyID { record.encryption = try inherited.encryption(ofNew: record.key, keyID: keyID, keys: keys) }
         do {
             try catalog.hold(base, for: DiskRecord.Clone(key: record.key, id: disk))
             // On a full store a snapshot is deleted without a change to the record.
@@ -87,7 +103,7 @@ package struct DiskLibrary: Sendable {
     package func revert(_ disk: String, to snapshot: String, confirm: () throws -> Void = {}) throws {
         let key = try catalog.disk(disk).key
         let (source, found) = try catalog.snapshot(snapshot)
-        guard source == key else { throw DiskError.invalid("the snapshot was taken of another disk") }
+        guard source.key == key else { throw DiskError.invalid("the snapshot was taken of another disk") }
         _ = try takeOver(key) { record in
             try confirm()
             record.head.map = record.snapshots[try record.indexOfUsable(found.key)].head.map
@@ -152,6 +168,11 @@ package struct DiskLibrary: Sendable {
     /// The size of a disk in bytes. Its owner is not disturbed.
     package func size(of disk: String) throws -> Int64 { try catalog.disk(disk).size }
 
+    /// A disk's wrapped data key, and the key that unwraps it. `nil` unless the disk is encrypted.
+    package func wrappedKey(of disk: String) throws -> (keyID: String, bytes: [UInt8])? {
+        try catalog.disk(disk).encryption.map { ($0.keyID, $0.wrappedKey) }
+    }
+
     /// Takes ownership of a disk, for writing from one thread.
     package func openWriter(_ disk: String) throws -> DiskWriter {
         let session = try attach(disk)
@@ -161,16 +182,21 @@ package struct DiskLibrary: Sendable {
 
     /// Opens a snapshot for reading. It must not be deleted while it is read.
     package func openSnapshot(_ snapshot: String) throws -> SnapshotReader {
-        let (key, found) = try catalog.snapshot(snapshot)
-        let log = WriteLog(disk: key, map: try catalog.loadMap(found.head.map), next: .end, limits: limits)
-        return SnapshotReader(OpenDisk(log, size: found.size, isReadOnly: true, store: catalog.store))
+        let (record, found) = try catalog.snapshot(snapshot)
+        let keyring = try Keyring(of: record, keys: keys)
+        let log = WriteLog(disk: record.key, map: try catalog.loadMap(found.head.map), next: .end, limits: limits)
+        return SnapshotReader(OpenDisk(log, size: found.size, isReadOnly: true, store: catalog.store, keyring: keyring))
     }
 
     /// Takes ownership of a disk, and fences the previous owner.
     package func attach(_ disk: String) throws -> DiskSession {
-        var (record, replay) = try takeOver(try catalog.disk(disk).key)
+        let found = try catalog.disk(disk)
+        // First, so that a process without the key fences nobody.
+        let keyring = try Keyring(of: found, keys: keys)
+        var (record, replay) = try takeOver(found.key)
         return DiskSession(
-            record, map: try replay.takeMap(), isReadOnly: false, catalog: catalog.essential, limits: limits)
+            record, map: try replay.takeMap(), keyring: keyring, isReadOnly: false, catalog: catalog.essential,
+            limits: limits)
     }
 
     /// Opens a disk as it is now, without writing anything or fencing anyone.
@@ -185,7 +211,9 @@ package struct DiskLibrary: Sendable {
             }
             // Nothing that the head needs is deleted before the head has moved.
             guard try catalog.disk(disk).head == record.head else { continue }
-            return DiskSession(record, map: try map.get(), isReadOnly: true, catalog: catalog, limits: limits)
+            return DiskSession(
+                record, map: try map.get(), keyring: try Keyring(of: record, keys: keys), isReadOnly: true,
+                catalog: catalog, limits: limits)
         }
         throw DiskError.unavailable("the disk is being written by its owner")
     }

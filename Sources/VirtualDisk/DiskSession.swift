@@ -22,13 +22,14 @@ package final class DiskSession {
     /// The last round found the disk idle and had nothing to do.
     private var isSettled = false
 
-    init(_ record: DiskRecord, map: ExtentMap, isReadOnly: Bool, catalog: Catalog, limits: DiskLimits) {
+    init(_ record: DiskRecord, map: ExtentMap, keyring: Keyring, isReadOnly: Bool, catalog: Catalog, limits: DiskLimits)
+    {
         self.record = record
         self.catalog = catalog
         self.limits = limits
         tables = MapTables(store: catalog.store)
         let log = WriteLog(disk: record.key, map: map, next: record.head.position, limits: limits)
-        disk = OpenDisk(log, size: record.size, isReadOnly: isReadOnly, store: catalog.store)
+        disk = OpenDisk(log, size: record.size, isReadOnly: isReadOnly, store: catalog.store, keyring: keyring)
     }
 
     /// Makes every completed write durable.

@@ -7,11 +7,15 @@ import Synchronization
 package final class OpenDisk: Sendable {
     package let isReadOnly: Bool
     private let store: any DiskStore
+    private let keyring: Keyring
     private let log: Mutex<WriteLog>
     private let readAhead: Mutex<ReadAhead>
     private let currentSize: Atomic<Int64>
 
-    init(_ log: WriteLog, size: Int64, isReadOnly: Bool, store: any DiskStore) {
+    init(_ log: WriteLog, size: Int64, isReadOnly: Bool, store: any DiskStore, keyring: Keyring) {
+        var log = log
+        log.encryptedDisks = keyring.disks
+        self.keyring = keyring
         readAhead = Mutex(ReadAhead(windowBytes: log.limits.readAheadBytes))
         self.log = Mutex(log)
         currentSize = Atomic(size)
@@ -55,8 +59,8 @@ package final class OpenDisk: Sendable {
 
     /// Reads pieces from where they were when they were looked up.
     func read(pieces: [Piece], then: @escaping DiskCompletion<[ByteBuffer]>) {
-        let plan = log.withLock { log in ReadPlan(pieces) { log.bufferedBytes(of: $0) } }
-        StoreRead.run(plan, on: store) { then($0.result) }
+        let plan = log.withLock { $0.planRead(of: pieces) }
+        StoreRead.run(plan, on: store, keyring: keyring) { then($0.result) }
     }
 
     /// Frees what was read ahead, unless some of it has been used since the last call.
@@ -98,7 +102,7 @@ package final class OpenDisk: Sendable {
         switch planned {
         case .failure(let error): then(.failure(error))
         case .success(let plan):
-            StoreRead.run(plan, on: store) { [self] outcome in
+            StoreRead.run(plan, on: store, keyring: keyring) { [self] outcome in
                 // The batch was overwritten or compacted, and then deleted, while the request was in flight.
                 if case .missing(let batch) = outcome,
                     !log.withLock({ $0.map.pieces(in: range) }).contains(where: { $0.batch == batch })
@@ -116,7 +120,7 @@ package final class OpenDisk: Sendable {
             let pieces = log.map.pieces(in: range)
             return (pieces, log.planRead(of: range, pieces))
         }
-        StoreRead.run(plan, on: store) { [self] outcome in
+        StoreRead.run(plan, on: store, keyring: keyring) { [self] outcome in
             let window = (try? outcome.result.get()).map { ReadAhead.Window(pieces: pieces, parts: $0) }
             for retry in readAhead.withLock({ $0.finish(range, with: window) }) { retry() }
         }
@@ -129,7 +133,14 @@ package final class OpenDisk: Sendable {
 
     private func send(_ upload: WriteLog.Upload) {
         let id = upload.id
-        store.put(id.name(.batch), [upload.data, upload.index], if: .absent, reserveAccess: upload.reserveAccess) {
+        var data = [upload.data]
+        if let cipher = keyring.cipher(for: id) {
+            guard let encrypted = cipher.encrypt(upload.data) else {
+                return update { $0.failed(id, .unavailable("libcrypto failed to encrypt a batch")) }
+            }
+            data = encrypted
+        }
+        store.put(id.name(.batch), data + [upload.index], if: .absent, reserveAccess: upload.reserveAccess) {
             [self] result in
             switch result {
             case .success(true): update { $0.stored(id) }

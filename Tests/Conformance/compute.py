@@ -3,6 +3,7 @@
     make conformance-compute
     make conformance-compute ARGS="test_server_actions"     # a regular expression of tests
 
+It also runs the tests of encrypted volumes in tempest's scenarios and in cinder-tempest-plugin.
 No guest really runs, so tempest does not sign in to any. It fails if a test fails that is not in EXPECTED_FAILURES.
 """
 
@@ -40,8 +41,17 @@ floating_network_name = public
 build_interval = 1
 min_microversion = 3.0
 max_microversion = 3.70
+[volume-feature-enabled]
+extend_attached_encrypted_volume = true
+[enforce_scope]
+cinder = true
 """
-USUAL = r"tempest\.api\.(compute|volume.*\[.*compute)"
+PLUGIN = "cinder-tempest-plugin==1.23.0"
+# The plugin's other two scenarios sign in to the guest.
+USUAL = (
+    r"tempest\.api\.(compute|volume.*\[.*compute)|tempest\.(scenario|api\.volume).*encrypted"
+    r"|cinder_tempest_plugin.*(_encryption_|test_attach_cloned_encrypted)"
+)
 # A part of the test's name, and why it fails.
 EXPECTED_FAILURES = {
     "test_instance_usage_audit_log": "there is no usage audit log",
@@ -71,6 +81,7 @@ def configure(store, directory):
 
 def main():
     install()
+    subprocess.run([PROGRAMS / "pip", "install", "--quiet", "--disable-pip-version-check", PLUGIN], check=True)
     store = ComputeCloud().start()
     log = PROGRAMS.parent / "compute.log"
     try:

@@ -36,7 +36,6 @@ extend_attached_volume = false
 # A part of the test's name, and why it fails.
 EXPECTED_FAILURES = {
     ".admin.test_group": "groups are not supported",
-    "test_volume_type_encryption_create_get_update_delete": "encrypted types are not supported",
 }
 
 

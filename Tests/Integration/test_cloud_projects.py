@@ -229,6 +229,9 @@ class ProjectTests(unittest.TestCase):
         database = databases.launch(flavorRef=self.flavor, nics=[{"net-id": network}], configuration=group)
         group = user("POST", "os-server-groups", {"server_group": {"name": "all", "policy": "affinity"}})
         volume, offered = user.new_volume(name="data"), user.new_volume(name="offered")
+        encrypted = self.admin("POST", "/volume/v3/types", {"volume_type": {"name": user.name}})["volume_type"]["id"]
+        self.admin("POST", f"/volume/v3/types/{encrypted}/encryption", {"encryption": {"provider": "luks"}})
+        user.new_volume(volume_type=encrypted)
         self.cinder(user, "snapshot", volume_id=volume)
         self.cinder(user, "backup", volume_id=volume)
         user("POST", "/volume/v3/volume-transfers", {"transfer": {"volume_id": offered}})

@@ -106,8 +106,11 @@ class RecoveryTests(unittest.TestCase):
 
         eventually(is_copied, "the node copies the cloud's backup", 240, pause=2)
         cls.own = lost.run("cloud", "recover", "old", "--dry-run")
-        # No copy of the database has these: a volume's backup, a volume that a server has got, and a server.
+        # No copy of the database has these: a volume's key and backup, a volume that a server has got, and a server.
         ringfort("volume", "backup-target", "add", "old", "--no-cloud-backups", "--data", lost.data)
+        retype = {"os-retype": {"new_type": "gold", "migration_policy": "on-demand"}}
+        shop("POST", f"/volume/v3/volumes/{cls.ledger}/action", retype)
+        eventually(lambda: shop.volume(cls.ledger)["encrypted"], "the ledger is encrypted", 120)
         shop.write(cls.ledger, LEDGER[::-1])
         back_up_ledger()
         cls.late = shop.new_volume(name="late")
@@ -132,6 +135,7 @@ class RecoveryTests(unittest.TestCase):
         lost.admin("DELETE", "flavors/5")
         lost.admin("PUT", f"os-quota-sets/{shop.project}", {"quota_set": {"instances": 7}})
         lost.admin("POST", "/volume/v3/types", {"volume_type": {"name": "gold"}})
+        lost.admin("POST", "/volume/v3/types/gold/encryption", {"encryption": {"provider": "luks"}})
         front = networks.subnet("10.1.0.0/24", networks.create("network", name="front")["id"])
         back = networks.subnet("10.2.0.0/24", networks.create("network", name="back")["id"])
         networks.router(front, gateway=lost.public)
@@ -277,6 +281,8 @@ class RecoveryTests(unittest.TestCase):
         self.assertEqual(self.describe(cloud), self.before)
         self.assertTrue(cloud.contents(self.data, len(SECOND)) == SECOND)
         self.assertTrue(cloud.contents(self.ledger, len(LEDGER)) == LEDGER[::-1])
+        encrypted = [cloud.admin.volume(one)["encrypted"] for one in (self.data, self.ledger, self.late)]
+        self.assertEqual(encrypted, [True, True, False])
         late = cloud.admin.volume(self.late)
         self.assertEqual((late["name"], [one["server_id"] for one in late["attachments"]]), ("late", [self.db]))
         self.assertEqual([one["status"] for one in cloud.admin.local_disks(self.off)], ["in-use"])

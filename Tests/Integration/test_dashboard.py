@@ -499,6 +499,8 @@ class AdministratorTests(DashboardTestCase):
         self.assertIn("limited", self.user.get("volumes", action="create").text)
         page = admin.do(page, "Add extra specs", extra_specs="note=old")
         self.assertIn("No extra specs", admin.do(page.row("note"), "Remove").text)
+        self.assertIn("Encrypted No", page.main.text)
+        self.assertIn("Encrypted Yes", admin.do(page, "Encrypt its volumes").main.text)
         page = admin.do(page, "Add QoS spec")
         self.assertRegex(page.main.text, "limited .*QoS spec slow")
         admin.do(page, "Remove QoS spec")

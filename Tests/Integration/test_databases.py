@@ -339,7 +339,9 @@ class DatabaseTests(DatabaseTestCase):
 
     def test_backups_and_usage(self):
         access = {"allowed_cidrs": ["192.0.2.0/24"]}
-        instance = self.user.create(volume={"size": 2}, flavorRef=self.small, access=access)
+        self.admin("POST", "/volume/v3/types", {"volume_type": {"name": "secret"}})
+        self.admin("POST", "/volume/v3/types/secret/encryption", {"encryption": {"provider": "luks"}})
+        instance = self.user.create(volume={"size": 2, "type": "secret"}, flavorRef=self.small, access=access)
         agent = self.agent(instance)
         first = self.client("database backup create first --instance db")["id"]
         self.user.settle(instance)
@@ -359,6 +361,9 @@ class DatabaseTests(DatabaseTestCase):
         restored = self.client("database instance create again --flavor small --size 3 --backup saved")["id"]
         self.assertEqual(self.user.settle(restored)["access"]["allowed_cidrs"], access["allowed_cidrs"])
         self.assertEqual(self.agent(restored).requests[0][1]["source"], "backup")
+        keys = [key["id"] for key in self.user.cloud("GET", "/key-manager/v1/keys")["keys"]]
+        (data,) = [one for one in self.hidden("volumes") if one["name"] == f"database-{restored}"]
+        self.assertIn(data["encryption_key_id"], keys)
 
         def usage():
             lines = self.admin("GET", "/metric/v1/usage?all_projects=true")["usage"]

@@ -39,6 +39,7 @@ final class BlockStorageAssembly: ServiceAssembly {
             caller: context.caller, publish: context.events.publish,
             work: { jobs.submit(for: $0, $1) }, copying: { copies.submit(for: $0, $1) },
             world: context.world)
+        configuration.keys = { context.keys }
         configuration.freeShare = { try ClusterClient.freeShare(askingNodeIn: context.directory) }
         let blockStorage = try afterJobs.start("service") {
             try BlockStorageService(configuration, logger: context.logger)

@@ -15,12 +15,25 @@ extension VolumeExports {
                 policy: export.disk?.backend.policy, file: file, isReadOnly: export.isReadOnly,
                 hasDisplaced: export.hasDisplaced)
             if export.disk == nil { volume.backupBytes = export.bytes }
+            volume.isEncrypted = export.disk?.isEncrypted
+            volume.limits = try limits(of: export.volumeID)
             return ExportResponse(volume: volume)
-        case (.check, let attachment?): return ExportResponse(isAttached: try exists(attachment: attachment))
+        case (.check, let attachment?):
+            var response = ExportResponse(isAttached: try exists(attachment: attachment))
+            response.limits = try limits(of: request.volume)
+            return response
+        case (.unwrapKey, let attachment?):
+            var response = ExportResponse()
+            response.dataKey = try request.wrappedKey.map { try unwrap($0, for: attachment) }
+            return response
+        case (.checkKey, let attachment?):
+            var response = ExportResponse()
+            response.isKeyEnabled = try isKeyEnabled(for: attachment)
+            return response
         case (.detach, let attachment?):
             try detach(attachment: attachment, from: request.volume)
             return ExportResponse()
-        case (.check, nil), (.detach, nil): throw Fault.invalid("The request names no attachment.")
+        case (_, nil): throw Fault.invalid("The request names no attachment.")
         }
     }
 }

@@ -68,12 +68,12 @@ struct Catalog: Sendable {
         return record
     }
 
-    /// A snapshot that exists, and the key of its disk.
-    func snapshot(_ id: String) throws -> (disk: Key, snapshot: DiskRecord.Snapshot) {
+    /// A snapshot that exists, and the record of its disk.
+    func snapshot(_ id: String) throws -> (disk: DiskRecord, snapshot: DiskRecord.Snapshot) {
         guard let pointer = try pointer(.snapshots, id), let record = try record(pointer.disk) else {
             throw DiskError.notFound
         }
-        return (record.key, record.snapshots[try record.indexOfUsable(pointer.key)])
+        return (record, record.snapshots[try record.indexOfUsable(pointer.key)])
     }
 
     /// Does nothing if the record exists.

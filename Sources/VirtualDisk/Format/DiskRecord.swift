@@ -39,6 +39,7 @@ struct DiskRecord: Equatable, Sendable {
     var base: Pointer?
     var snapshots: [Snapshot] = []
     var history: DiskHistory?
+    var encryption: DiskEncryption?
 
     /// Whether nothing needs the disk's objects any more.
     var isUnused: Bool { isDeleted && snapshots.isEmpty }
@@ -107,7 +108,14 @@ extension Pointer {
 extension DiskRecord {
     func encoded() -> ByteBuffer {
         var bytes = ByteBuffer()
-        bytes.write(magic: history == nil ? .record : .recordWithHistory)
+        if let encryption {
+            // Releases without encryption refuse this magic number.
+            bytes.write(magic: .encryptedRecord)
+            encryption.encode(into: &bytes)
+            bytes.write(flag: history != nil)
+        } else {
+            bytes.write(magic: history == nil ? .record : .recordWithHistory)
+        }
         bytes.write(string: id)
         bytes.writeMultipleIntegers(size, revision, claim)
         head.encode(into: &bytes)
@@ -124,9 +132,12 @@ extension DiskRecord {
     }
 
     init(_ key: Key, decoding bytes: ByteBuffer) throws {
-        let hasHistory = bytes.getInteger(at: bytes.readerIndex) == Magic.recordWithHistory.rawValue
-        var reader = try FieldReader(bytes, hasHistory ? .recordWithHistory : .record, name: key.recordName)
-        self.init(key: key, id: try reader.string(), size: try reader.size())
+        let first = bytes.getInteger(at: bytes.readerIndex, as: UInt32.self)
+        let magic = [Magic.recordWithHistory, .encryptedRecord].first { $0.rawValue == first } ?? .record
+        var reader = try FieldReader(bytes, magic, name: key.recordName)
+        let encryption = magic == .encryptedRecord ? try DiskEncryption(&reader) : nil
+        let hasHistory = try encryption == nil ? magic == .recordWithHistory : reader.flag()
+        self.init(key: key, id: try reader.string(), size: try reader.size(), encryption: encryption)
         revision = try reader.integer(UInt64.self)
         claim = try reader.integer(UInt64.self)
         try reader.require(claim < 1 << 62)

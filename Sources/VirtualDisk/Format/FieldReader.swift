@@ -7,6 +7,7 @@ enum Magic: UInt32 {
     case pointer = 0x5246_4450  // RFDP
     case record = 0x5246_4452  // RFDR
     case recordWithHistory = 0x5246_4448  // RFDH
+    case encryptedRecord = 0x5246_4445  // RFDE
 
     static let version: UInt32 = 1
 }
@@ -57,6 +58,12 @@ struct FieldReader {
         let length = Int(try integer(UInt8.self))
         guard let string = bytes.readString(length: length) else { throw DiskError.corrupt("\(name) is truncated") }
         return string
+    }
+
+    mutating func blob() throws -> [UInt8] {
+        let length = try count()
+        guard let blob = bytes.readBytes(length: length) else { throw DiskError.corrupt("\(name) is truncated") }
+        return blob
     }
 
     mutating func key() throws -> Key { Key(high: try integer(UInt64.self), low: try integer(UInt64.self)) }

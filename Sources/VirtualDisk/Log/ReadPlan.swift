@@ -12,15 +12,17 @@ struct ReadPlan: Sendable {
     private(set) var requests: [Request] = []
     /// The bytes of the pieces in order; complete when every request has been received.
     private(set) var parts: [ByteBuffer] = []
+    private let encryptedDisks: Set<Key>
 
     /// The store sends a body in aligned chunks of this size, so a request within one needs no copy.
-    private static let chunkBytes = 512 << 10
+    static let chunkBytes = 512 << 10
     /// Reading this much that is not needed is cheaper than another request.
     private static let maximumGap = 32 << 10
     private static let zeros = ByteBuffer(repeating: 0, count: chunkBytes)
 
     /// - Parameter buffered: the bytes of a piece that is not in the store yet.
-    init(_ pieces: [Piece], buffered: (Piece) -> ByteBuffer?) {
+    init(_ pieces: [Piece], encryptedDisks: Set<Key>, buffered: (Piece) -> ByteBuffer?) {
+        self.encryptedDisks = encryptedDisks
         var wanted: [ObjectID: [(part: Int, range: Range<Int>)]] = [:]
         var order: [ObjectID] = []
         for piece in pieces {
@@ -28,10 +30,11 @@ struct ReadPlan: Sendable {
                 parts.append(bytes)
                 continue
             }
+            let chunk = dataBytesPerChunk(of: piece.batch)
             var start = piece.offset
             let end = piece.offset + piece.range.count
             while start < end {
-                let range = start..<min(end, (start / Self.chunkBytes + 1) * Self.chunkBytes)
+                let range = start..<min(end, (start / chunk + 1) * chunk)
                 if let batch = piece.batch {
                     if wanted[batch] == nil { order.append(batch) }
                     wanted[batch, default: []].append((parts.count, range))
@@ -47,10 +50,15 @@ struct ReadPlan: Sendable {
         }
     }
 
+    private func dataBytesPerChunk(of batch: ObjectID?) -> Int {
+        batch.map { encryptedDisks.contains($0.disk) } == true ? BatchCipher.dataBytesPerChunk : Self.chunkBytes
+    }
+
     private mutating func add(_ target: (part: Int, range: Range<Int>), from batch: ObjectID) {
+        let chunk = dataBytesPerChunk(of: batch)
         guard let range = requests.last?.range, requests.last?.batch == batch,
             target.range.lowerBound - range.upperBound <= Self.maximumGap,
-            target.range.lowerBound / Self.chunkBytes == range.lowerBound / Self.chunkBytes
+            target.range.lowerBound / chunk == range.lowerBound / chunk
         else { return requests.append(Request(batch: batch, range: target.range, targets: [target])) }
         requests[requests.count - 1].range = range.lowerBound..<max(range.upperBound, target.range.upperBound)
         requests[requests.count - 1].targets.append(target)

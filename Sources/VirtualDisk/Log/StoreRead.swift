@@ -19,12 +19,25 @@ final class StoreRead: Sendable {
     private let state: Mutex<State>
     private let then: @Sendable (Outcome) -> Void
 
-    static func run(_ plan: ReadPlan, on store: any DiskStore, then: @escaping @Sendable (Outcome) -> Void) {
+    static func run(
+        _ plan: ReadPlan, on store: any DiskStore, keyring: Keyring, then: @escaping @Sendable (Outcome) -> Void
+    ) {
         let requests = plan.requests
         guard !requests.isEmpty else { return then(.parts(plan.parts)) }
         let read = StoreRead(plan, then: then)
         for (number, request) in requests.enumerated() {
-            store.getImmutable(request.batch.name(.batch), request.range) { read.receive($0, for: number) }
+            let name = request.batch.name(.batch)
+            guard let cipher = keyring.cipher(for: request.batch) else {
+                store.getImmutable(name, request.range) { read.receive($0, for: number) }
+                continue
+            }
+            store.getImmutable(name, BatchCipher.storedRange(of: request.range)) { result in
+                guard case .success(let stored?) = result else { return read.receive(result, for: number) }
+                guard let data = cipher.decrypt(request.range, from: stored) else {
+                    return read.receive(.failure(.corrupt("\(name) fails authentication")), for: number)
+                }
+                read.receive(.success(data), for: number)
+            }
         }
     }
 

@@ -40,6 +40,8 @@ struct WriteLog: Sendable {
     private(set) var sealedBytes = 0
     var reserve: ReserveBudget
     var scattered = ScatteredRegions()
+    /// Those whose batches have the layout of `BatchCipher`.
+    var encryptedDisks: Set<Key> = []
 
     private let disk: Key
     let limits: DiskLimits
@@ -123,12 +125,16 @@ struct WriteLog: Sendable {
 
     /// Plans the read of a range from its pieces, and remembers the range if it is long and takes many requests.
     mutating func planRead(of range: Range<Int64>, _ pieces: [Piece]) -> ReadPlan {
-        let plan = ReadPlan(pieces) { bufferedBytes(of: $0) }
+        let plan = planRead(of: pieces)
         let regions = max(1, range.count / Int(ExtentMap.regionBytes))
         if range.count >= limits.gatheredBytes, plan.requests.count >= limits.scatteredBatches * regions {
             scattered.noteRead(of: range)
         }
         return plan
+    }
+
+    func planRead(of pieces: [Piece]) -> ReadPlan {
+        ReadPlan(pieces, encryptedDisks: encryptedDisks) { bufferedBytes(of: $0) }
     }
 
     /// A copy of a piece's bytes if its batch is still in memory.

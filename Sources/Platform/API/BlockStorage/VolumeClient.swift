@@ -11,6 +11,8 @@ package struct VolumeClient: Sendable {
     package static let formatKey = "ringfort:format"
     /// In the metadata of a volume of the compute service: it only shows its snapshot or backup, and copies nothing.
     package static let attachedBackupKey = "ringfort:attached_backup"
+    /// In the metadata of a server's local disk: the server's project.
+    package static let ownerKey = "ringfort:owner"
     /// An incremental backup was refused, because it would be the first.
     package static let noParentBackup = FaultCode("backup.noParent")
 

@@ -104,8 +104,10 @@ package struct VolumeView: VolumeData {
     @Field(["os-vol-mig-status-attr:migstat", .adminView, .omitsUnset]) package var migstat: String?
     @Field(["os-vol-mig-status-attr:name_id", .adminView, .omitsUnset]) package var nameID: Null
 
-    // The same for every volume.
     package var encrypted = false
+    @Field([.since(64), .omitsNil]) package var encryptionKeyID: String?
+
+    // The same for every volume.
     package var multiattach = false
     package var replicationStatus = Null()
     package var consistencygroupID = Null()
@@ -190,6 +192,7 @@ package struct BackupView: VolumeData {
     @Field(["os-backup-project-attr:project_id", .since(18)]) package var projectID = ""
     @Field(.since(43)) package var metadata: [String: String] = [:]
     @Field(.since(56)) package var userID = ""
+    @Field([.since(64), .omitsNil]) package var encryptionKeyID: String?
 
     package init() {}
 

@@ -25,8 +25,11 @@ struct DiskExport {
     var firmwareDirectory: String?
     /// The size of an attached backup, whose volume `disk` names. `nil` for a virtual disk.
     var backupBytes: Int64?
-    /// Asked every second, for a detach that could not fence the disk.
-    var isAttached: () -> Bool
+    /// Those at the start.
+    var limits: [DeviceLimit]
+    /// Asked every second, for new limits and for a detach that could not fence the disk.
+    var check: () -> ExportResponse
+    var fetchKey: (DiskLibrary) throws -> ExportKey?
     /// Asked once before a standby export fences the owner of the disk.
     var mayTakeOver: () -> Bool
 
@@ -79,13 +82,25 @@ struct DiskExport {
         if let backupBytes {
             return try serveBackup(size: backupBytes, through: proxy, until: stop, logger: logger, onReady: onReady)
         }
-        let library = DiskLibrary(store: store, clock: ClockFile(ClusterDirectory(data)).clock)
+        let gate = RequestGate(on: proxy.eventLoop)
+        gate.limit(to: limits)
+        var library = DiskLibrary(store: store, clock: ClockFile(ClusterDirectory(data)).clock)
+        let key = try fetchKey(library)
+        library.keys = key
+        let watcher = try key.map { key in
+            try ServiceThread(named: "volume-key") { key.watch(suspending: gate, until: end, logger: logger) }
+        }
+        defer {
+            end.open()
+            watcher?.join()
+        }
+
         func attach() throws -> DiskSession { try isReadOnly ? library.attachReadOnly(disk) : library.attach(disk) }
         let session: DiskSession
         let firmware: FirmwareState?
         if isStandby {
             let standby = StandbyDisk(size: try library.size(of: disk), isReadOnly: isReadOnly) { handover.open() }
-            let server = try listen(standby, on: proxy.eventLoop, logger: logger)
+            let server = try listen(standby, gate: gate, on: proxy.eventLoop, logger: logger)
             defer { server.close() }
             try onReady()
             var isWanted = false
@@ -102,16 +117,16 @@ struct DiskExport {
             standby.activate(ExportedDisk(disk: session.disk, logger: logger))
             print("active")
             Terminal.flush()
-            try maintain(session, firmware, until: stop, logger: logger)
+            try maintain(session, firmware, gate, until: stop, logger: logger)
         } else {
             session = try attach()
             firmware = try firmwareDirectory.map { try FirmwareState(directory: $0, volume: session) }
             try firmware?.restore()
             let device = ExportedDisk(disk: session.disk, logger: logger)
-            let server = try listen(device, on: proxy.eventLoop, logger: logger)
+            let server = try listen(device, gate: gate, on: proxy.eventLoop, logger: logger)
             defer { server.close() }
             try onReady()
-            try maintain(session, firmware, until: stop, logger: logger)
+            try maintain(session, firmware, gate, until: stop, logger: logger)
         }
         do {
             try firmware?.save()
@@ -139,17 +154,23 @@ struct DiskExport {
         }
     }
 
-    private func listen(_ device: any BlockDevice, on eventLoop: any EventLoop, logger: Logger) throws -> NBDServer {
+    private func isAttached() -> Bool { check().isAttached != false }
+
+    private func listen(
+        _ device: any BlockDevice, gate: RequestGate? = nil, on eventLoop: any EventLoop, logger: Logger
+    ) throws -> NBDServer {
         // Whoever can connect can read the disk, so the socket is never open to others.
         let mask = umask(0o177)
         do {
             defer { umask(mask) }
-            return try NBDServer(device: device, name: disk, path: socket, eventLoop: eventLoop, logger: logger)
+            return try NBDServer(
+                device: device, name: disk, path: socket, gate: gate, eventLoop: eventLoop, logger: logger)
         } catch { throw CommandError("cannot listen on \(socket): \(error)") }
     }
 
-    private func maintain(_ session: DiskSession, _ firmware: FirmwareState?, until stop: Latch, logger: Logger) throws
-    {
+    private func maintain(
+        _ session: DiskSession, _ firmware: FirmwareState?, _ gate: RequestGate, until stop: Latch, logger: Logger
+    ) throws {
         var failures = FailureLog(logger, "Background work on the volume failed; it will be retried")
         var hasMoreWork = false
         var (nextTrim, nextCheck) = (NIODeadline.now(), NIODeadline.now())
@@ -166,7 +187,9 @@ struct DiskExport {
             }
             do {
                 if NIODeadline.now() >= nextCheck {
-                    guard isAttached() else { throw DiskError.fenced }
+                    let state = check()
+                    guard state.isAttached != false else { throw DiskError.fenced }
+                    if let limits = state.limits { gate.limit(to: DeviceLimit.all(in: limits)) }
                     nextCheck = NIODeadline.now() + .seconds(1)
                 }
                 try firmware?.save()
@@ -202,7 +225,7 @@ struct DiskExport {
 }
 
 /// Opens once, for any number of waiting threads.
-private final class Latch: Sendable {
+final class Latch: Sendable {
     private let openings = Wakeup()
 
     func open() { openings.change() }

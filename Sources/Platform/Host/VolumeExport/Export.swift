@@ -1,4 +1,5 @@
 package import LocalNode
+import NBD
 import NIOCore
 import PlatformKit
 
@@ -33,7 +34,7 @@ package struct Export {
         let ownsAttachment = attachment == nil
         var hasOpened = false
         let outcome = Result {
-            try serve(volume, isAttached: watch(volume, ownsAttachment: ownsAttachment)) {
+            try serve(volume, check: watch(volume, ownsAttachment: ownsAttachment)) {
                 // A detach between attaching and opening the disk had nobody to fence.
                 guard try client.isAttached(volume) else { throw CommandError("The volume was detached meanwhile.") }
                 hasOpened = true
@@ -51,24 +52,28 @@ package struct Export {
     }
 
     /// Returns the regular check of the attachment, in which an unreachable node means that it still exists.
-    private func watch(_ volume: AttachedVolume, ownsAttachment: Bool) -> () -> Bool {
+    private func watch(_ volume: AttachedVolume, ownsAttachment: Bool) -> () -> ExportResponse {
         // Another export can take over while the node is down, and that fences neither a file nor a reader.
         let needsChild = ownsAttachment && (volume.file != nil || volume.isReadOnly)
         var nextChild = NIODeadline.now()
         return {
-            if let isAttached = client.poll(volume) { return isAttached }
-            guard needsChild, NIODeadline.now() >= nextChild else { return true }
+            if let response = client.poll(.check, volume) { return response }
+            guard needsChild, NIODeadline.now() >= nextChild else { return ExportResponse() }
             defer { nextChild = .now() + Self.childInterval }
-            return (try? client.isAttached(volume)) ?? true
+            return ExportResponse(isAttached: try? client.isAttached(volume))
         }
     }
 
-    private func serve(_ volume: AttachedVolume, isAttached: @escaping () -> Bool, onReady: () throws -> Void) throws {
+    private func serve(_ volume: AttachedVolume, check: @escaping () -> ExportResponse, onReady: () throws -> Void)
+        throws
+    {
+        let limits = DeviceLimit.all(in: volume.limits ?? [:])
         guard let file = volume.file else {
             let disk = DiskExport(
                 data: client.directory.path, policy: UInt8(clamping: volume.policy ?? 0), disk: volume.disk,
                 socket: socket, isReadOnly: volume.isReadOnly, isStandby: isStandby,
-                firmwareDirectory: firmwareDirectory, backupBytes: volume.backupBytes, isAttached: isAttached,
+                firmwareDirectory: firmwareDirectory, backupBytes: volume.backupBytes, limits: limits, check: check,
+                fetchKey: { try ExportKey(of: volume, in: $0, client: client) },
                 mayTakeOver: { client.poll(volume) ?? (try? client.isAttached(volume)) ?? true })
             // The socket belongs to whoever runs the command.
             return try FileOwner.asCaller { try disk.run(onReady: onReady) }
@@ -80,7 +85,8 @@ package struct Export {
         // The directory's owner controls the file, so `qemu-nbd` must not open it as root.
         try FileOwner.dropRoot()
         try FileExport(
-            file: client.directory.file(file), socket: socket, isReadOnly: volume.isReadOnly, isAttached: isAttached
+            file: client.directory.file(file), socket: socket, isReadOnly: volume.isReadOnly, limits: limits,
+            isAttached: { check().isAttached != false }
         ).run(onReady: onReady)
     }
 

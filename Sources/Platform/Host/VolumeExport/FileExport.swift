@@ -2,6 +2,7 @@ import Daemon
 import DiskImages
 import Glibc
 import LocalNode
+import NBD
 import Synchronization
 
 /// Serves a volume of the `file` driver with `qemu-nbd`, until a signal comes or the attachment is deleted.
@@ -9,6 +10,7 @@ struct FileExport {
     let file: String
     let socket: String
     let isReadOnly: Bool
+    let limits: [DeviceLimit]
     let isAttached: () -> Bool
 
     private static let pollMilliseconds: Int32 = 200
@@ -54,10 +56,10 @@ struct FileExport {
         for _ in 0..<Self.maxStartAttempts {
             let child = try ChildProcess(
                 [
-                    "qemu-nbd", "--persistent", "--shared=16", "--format=qcow2", "--discard=unmap",
+                    "qemu-nbd", "--persistent", "--shared=16", "--discard=unmap",
                     "--pid-file=\(marker)",
                 ]
-                    + (isReadOnly ? ["--read-only"] : []) + ["--socket=\(socket)", file])
+                    + (isReadOnly ? ["--read-only"] : []) + ["--socket=\(socket)"] + arguments(opening: file))
             while child.wait(milliseconds: 20) == nil {
                 if access(marker, F_OK) == 0 { return child }
             }
@@ -66,6 +68,21 @@ struct FileExport {
             usleep(UInt32(Self.pollMilliseconds) * 1000)
         }
         throw CommandError("qemu-nbd could not serve the volume: \(output)")
+    }
+
+    /// Each limit is a filter of its own, because one throttle group cannot limit both reads and the total.
+    private func arguments(opening file: String) -> [String] {
+        guard !limits.isEmpty else { return ["--format=qcow2", file] }
+        var groups: [String] = []
+        var options = ""
+        var prefix = ""
+        for (number, limit) in limits.enumerated() {
+            groups.append("--object=throttle-group,id=limit\(number),\(limit.qemuOptions)")
+            options += "\(prefix)driver=throttle,\(prefix)throttle-group=limit\(number),"
+            prefix += "file."
+        }
+        options += "\(prefix)driver=qcow2,\(prefix)file.filename=\(file.replacing(",", with: ",,"))"
+        return groups + ["--image-opts", options]
     }
 
     private static func absolute(_ path: String) throws -> String {

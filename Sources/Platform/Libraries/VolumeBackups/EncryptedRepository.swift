@@ -43,6 +43,10 @@ package struct EncryptedRepository: BackupRepository {
         try base.put(Self.folder + name, key.box.seal(bytes, context: Array(name.utf8)))
     }
 
+    package func replace(_ name: String, _ bytes: [UInt8]) throws {
+        try base.replace(Self.folder + name, key.box.seal(bytes, context: Array(name.utf8)))
+    }
+
     package func contains(_ name: String) throws -> Bool { try base.contains(Self.folder + name) }
     package func delete(_ name: String) throws { try base.delete(Self.folder + name) }
     package func deleteConfirming(_ name: String) throws -> Bool { try base.deleteConfirming(Self.folder + name) }

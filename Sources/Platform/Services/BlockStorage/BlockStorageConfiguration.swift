@@ -1,6 +1,7 @@
 package import Cryptography
 package import JSON
 package import PlatformKit
+package import ServiceAPI
 package import VirtualDisk
 
 /// What the block storage service needs from the node that runs it.
@@ -28,6 +29,8 @@ package struct BlockStorageConfiguration: Sendable {
     let world: World
     /// The free share of the fullest device in the store. Blocks.
     package var freeShare: @Sendable () throws -> Double = { 1 }
+    /// `nil` until the key manager has started.
+    package var keys: @Sendable () -> (any KeyService)? = { nil }
 
     package init(
         database: String, directory: String, nodeID: String, hostName: String, clusterKey: ClusterKey,

@@ -50,14 +50,18 @@ package final class BlockStorageService: Sendable {
 
     /// Starts the background work. The caller stops the tasks before it closes the service.
     package func startTasks() throws -> [PeriodicTask] {
-        try (Housekeeping(context: context).chores + [ScheduledVerification(context: context).chore]).start(
-            logger: logger)
+        let keys = Chore("volume-keys", everySeconds: 10) { [context] in
+            try context.keys.reconcile(under: context.leases, goesOn: $0)
+        }
+        return try (Housekeeping(context: context).chores + [ScheduledVerification(context: context).chore, keys])
+            .start(
+                logger: logger)
     }
 
     /// Operations that are stuck, and backups that cannot be relied on.
     package var healthChecks: [HealthCheck] {
         [context.operations.healthCheck(of: "volume"), .writes(of: "volume", to: context.database)]
-            + BackupHealth(context: context).checks
+            + BackupHealth(context: context).checks + [context.keys.healthCheck]
     }
 
     /// Starts no more operations, and stops renewing this node's leases.

@@ -9,7 +9,7 @@ struct Change {
     /// Microseconds since 1970.
     let now: Int64
     private let publisher: String
-    private let world: World
+    let world: World
 
     init(_ rows: SQLConnection, host: String, world: World) {
         self.rows = rows
@@ -20,7 +20,8 @@ struct Change {
 
     func newID<ID: RecordID>() -> ID { ID(world.newID()) }
 
-    func newDisk(in backend: Backend) -> Disk { Disk(id: newID(), backend: backend) }
+    /// A snapshot of a disk, or another disk with its backend and key.
+    func newDisk(like disk: Disk) -> Disk { Disk(id: newID(), backend: disk.backend, keyID: disk.keyID) }
 
     /// Stores a changed resource. `event` is the end of a notification's type, such as `create.end`.
     func save<Item: Resource>(_ item: Item, event: String? = nil) throws {

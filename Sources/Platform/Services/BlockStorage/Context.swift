@@ -10,6 +10,7 @@ final class Context: Sendable {
     let leases: Leases
     let operations: Operations
     let backends: Backends
+    let keys: VolumeKeys
     let backupReads = BackupReads()
 
     init(_ configuration: BlockStorageConfiguration, logger: Logger) throws {
@@ -22,7 +23,8 @@ final class Context: Sendable {
         }
         operations = Operations(
             database: database, leases: leases, world: configuration.world, work: work, logger: logger)
-        backends = Backends(configuration: configuration)
+        keys = VolumeKeys(database: database, keyManager: configuration.keys)
+        backends = Backends(configuration: configuration, keys: keys)
         operations.listen(to: [.operation, .lease]) { [self] in try VolumeOperations.read($0).plan(in: self) }
     }
 

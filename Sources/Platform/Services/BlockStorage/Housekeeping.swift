@@ -45,7 +45,7 @@ struct Housekeeping: Sendable {
         }) {
             guard goesOn() else { break }
             do {
-                try context.backends.driver(for: item.disk.backend).delete(item.disk.id, isSnapshot: item.isSnapshot)
+                try context.backends.driver(for: item.disk).delete(item.disk.id, isSnapshot: item.isSnapshot)
                 try context.database.write(locking: []) { try item.delete(in: $0) }
             } catch  where !(error is Wait) {
                 failure = failure ?? error

@@ -12,7 +12,7 @@ struct Routes {
             + MessageHandlers(context: context).routes + HostHandlers(context: context).routes
             + TransferHandlers(context: context).routes("/os-volume-transfer", since: 0)
             + TransferHandlers(context: context).routes("/volume-transfers", since: 55)
-            + descriptions + RewindHandlers(context: context).routes
+            + descriptions + RewindHandlers(context: context).routes + EncryptionHandlers(context: context).routes
         let discovery = [
             Route(.get, "/", .open, 300, run: Versions.list),
             Route(.get, "/v3", .open, run: Versions.list),

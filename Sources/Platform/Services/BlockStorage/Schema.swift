@@ -116,5 +116,12 @@ enum Schema {
         ALTER TABLE volume ADD COLUMN manifest_id TEXT;
         CREATE INDEX volume_by_origin ON volume (origin_id);
         """,
+        """
+        ALTER TABLE volume_type ADD COLUMN encryption TEXT;
+        ALTER TABLE backup ADD COLUMN encrypted_type_id TEXT;
+        CREATE TABLE volume_key (
+            id TEXT PRIMARY KEY, project_id TEXT NOT NULL, user_id TEXT NOT NULL, name TEXT NOT NULL,
+            is_created INTEGER NOT NULL, is_moving INTEGER NOT NULL);
+        """,
     ]
 }

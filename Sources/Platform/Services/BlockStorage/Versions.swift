@@ -50,6 +50,7 @@ enum Versions {
             ("os-vol-image-meta", "VolumeImageMetadata"), ("os-vol-tenant-attr", "VolumeTenantAttribute"),
             ("os-volume-actions", "VolumeActions"), ("os-volume-transfer", "VolumeTransfer"),
             ("os-volume-type-access", "VolumeTypeAccess"), ("qos-specs", "Qos_specs_manage"),
+            ("encryption", "VolumeTypeEncryption"),
             ("scheduler-stats", "Scheduler_stats"),
         ]
         return extensions.map { ExtensionView(alias: $0, name: $1) }

@@ -11,8 +11,9 @@ extension BlockStorageService {
             SELECT 'volume snapshot' AS kind, id, project_id, volume_id AS used FROM snapshot
             WHERE volume_id IN (SELECT id FROM volume WHERE project_id = ?1)
             """
-        return ProjectHoldings(own.backups + own.volumes + own.remains) { [context] in
-            try context.database.uses(of: $0, [snapshots])
+        return ProjectHoldings(own.backups + own.volumes + own.remains) { [context] project in
+            try context.database.uses(of: project, [snapshots])
+                + context.read { try VolumeKey.uses(besides: project, in: $0) }
         }
     }
 }
@@ -84,6 +85,7 @@ private struct VolumeHoldings {
         let ofVolume = "(SELECT project_id FROM volume WHERE volume.id = attachment.volume_id)"
         let rows: [Kind.Rows] = [
             .init("quota"), .init("type_access"), .init("default_type"), .init("message"), .init("server_window"),
+            .init(VolumeKey.table),
             .init("attachment", set: "project_id = \(ofVolume)"),
         ]
         return [histories, .settings(of: "block storage", in: database, rows)]

@@ -45,7 +45,7 @@ private struct VolumeRestore {
         for table in ["qos_spec", "backup_target", "host_service", RewindHistory.table, "archive_damage"] {
             try merge.unite(table)
         }
-        try merge.unite(PendingDeletion.table)
+        for table in [PendingDeletion.table, VolumeKey.table] { try merge.unite(table) }
         for table in ["used_policy", "detachment"] { try merge.take(table) }
         try merge.usePresent(["message", "image_base", ServerWindow.table])
         try restoration.keepWork(["garbage", "archive_lock"], in: merge)
@@ -136,6 +136,14 @@ private struct VolumeRestore {
                     typeID: type?.id ?? VolumeType.defaultID, createdAt: restoration.now)
                 volume.description = "A restore of the cloud's database has found this disk in the store."
                 volume.disk = Disk(id: id, backend: Backend(driver: .store, policy: policy))
+                if let keyID = try library.wrappedKey(of: id)?.keyID {
+                    volume.disk?.keyID = keyID
+                    if try VolumeKey.find(keyID, in: merge.rows) == nil {
+                        var key = VolumeKey(id: keyID, for: volume)
+                        key.isCreated = true
+                        try key.insert(in: merge.rows)
+                    }
+                }
                 try volume.insert(in: merge.rows)
                 try merge.rows.run("INSERT OR IGNORE INTO used_policy VALUES (?)", [.integer(Int64(policy))])
                 adopted.append(volume.id.text)

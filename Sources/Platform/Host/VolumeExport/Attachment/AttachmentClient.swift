@@ -1,4 +1,5 @@
 import Daemon
+import Encoding
 import Glibc
 import LocalNode
 
@@ -26,11 +27,23 @@ struct AttachmentClient {
     func isAttached(_ volume: AttachedVolume) throws -> Bool { try ask(request(.check, volume)).isAttached != false }
 
     /// The same from the node alone; `nil` if it is unreachable. A failure of its database counts as attached.
-    func poll(_ volume: AttachedVolume) -> Bool? {
-        let seconds = Self.pollTimeoutSeconds
+    func poll(_ volume: AttachedVolume) -> Bool? { poll(.check, volume).map { $0.isAttached != false } }
+
+    /// Asks only the node, and briefly; `nil` if it is unreachable.
+    func poll(_ action: ExportRequest.Action, _ volume: AttachedVolume, seconds: Int = pollTimeoutSeconds)
+        -> ExportResponse?
+    {
         let node = ExportConnection.toNode(of: directory, timeoutSeconds: seconds)
-        let response = try? node?.ask(request(.check, volume), greetingSeconds: seconds, responseSeconds: seconds)
-        return response.map { $0.isAttached != false }
+        return try? node?.ask(request(action, volume), greetingSeconds: seconds, responseSeconds: seconds)
+    }
+
+    func unwrap(_ wrapped: [UInt8], of volume: AttachedVolume) throws -> [UInt8] {
+        var request = request(.unwrapKey, volume)
+        request.wrappedKey = String(decoding: ByteText.hex(wrapped), as: UTF8.self)
+        guard let text = try ask(request).dataKey, let key = ByteText.bytes(hex: text.utf8) else {
+            throw CommandError("The node did not return the key of the volume.")
+        }
+        return key
     }
 
     /// Deletes an attachment that `attach` created.

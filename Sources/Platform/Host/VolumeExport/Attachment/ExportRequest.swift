@@ -10,6 +10,10 @@ package struct ExportRequest: StoredValue {
         case check
         /// Delete it.
         case detach
+        /// Unwrap the data key of its volume.
+        case unwrapKey
+        /// Report whether the key of its volume may still be used.
+        case checkKey
     }
 
     package let action: Action
@@ -18,6 +22,8 @@ package struct ExportRequest: StoredValue {
     /// `nil` asks `attach` for a new attachment.
     package let attachment: String?
     package let isReadOnly: Bool
+    /// For `unwrapKey`, in hexadecimal.
+    package var wrappedKey: String?
 }
 
 /// The result of an `ExportRequest`.
@@ -26,6 +32,12 @@ package struct ExportResponse: StoredValue {
     var volume: AttachedVolume?
     /// The result of `check`.
     var isAttached: Bool?
+    /// With `check`: the limits of the volume's QoS spec, by Cinder's names. `nil` if they are not known.
+    package var limits: [String: Int]?
+    /// The result of `unwrapKey`, in hexadecimal.
+    package var dataKey: String?
+    /// The result of `checkKey`.
+    package var isKeyEnabled: Bool?
     /// Why the request failed, in words for the terminal.
     var failure: String?
 
@@ -50,6 +62,9 @@ package struct AttachedVolume: StoredValue {
     let hasDisplaced: Bool
     /// Set for an attached backup, which has no disk.
     package var backupBytes: Int64?
+    package var isEncrypted: Bool?
+    /// As in `ExportResponse`.
+    package var limits: [String: Int]?
 
     package init(
         id: String, attachment: String, disk: String, policy: Int?, file: String?, isReadOnly: Bool, hasDisplaced: Bool

@@ -93,7 +93,7 @@ struct Attaching: Sendable {
         // During a live migration, the export that stays has fenced the other already.
         let isLastExport = chosen.contains(where: \.isServed) && !all.contains { $0.isServed && !isChosen($0) }
         if let disk, disk.backend.driver == .store, isLastExport {
-            do { try context.backends.driver(for: disk.backend).fence(disk.id) } catch DiskError.noSpace {
+            do { try context.backends.driver(for: disk).fence(disk.id) } catch DiskError.noSpace {
                 // The export cannot write to a full store either, and ends when it sees that its attachment is gone.
             } catch let error as DiskError {
                 throw Fault(503, "The volume's export could not be stopped. Try again later.", detail: "\(error)")

@@ -1,4 +1,5 @@
 import Daemon
+import Encoding
 import PlatformKit
 import SQL
 import ServiceAPI
@@ -28,6 +29,7 @@ package struct VolumeExports: Sendable {
     private let nodeID: String
     private let hostName: String
     private let world: World
+    private let keys: VolumeKeys
 
     /// Opens the tables with a connection of its own.
     package init(database path: String, nodeID: String, hostName: String) throws {
@@ -38,6 +40,7 @@ package struct VolumeExports: Sendable {
         // This process does not read the cluster map.
         world.hasOlderNodes = { true }
         self.world = world
+        keys = VolumeKeys(database: database) { nil }
     }
 
     fileprivate init(_ context: Context, nodeID: String, hostName: String) {
@@ -45,20 +48,23 @@ package struct VolumeExports: Sendable {
         self.nodeID = nodeID
         self.hostName = hostName
         world = context.world
+        keys = context.keys
     }
 
     /// Attaches the volume with this id or name. An earlier export loses its attachment; opening the disk fences it.
     ///
     /// With an `attachment`, that one is served and nothing is added or removed.
     package func attach(_ reference: String, readOnly: Bool, using attachment: String? = nil) throws -> Export {
-        let id = try database.read { rows in
+        let (id, keyID) = try database.read { rows in
             let found =
                 try Volume.find(VolumeID(reference), in: rows).map { [$0] }
                 ?? Volume.all(where: "name = ?", [.text(reference)], in: rows)
             guard let volume = found.first else { throw Fault.notFound(Volume.kind, reference) }
             guard found.count == 1 else { throw Fault.conflict("Several volumes have that name. Use the id.") }
-            return volume.id
+            return (volume.id, volume.disk?.keyID)
         }
+        // Before an earlier export loses its attachment.
+        if let keyID { try keys.requireUsable(keyID) }
         return try database.write(locking: [Volume.lock(id)]) { rows in
             guard var volume = try Volume.find(id, in: rows) else { throw Fault.notFound(Volume.kind, reference) }
             let disk = try volume.diskToServe()

@@ -1,11 +1,12 @@
 import JSON
 import PlatformKit
 import SQL
+import ServiceAPI
 import VolumeBackups
 
 /// Where the objects of a backup are.
 struct ArchiveLocation: StoredValue, Hashable {
-    private enum CodingKeys: CodingKey { case target, policy, project, isEncrypted }
+    private enum CodingKeys: CodingKey { case target, policy, project, isEncrypted, keyID }
 
     /// The name of a backup target; `nil` for this store.
     let target: String?
@@ -15,6 +16,8 @@ struct ArchiveLocation: StoredValue, Hashable {
     let project: String
     /// True or `nil`. Encrypted backups share no objects with others.
     var isEncrypted: Bool?
+    /// In this store: the `VolumeKey` of an encrypted volume. Each has an archive of its own.
+    var keyID: String?
 
     /// Rows are found by this text, so that of a plain archive stays as release 0.9 wrote it.
     func encode(to encoder: any Encoder) throws {
@@ -23,6 +26,7 @@ struct ArchiveLocation: StoredValue, Hashable {
         try members.encodeIfPresent(policy, forKey: .policy)
         try members.encode(project, forKey: .project)
         if let isEncrypted { try members.encode(isEncrypted, forKey: .isEncrypted) }
+        if let keyID { try members.encode(keyID, forKey: .keyID) }
     }
 
     /// Where the target's backups were before it had a key.
@@ -49,17 +53,23 @@ extension Context {
     var backupTargets: BackupTargets { BackupTargets(database, clusterKey: configuration.clusterKey) }
 
     /// Where a new backup goes: to the named target, or the default one.
-    func newArchive(at name: String?, of project: String, in rows: SQLConnection) throws -> ArchiveLocation {
+    ///
+    /// At a target, only the target's key encrypts it, so that it outlives this cloud's key manager.
+    func newArchive(at name: String?, of project: String, keyID: String?, in rows: SQLConnection) throws
+        -> ArchiveLocation
+    {
         guard try HostService.find("backup", in: rows)?.isDisabled != true else {
             throw Fault(503, "The backup service is disabled.")
         }
         guard let target = try BackupTargets.target(for: name, in: rows) else {
             return ArchiveLocation(
-                target: nil, policy: configuration.policies().first(where: \.isDefault)?.number, project: project)
+                target: nil, policy: configuration.policies().first(where: \.isDefault)?.number, project: project,
+                keyID: keyID)
         }
         let endpoint = try backupTargets.endpoint(of: target, in: rows)
         guard endpoint?.isReadOnly != true else { throw Fault.conflict("Backup target \(target) is read-only.") }
         let hasKey = endpoint?.key != nil
+        guard hasKey || keyID == nil else { throw BackupTargetView.missingKey(target) }
         return ArchiveLocation(target: target, policy: nil, project: project, isEncrypted: hasKey ? true : nil)
     }
 
@@ -71,11 +81,19 @@ extension Context {
         return try read { try backupTargets.endpoint(of: name, in: $0) }?.lockDate(at: world.now / Moment.perSecond)
     }
 
-    func archive(at location: ArchiveLocation) throws -> BackupArchive {
-        guard let name = location.target else {
-            return BackupArchive(
-                StoreRepository(store: configuration.backups(location.policy ?? 0)), project: location.project)
-        }
+    private func localArchive(at location: ArchiveLocation, isForDeletion: Bool) throws -> BackupArchive {
+        let repository = StoreRepository(store: configuration.backups(location.policy ?? 0))
+        guard let keyID = location.keyID else { return BackupArchive(repository, project: location.project) }
+        let isRevoked = try isForDeletion && keys.isEnabled(keyID) != true
+        let stored = try isRevoked ? nil : keys.backupKey(keyID, in: repository, mayCreate: !isForDeletion)
+        guard stored != nil || isForDeletion else { throw BackupError.damaged("The key of the backup is missing.") }
+        // With a random key the other backups look damaged, so all chunks stay until the last one is deleted.
+        let key = try stored ?? BackupKey()
+        return BackupArchive(repository, project: "\(location.project)/\(keyID)", key: key)
+    }
+
+    func archive(at location: ArchiveLocation, isForDeletion: Bool = false) throws -> BackupArchive {
+        guard let name = location.target else { return try localArchive(at: location, isForDeletion: isForDeletion) }
         guard let endpoint = try read({ try backupTargets.endpoint(of: name, in: $0) }) else {
             throw Fault.invalid("There is no backup target \(name.prefix(64)).")
         }

@@ -38,6 +38,8 @@ struct Backup: Resource {
     var lockedUntil, verifiedAt: Int64?
     /// What the last verification has found. Cinder has no status for it.
     var damage: String?
+    /// The type of its volume, if that was encrypted.
+    var encryptedTypeID: VolumeTypeID?
 
     /// Throws unless the backup has one of these states. `action` completes "Cannot ...".
     func require(_ allowed: Status..., to action: String) throws {
@@ -81,6 +83,7 @@ extension BackupView {
         objectCount = backup.objectCount
         projectID = backup.projectID
         userID = backup.userID
+        encryptionKeyID = backup.archive.keyID
         dataTimestamp = Moment(backup.dataTimestamp)
         createdAt = Moment(backup.createdAt)
         updatedAt = backup.updatedAt.map { Moment($0) }
@@ -106,6 +109,7 @@ struct BackupDetails: StoredValue {
     let volumeMetadata: [String: String]
     let imageMetadata: [String: String]
     let bootable: Bool
+    let encryptedTypeID: VolumeTypeID?
 
     static func read(_ json: JSONValue) throws -> BackupDetails {
         try ValueDecoder.decode(Self.self, from: json, named: "manifest", source: .lenientRequest)

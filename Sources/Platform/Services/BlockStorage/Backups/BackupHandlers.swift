@@ -73,7 +73,7 @@ struct BackupHandlers: Sendable {
                 if !request.force { try volume.require(.available, to: "back it up") }
                 try volume.require(.available, .inUse, to: "back it up")
                 let disk = try volume.diskToCopy(in: change.rows)
-                source = (disk, change.newDisk(in: disk.backend))
+                source = (disk, change.newDisk(like: disk))
                 volume.begin(header, as: .backingUp)
                 try change.save(volume)
             }
@@ -92,7 +92,8 @@ struct BackupHandlers: Sendable {
     ) throws -> Backup {
         let size = snapshot?.size ?? volume.size
         try Usage.require(["backups": 1, "backup_gigabytes": size], in: volume.projectID, change)
-        let archive = try context.newArchive(at: request.container, of: volume.projectID, in: change.rows)
+        let keyID = (snapshot?.disk ?? volume.disk)?.keyID
+        let archive = try context.newArchive(at: request.container, of: volume.projectID, keyID: keyID, in: change.rows)
         var backup = Backup(
             id: change.newID(), projectID: volume.projectID, userID: call.userID,
             name: request.name,
@@ -102,6 +103,7 @@ struct BackupHandlers: Sendable {
             archive: archive,
             metadata: request.metadata, dataTimestamp: snapshot?.createdAt ?? change.now,
             createdAt: change.now)
+        if keyID != nil { backup.encryptedTypeID = volume.typeID }
         backup.zone = request.availabilityZone ?? volume.zone
         try backup.requireEffectiveProtection(context.world)
         guard request.incremental else { return backup }
@@ -201,7 +203,9 @@ struct BackupHandlers: Sendable {
         let header = OperationHeader(for: volume, call, change)
         let operation = RestoreVolume(
             header: header, backupID: backup.id, archive: backup.archive,
-            target: change.newDisk(in: try volume.existingDisk().backend), size: volume.size)
+            target: try change.newDisk(
+                for: volume, in: volume.existingDisk().backend, isSourceEncrypted: backup.encryptedTypeID != nil),
+            size: volume.size)
         volume.begin(header, as: .restoringBackup)
         backup.begin(header, as: .restoring)
         try change.save(volume)

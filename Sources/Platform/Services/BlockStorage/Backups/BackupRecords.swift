@@ -56,6 +56,7 @@ struct BackupRecords: Sendable {
                 dataTimestamp: min(max(0, details.dataTimestamp), change.now), createdAt: change.now)
             let operation = ImportBackup(
                 header: OperationHeader(for: backup, call, change), backupID: contents.manifest, archive: location)
+            backup.encryptedTypeID = details.encryptedTypeID
             backup.jobID = operation.header.id
             try backup.insert(in: change.rows)
             return (operation, BackupSummary(backup, call))
@@ -87,7 +88,9 @@ struct BackupRecords: Sendable {
         let candidates =
             contents.bucket == nil
             ? context.configuration.policies().filter { $0.number == contents.archive.policy }
-                .map { ArchiveLocation(target: nil, policy: $0.number, project: project) }
+                .map {
+                    ArchiveLocation(target: nil, policy: $0.number, project: project, keyID: contents.archive.keyID)
+                }
             : try context.backupTargets.all().filter { $0.endpoint.bucket == contents.bucket }
                 .map { ArchiveLocation(target: $0.name, policy: nil, project: project, isEncrypted: isEncrypted) }
         for location in candidates {

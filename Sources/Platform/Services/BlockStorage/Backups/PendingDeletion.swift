@@ -44,6 +44,13 @@ extension DiskWork {
                 if !objects.isEmpty { try row.insert(in: change.rows) }
             }
         }
-        try archive.delete(backups, keeping: known, journal: record, progress: progress)
+        do {
+            try archive.delete(backups, keeping: known, journal: record, progress: progress)
+        } catch BackupError.damaged(let problem) {
+            // Without their key, the other backups only look damaged.
+            guard let key = location.keyID, try context.keys.isEnabled(key) != true else {
+                throw BackupError.damaged(problem)
+            }
+        }
     }
 }

@@ -6,6 +6,7 @@ import VirtualDisk
 /// The backends of the cloud: which one a volume type asks for, and the driver that reaches it.
 struct Backends: Sendable {
     let configuration: BlockStorageConfiguration
+    let keys: VolumeKeys
 
     static let vendor = "Ringfort"
     static let storageProtocol = "nbd"
@@ -18,9 +19,10 @@ struct Backends: Sendable {
     static let policySpec = "ringfort:storage_policy"
 
     /// Throws `Wait` for a file on another node, which leaves the work to that node.
-    func driver(for backend: Backend) throws -> any VolumeDriver {
+    func driver(for disk: Disk) throws -> any VolumeDriver {
+        let backend = disk.backend
         switch backend.driver {
-        case .store: return StoreDriver(library: library(policy: backend.policy ?? 0))
+        case .store: return StoreDriver(library: library(of: disk), keyID: disk.keyID)
         case .file:
             guard backend.node == configuration.nodeID else {
                 throw Wait(for: "the node that has the file", until: Signal(.node, backend.node ?? ""))
@@ -30,7 +32,9 @@ struct Backends: Sendable {
     }
 
     func library(policy: Int) -> DiskLibrary {
-        DiskLibrary(store: configuration.disks(policy), clock: configuration.world.clock)
+        var library = DiskLibrary(store: configuration.disks(policy), clock: configuration.world.clock)
+        library.keys = keys
+        return library
     }
 
     /// For a disk of the `store` driver.

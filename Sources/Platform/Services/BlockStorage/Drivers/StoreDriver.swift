@@ -4,11 +4,13 @@ import VirtualDisk
 /// Volumes as virtual disks in the object store.
 struct StoreDriver: VolumeDriver {
     let library: DiskLibrary
+    /// For the disks that it creates.
+    let keyID: String?
 
-    func create(_ disk: String, size: Int64) throws { try library.create(disk, size: size) }
+    func create(_ disk: String, size: Int64) throws { try library.create(disk, size: size, keyID: keyID) }
 
     func create(_ disk: String, size: Int64, fill: (BlockWriter) throws -> Void, progress: Progress) throws {
-        try library.create(disk, size: size)
+        try create(disk, size: size)
         let writer = try library.openWriter(disk)
         try fill { try writer.write($0, at: $1) }
         try writer.close()
@@ -19,7 +21,7 @@ struct StoreDriver: VolumeDriver {
     }
 
     func clone(_ snapshot: String, as disk: String, size: Int64, progress: Progress) throws {
-        try library.clone(snapshot, as: disk, size: size)
+        try library.clone(snapshot, as: disk, size: size, keyID: keyID)
     }
 
     func open(_ snapshot: String, progress: Progress) throws -> any BlockSource {

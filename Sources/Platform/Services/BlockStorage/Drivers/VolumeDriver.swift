@@ -25,8 +25,25 @@ package struct Backend: StoredValue, Hashable {
 
 /// A disk or a snapshot of a driver. A volume gets a new disk when it is restored, reverted or moved.
 package struct Disk: StoredValue, Hashable {
+    private enum CodingKeys: CodingKey { case id, backend, keyID }
+
     package let id: String
     package let backend: Backend
+    /// The `VolumeKey` that wraps its data key.
+    var keyID: String?
+
+    package var isEncrypted: Bool { keyID != nil }
+
+    /// Rows are found by this text, so that of a plain disk stays as earlier releases wrote it.
+    package func encode(to encoder: any Encoder) throws {
+        var members = encoder.container(keyedBy: CodingKeys.self)
+        try members.encode(id, forKey: .id)
+        try members.encode(backend, forKey: .backend)
+        if let keyID { try members.encode(keyID, forKey: .keyID) }
+    }
+
+    /// Whether one can be a clone of the other. An encrypted clone of a plain disk would leave its blocks readable.
+    func canShareBlocks(with other: Disk) -> Bool { backend == other.backend && isEncrypted == other.isEncrypted }
 }
 
 /// Keeps disks and their snapshots. Sizes are in bytes. Calls block and are safe to repeat.

@@ -83,7 +83,7 @@ extension DiskWork {
                 "INSERT INTO archive_lock VALUES (?, ?, ?) ON CONFLICT DO NOTHING",
                 [.text(header.id), .text(location.project), SQLValue(exclusively)])
         }
-        return try context.archive(at: location)
+        return try context.archive(at: location, isForDeletion: exclusively)
     }
 }
 

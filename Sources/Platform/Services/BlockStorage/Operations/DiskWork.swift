@@ -73,7 +73,7 @@ final class DiskWork {
 
     /// Leaves a file on another node to that node, unless it has been down for as long as operations wait.
     func driver(_ disk: Disk) throws -> any VolumeDriver {
-        do { return try context.backends.driver(for: disk.backend) } catch let wait as Wait {
+        do { return try context.backends.driver(for: disk) } catch let wait as Wait {
             guard try !context.isGone(node: disk.backend.node ?? "") else {
                 throw Fault.conflict("The node that has the file is down.")
             }
@@ -94,9 +94,9 @@ final class DiskWork {
         }
     }
 
-    /// Within one backend this is a clone. Between two, the data is copied.
+    /// Makes a clone if the two can share blocks, and otherwise copies the data.
     func copy(_ snapshot: Disk, to target: Disk, gibibytes size: Int) throws {
-        guard snapshot.backend != target.backend else {
+        guard !snapshot.canShareBlocks(with: target) else {
             return try driver(target).clone(snapshot.id, as: target.id, size: size.gibibytes, progress: progress)
         }
         let source = try driver(snapshot).open(snapshot.id, progress: progress)

@@ -73,7 +73,8 @@ struct ImageConversion {
         let key = ImageBase.key(image: image.id, contents: contents, target.backend)
         let base = try work.context.read { try ImageBase.find(key, in: $0) } ?? makeBase(key)
         try requireRoom(for: base.size)
-        try work.copy(base.disk, to: target, gibibytes: size)
+        // Also for an encrypted volume: the store has the image in plaintext anyway.
+        try work.driver(target).clone(base.disk.id, as: target.id, size: size.gibibytes, progress: work.progress)
     }
 
     /// Other volumes from the same image wait for this conversion instead of repeating it.

@@ -22,7 +22,9 @@ struct RestoreDisks: VolumeOperation {
             disk = try volume.diskToCopy(in: change.rows)
             self.source = source
             size = max(volume.size, source.size)
-            replacement = source.origin == disk ? nil : change.newDisk(in: disk.backend)
+            replacement =
+                try source.origin == disk
+                ? nil : change.newDisk(for: volume, in: disk.backend, isSourceEncrypted: source.isEncrypted == true)
         }
     }
 
@@ -36,7 +38,7 @@ struct RestoreDisks: VolumeOperation {
     let targets: [Target]
 
     var otherLocks: [String] { targets.map { Volume.lock($0.volumeID) } }
-    var copiesData: Bool { targets.contains { $0.source.snapshot?.backend != $0.disk.backend } }
+    var copiesData: Bool { targets.contains { $0.source.snapshot?.canShareBlocks(with: $0.disk) != true } }
 
     func perform(_ work: DiskWork) throws -> Commit {
         for target in targets {

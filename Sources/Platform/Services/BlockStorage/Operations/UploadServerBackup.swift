@@ -24,7 +24,8 @@ struct UploadServerBackup: VolumeOperation {
             let details = BackupDetails(
                 name: point.name, description: point.description, metadata: [:], volumeID: part.volumeID,
                 dataTimestamp: point.createdAt, volumeName: nil, volumeDescription: nil, volumeMetadata: [:],
-                imageMetadata: part.imageMetadata, bootable: part.bootable)
+                imageMetadata: part.imageMetadata, bootable: part.bootable,
+                encryptedTypeID: part.isEncrypted == true ? part.typeID : nil)
             let earlier = parent.flatMap { parent in
                 (try? parent.part(of: part.volumeID)).map { ($0.id, parent.createdAt) }
             }
@@ -41,14 +42,14 @@ struct UploadServerBackup: VolumeOperation {
         return { change in
             try header.settlePoint(as: .available, event: "create", change) { point in
                 point.lockedUntil = lockEnd.map { $0 * Moment.perSecond }
-                try point.discardSnapshots(change)
+                try point.releaseDisks(change)
             }
         }
     }
 
     func fail(_ problem: String, _ change: Change) throws {
         try header.settlePoint(as: .error, problem: problem, event: "create", change) {
-            try $0.discardSnapshots(change)
+            try $0.releaseDisks(change)
         }
     }
 

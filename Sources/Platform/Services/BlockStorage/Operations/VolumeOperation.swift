@@ -84,8 +84,7 @@ extension VolumeOperation {
     }
 
     private var queue: String {
-        let backends = Set(disks.map(\.backend))
-        let copies = copiesData || backends.count > 1 || backends.contains { $0.driver == .file }
+        let copies = copiesData || disks.contains { $0.backend.driver == .file || !$0.canShareBlocks(with: disks[0]) }
         return (copies ? VolumeOperations.copyingPrefix : "") + header.projectID
     }
 }

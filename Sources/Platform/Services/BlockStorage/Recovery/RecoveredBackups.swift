@@ -83,6 +83,7 @@ struct RecoveredBackups {
             description: details.description, volumeID: volume.id, size: Int((manifest.size + 1.gibibytes - 1) >> 30),
             status: .available, container: place.target, archive: place, objectCount: manifest.chunkCount,
             metadata: details.metadata, dataTimestamp: details.dataTimestamp, createdAt: details.dataTimestamp)
+        backup.encryptedTypeID = details.encryptedTypeID
         backup.lockedUntil = lockEnd.map { $0 * Moment.perSecond }
         try backup.insert(in: merge.rows)
     }

@@ -15,24 +15,26 @@ struct RecoveryHandler: Sendable {
                 throw Fault.conflict("Only a volume that is in the status error and has no disk can be recovered.")
             }
             let header = OperationHeader(for: volume, call, change)
-            let source = try take(request.backupID, of: volume, header, change)
+            let (source, isEncrypted) = try take(request.backupID, of: volume, header, change)
             let type = try VolumeType.of(volume, in: change.rows)
             let backend = try context.backends.schedule(type, preferring: nil, in: change.rows).get()
             volume.metadata[BackupProperty.skipDamaged] = request.skipDamaged ? "true" : nil
             volume.begin(header, as: .creating)
             try change.save(volume, event: "create.start")
             let operation = CreateVolume(
-                header: header, source: source, target: change.newDisk(in: backend), size: volume.size)
+                header: header, source: source,
+                target: try change.newDisk(for: volume, in: backend, isSourceEncrypted: isEncrypted), size: volume.size)
             return (operation, NoContent.done)
         }
     }
 
     private func take(_ id: String, of volume: Volume, _ header: OperationHeader, _ change: Change) throws
-        -> VolumeSource
+        -> (source: VolumeSource, isEncrypted: Bool)
     {
         if let point = try RestorePoint.find(RestorePointID(id), in: change), let archive = point.archive {
             try point.requireReadable()
-            return .backup(try point.part(of: volume.id).id, archive)
+            let part = try point.part(of: volume.id)
+            return (.backup(part.id, archive), part.isEncrypted == true)
         }
         guard var backup = try Backup.find(BackupID(id), in: change), backup.volumeID == volume.id else {
             throw Fault.invalid("The volume has no backup \(id).")
@@ -40,6 +42,6 @@ struct RecoveryHandler: Sendable {
         try backup.require(.available, to: "restore it")
         backup.begin(header, as: .restoring)
         try change.save(backup, event: "restore.start")
-        return .backup(backup.id, backup.archive)
+        return (.backup(backup.id, backup.archive), backup.encryptedTypeID != nil)
     }
 }

@@ -139,7 +139,8 @@ struct VolumeRecovery {
                 id: part.volumeID, projectID: disk.isLocal ? VolumeClient.serverDiskProject : point.projectID,
                 userID: point.userID, name: disk.isLocal ? "\(disk.server) recovered" : part.label?.name,
                 size: part.size,
-                status: .error, typeID: hasType ? part.typeID : VolumeType.defaultID, createdAt: point.createdAt
+                status: .error, typeID: hasType ? part.typeID : VolumeType.defaultID,
+                metadata: disk.isLocal ? [VolumeClient.ownerKey: point.projectID] : [:], createdAt: point.createdAt
             ).insert(in: merge.rows)
         }
     }

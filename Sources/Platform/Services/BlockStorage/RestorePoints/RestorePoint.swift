@@ -28,6 +28,8 @@ struct RestorePoint: Resource {
         var origin: Disk?
         /// `nil` for a disk of the server's flavor, and if 0.11 or earlier has made it.
         var label: Label?
+        /// True or `nil`.
+        var isEncrypted: Bool?
 
         func existingSnapshot() throws -> Disk {
             guard let snapshot else { throw Fault.conflict("The snapshot of volume \(volumeID) was never taken.") }
@@ -83,6 +85,12 @@ struct RestorePoint: Resource {
         self.status = status
         failReason = nil
         percent = 0
+    }
+
+    /// After its upload, a backup needs neither its snapshots nor the keys of their disks.
+    mutating func releaseDisks(_ change: Change) throws {
+        try discardSnapshots(change)
+        for index in parts.indices { parts[index].origin?.keyID = nil }
     }
 
     mutating func discardSnapshots(_ change: Change) throws {

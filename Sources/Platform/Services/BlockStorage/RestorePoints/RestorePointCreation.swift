@@ -24,7 +24,7 @@ struct RestorePointCreation {
         point.jobID = operation?.header.id
         point.isTemporary = operation != nil
         if operation == nil { try admit(point) }
-        if request.kind == .backup { point.archive = try archive(of: point.projectID) }
+        if request.kind == .backup { point.archive = try archive(of: point) }
         try change.correctFutureDates(in: RestorePoint.table)
         try point.insert(in: change.rows)
         try change.notify("create.start", of: point)
@@ -42,19 +42,23 @@ struct RestorePointCreation {
         }
         var part = RestorePoint.Part(
             id: change.newID(), volumeID: volume.id, size: volume.size, typeID: volume.typeID,
-            bootable: volume.bootable, imageMetadata: volume.imageMetadata, origin: disk)
+            bootable: volume.bootable, imageMetadata: volume.imageMetadata, origin: disk,
+            isEncrypted: disk.isEncrypted ? true : nil)
         if volume.projectID != VolumeClient.serverDiskProject {
             part.label = .init(
                 name: volume.name, description: volume.description,
                 metadata: volume.metadata.filter { !$0.key.hasPrefix("ringfort:") },
                 typeName: try VolumeType.of(volume, in: change.rows).name)
         }
-        if backup != nil || request.time != nil { part.snapshot = change.newDisk(in: disk.backend) }
+        if backup != nil || request.time != nil { part.snapshot = change.newDisk(like: disk) }
         guard let source = try backup?.part(of: pair.sourceID) else { return part }
         part.size = source.size
         part.bootable = source.bootable
         part.imageMetadata = source.imageMetadata
-        part.origin = change.newDisk(in: disk.backend)
+        let scratch = try change.newDisk(for: volume, in: disk.backend, isSourceEncrypted: source.isEncrypted == true)
+        part.origin = scratch
+        part.snapshot?.keyID = scratch.keyID
+        part.isEncrypted = scratch.isEncrypted ? true : nil
         return part
     }
 
@@ -87,8 +91,9 @@ struct RestorePointCreation {
         }
     }
 
-    private func archive(of project: String) throws -> ArchiveLocation {
-        let location = try context.newArchive(at: request.target, of: project, in: change.rows)
+    private func archive(of point: RestorePoint) throws -> ArchiveLocation {
+        let keyID = point.parts.compactMap { $0.origin?.keyID }.first
+        let location = try context.newArchive(at: request.target, of: point.projectID, keyID: keyID, in: change.rows)
         if let named = request.target, named != location.target ?? "local" {
             throw Fault.invalid("There is no backup target \(named.prefix(64)).")
         }

@@ -68,7 +68,7 @@ struct RestorePointHandlers: Sendable {
             guard point.isPending else { throw Fault.conflict("The \(point.kind) has been deleted.") }
             try point.discardSnapshots(change)
             for index in point.parts.indices {
-                point.parts[index].snapshot = point.parts[index].origin.map { change.newDisk(in: $0.backend) }
+                point.parts[index].snapshot = point.parts[index].origin.map { change.newDisk(like: $0) }
             }
             point.isTaken = false
             try change.save(point)

@@ -68,7 +68,7 @@ struct SnapshotHandlers: Sendable {
                 name: request.name,
                 description: request.description, volumeID: volume.id,
                 typeID: volume.typeID, size: volume.size, metadata: request.metadata,
-                bootable: volume.bootable, imageMetadata: volume.imageMetadata, disk: change.newDisk(in: disk.backend),
+                bootable: volume.bootable, imageMetadata: volume.imageMetadata, disk: change.newDisk(like: disk),
                 createdAt: change.now)
             let type = try VolumeType.of(volume, in: change.rows)
             try Usage.require(snapshots: 1, gigabytes: volume.size, of: type, in: volume.projectID, change)

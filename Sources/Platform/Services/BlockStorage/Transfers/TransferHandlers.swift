@@ -41,6 +41,7 @@ struct TransferHandlers: Sendable {
             try volume.require(.available, to: "transfer it")
             try volume.requireDetached(to: "transfer it", in: change.rows)
             try volume.requireNoPendingCopy(to: "transfer it", in: change.rows)
+            _ = try VolumeKey.transferable(with: volume, in: change.rows)
             for snapshot in try volume.snapshots(in: change.rows) {
                 guard !request.noSnapshots else {
                     throw Fault.invalid("Invalid volume: Delete the volume's snapshots to transfer it without them.")
@@ -74,9 +75,22 @@ struct TransferHandlers: Sendable {
         return .done
     }
 
+    /// Nobody accepts a volume whose key is about to be destroyed.
+    private func requireUsableKeys(_ call: Call, _ request: AcceptTransferRequest) throws {
+        let keys = try context.read { rows -> Set<String> in
+            guard let transfer = try VolumeTransfer.find(call.pathID(), in: rows),
+                VolumeTransfer.hash(request.authKey, of: transfer.id) == transfer.keyHash,
+                let volume = try Volume.find(transfer.volumeID, in: rows)
+            else { return [] }
+            return try VolumeKey.transferable(with: volume, in: rows)
+        }
+        for key in keys { try context.keys.requireUsable(key) }
+    }
+
     private func accept(_ call: Call, _ request: AcceptTransferRequest) throws -> TransferSummary {
         let project = try call.projectID
-        return try context.write { change in
+        try requireUsableKeys(call, request)
+        let summary = try context.write { change in
             guard let transfer = try VolumeTransfer.find(call.pathID(), in: change),
                 var volume = try Volume.find(transfer.volumeID, in: change)
             else { throw Fault.notFound(VolumeTransfer.kind, call["id"]) }
@@ -95,6 +109,10 @@ struct TransferHandlers: Sendable {
                 snapshot.userID = call.userID
                 try change.save(snapshot, event: "update.end")
             }
+            for key in try VolumeKey.transferable(with: volume, in: change.rows) {
+                try change.rows.run(
+                    "UPDATE volume_key SET project_id = ?, is_moving = 1 WHERE id = ?", [.text(project), .text(key)])
+            }
             volume.projectID = project
             volume.userID = call.userID
             volume.status = .available
@@ -102,6 +120,9 @@ struct TransferHandlers: Sendable {
             try change.save(volume, event: "transfer.accept.end")
             return transfer.summary(call)
         }
+        // The background work retries it.
+        try? context.keys.reconcile(under: context.leases) { true }
+        return summary
     }
 }
 

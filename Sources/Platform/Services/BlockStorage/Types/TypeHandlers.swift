@@ -28,8 +28,6 @@ struct TypeHandlers: Sendable {
             Route(.get, "/types/{id}/extra_specs/{key}", read, run: showSpec),
             Route(.put, "/types/{id}/extra_specs/{key}", manage, run: updateSpec),
             Route(.delete, "/types/{id}/extra_specs/{key}", manage, 202, run: deleteSpec),
-            Route(.get, "/types/{id}/encryption", manage, run: showEncryption),
-            Route(.post, "/types/{id}/encryption", manage, run: refuseEncryption),
         ]
     }
 
@@ -107,16 +105,6 @@ struct TypeHandlers: Sendable {
         else {
             throw Fault.conflict("Volume Type \(type.name) already exists.")
         }
-    }
-
-    private func showEncryption(_ call: Call) throws -> EmptyDocument {
-        _ = try specs(call)
-        return EmptyDocument()
-    }
-
-    private func refuseEncryption(_ call: Call) throws -> EmptyDocument {
-        _ = try specs(call)
-        throw Fault.invalid("Encrypted volume types are not supported.")
     }
 
     // MARK: Extra specs

@@ -19,6 +19,7 @@ struct VolumeType: Record {
     var isPublic: Bool
     var specs: [String: String]
     var qosID: QosSpecID?
+    var encryption: TypeEncryption?
     let createdAt: Int64
 
     /// The types that a caller may see and use.
@@ -50,6 +51,13 @@ struct VolumeType: Record {
     static func `default`(of project: String, in rows: SQLConnection) throws -> VolumeType {
         let own = try rows.row("SELECT type_id FROM default_type WHERE project_id = ?", [.text(project)])
         return try existing(own?.value("type_id", as: VolumeTypeID.self) ?? defaultID, in: rows)
+    }
+
+    /// The same for a volume. A project whose default is encrypted has it for its hidden volumes too.
+    static func `default`(for volume: Volume, in rows: SQLConnection) throws -> VolumeType {
+        let owners = try Self.default(of: volume.owner, in: rows)
+        let applies = owners.encryption != nil || volume.owner == volume.projectID
+        return try applies ? owners : Self.default(of: volume.projectID, in: rows)
     }
 
     private static func existing(_ id: VolumeTypeID, in rows: SQLConnection) throws -> VolumeType {

@@ -45,7 +45,9 @@ struct Reimaging: Sendable {
             try backend.requireOneNode(with: source.backend)
             let operation = ReimageVolume(
                 header: OperationHeader(for: volume, call, change), source: source.contents,
-                imageMetadata: result.imageMetadata, target: change.newDisk(in: backend), size: volume.size,
+                imageMetadata: result.imageMetadata,
+                target: try change.newDisk(for: volume, in: backend, isSourceEncrypted: source.isEncrypted),
+                size: volume.size,
                 wasInError: volume.status == .error)
             volume.begin(operation.header, as: .downloading)
             try change.save(volume, event: "reimage.start")
@@ -70,6 +72,9 @@ struct Reimaging: Sendable {
             // The way back must stay open, so a disk that has become too small is refused only on the way there.
             guard !request.isExchanged || spare.size == volume.size && spare.typeID == volume.typeID else {
                 throw Fault.conflict("Volume \(volume.id) has changed its size or type meanwhile.")
+            }
+            guard !request.isExchanged || spare.disk?.isEncrypted == true || volume.disk?.isEncrypted != true else {
+                throw Fault.conflict("Volume \(volume.id) would lose its encryption. Give it an encrypted type first.")
             }
             swap(&volume.disk, &spare.disk)
             swap(&volume.size, &spare.size)

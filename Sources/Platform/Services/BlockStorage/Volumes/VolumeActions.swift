@@ -91,7 +91,8 @@ struct VolumeActions: Sendable {
                 volumes: 1, snapshots: snapshots.count, gigabytes: snapshots.map(\.size).reduce(volume.size, +),
                 of: type, onlyType: true, in: volume.projectID, change)
             let backend = try context.backends.schedule(type, preferring: disk.backend, in: change.rows).get()
-            guard backend != disk.backend else {
+            let isEncrypted = type.encryption != nil
+            guard backend != disk.backend || isEncrypted != disk.isEncrypted else {
                 for var snapshot in snapshots {
                     snapshot.typeID = type.id
                     try change.save(snapshot)
@@ -112,7 +113,8 @@ struct VolumeActions: Sendable {
             try backend.requireOneNode(with: disk.backend)
             let operation = RetypeVolume(
                 header: OperationHeader(for: volume, call, change), disk: disk,
-                snapshot: change.newDisk(in: disk.backend), target: change.newDisk(in: backend), size: volume.size)
+                snapshot: change.newDisk(like: disk),
+                target: try change.newDisk(for: volume, in: backend, isEncrypted: isEncrypted), size: volume.size)
             volume.reservedTypeID = type.id
             volume.migrationStatus = "migrating"
             volume.begin(operation.header, as: .retyping)
@@ -136,7 +138,9 @@ struct VolumeActions: Sendable {
             try volume.requireNoPendingCopy(to: "revert it", in: change.rows)
             let operation = RevertVolume(
                 header: OperationHeader(for: volume, call, change), disk: try volume.existingDisk(),
-                snapshotID: snapshot.id, snapshot: snapshot.disk, target: change.newDisk(in: snapshot.disk.backend),
+                snapshotID: snapshot.id, snapshot: snapshot.disk,
+                target: try change.newDisk(
+                    for: volume, in: snapshot.disk.backend, isSourceEncrypted: snapshot.disk.isEncrypted),
                 size: volume.size)
             volume.begin(operation.header, as: .reverting)
             snapshot.begin(operation.header, as: .restoring)
@@ -150,6 +154,10 @@ struct VolumeActions: Sendable {
         func uploadable(_ rows: SQLConnection) throws -> (Volume, Disk) {
             let volume = try call.find(Volume.self, in: rows)
             try volume.require(.available, request.force ? .inUse : .available, to: "upload it")
+            guard volume.disk?.isEncrypted != true else {
+                throw Fault.invalid(
+                    "Invalid volume: It is encrypted, and images are not. Retype a clone of it, and upload that.")
+            }
             return (volume, try volume.diskToCopy(in: rows))
         }
         let properties = try context.read(uploadable).0.imageMetadata.filter { key, _ in
@@ -177,7 +185,7 @@ struct VolumeActions: Sendable {
                 let isShared = existing != nil && disk.backend.driver == .store && format == "qcow2"
                 let operation = UploadVolume(
                     header: OperationHeader(for: volume, call, change), disk: disk,
-                    snapshot: change.newDisk(in: disk.backend), imageID: image.id, imageFormat: format,
+                    snapshot: change.newDisk(like: disk), imageID: image.id, imageFormat: format,
                     sharedSize: isShared ? volume.size.gibibytes : nil)
                 volume.begin(operation.header, as: .uploading)
                 try change.save(volume)

@@ -21,7 +21,7 @@ extension VolumeCreation {
             volume.status = .available
         case .snapshot(let snapshot):
             operation = CreateVolume(
-                header: header, source: source.contents, target: change.newDisk(in: snapshot.backend), size: volume.size
+                header: header, source: source.contents, target: change.newDisk(like: snapshot), size: volume.size
             )
             volume.jobID = header.id
         case .blank, .volume, .image: throw Fault.invalid("Only a snapshot or a backup can be attached.")

@@ -17,6 +17,7 @@ struct VolumeCreation {
         var defaultSize: Int?
         var typeID: VolumeTypeID?
         var backend: Backend?
+        var isEncrypted = false
     }
 
     /// `image` has been looked up with the caller's token, and is `nil` if it was not found.
@@ -31,9 +32,14 @@ struct VolumeCreation {
             size: 0, status: .creating, typeID: .blank, metadata: request.metadata ?? [:],
             createdAt: change.now)
         let header = OperationHeader(for: volume, call, change)
-        let source = try image.map { try use($0, &volume) } ?? useSource(request, &volume)
+        var source = try image.map { try use($0, &volume) } ?? useSource(request, &volume)
         if volume.showsBackup, call.isByService {
             return try prepare(attached: volume, request, source, header)
+        }
+        let isLocal = volume.projectID == VolumeClient.serverDiskProject
+        if isLocal, request.sourceVolumeID == nil, let typeID = try encryptedType(ofLocal: volume) {
+            source.typeID = typeID
+            source.isEncrypted = true
         }
         let origin =
             try volume.sourceVolid ?? volume.snapshotID.flatMap { try Snapshot.find($0, in: change)?.volumeID }
@@ -52,16 +58,16 @@ struct VolumeCreation {
         let type =
             try request.volumeType.map { try VolumeType.find($0, for: call, in: change.rows) }
             ?? source.typeID.flatMap { try VolumeType.find($0, in: change.rows) }
-            ?? type(namedBy: image, for: volume) ?? VolumeType.default(of: volume.projectID, in: change.rows)
+            ?? type(namedBy: image, for: volume) ?? VolumeType.default(for: volume, in: change.rows)
         volume.typeID = type.id
-        try type.requireSize(size)
+        if !isLocal || !source.isEncrypted { try type.requireSize(size) }
         try Usage.require(volumes: 1, gigabytes: size, volumeSize: size, of: type, in: volume.projectID, change)
         var operation: CreateVolume?
         switch try context.backends.schedule(type, preferring: source.backend, in: change.rows) {
         case .success(let backend):
             try backend.requireOneNode(with: source.backend)
-            operation = CreateVolume(
-                header: header, source: source.contents, target: change.newDisk(in: backend), size: size)
+            let target = try change.newDisk(for: volume, in: backend, isSourceEncrypted: source.isEncrypted)
+            operation = CreateVolume(header: header, source: source.contents, target: target, size: size)
             operation?.format = try format(of: volume)
             volume.jobID = header.id
         case .failure(let fault):
@@ -75,6 +81,16 @@ struct VolumeCreation {
             try change.save(backup, event: "restore.start")
         }
         return (volume, operation)
+    }
+
+    /// A flavor's disk is encrypted if its project's default is, or if its server has such a disk already.
+    private func encryptedType(ofLocal volume: Volume) throws -> VolumeTypeID? {
+        let type = try VolumeType.default(for: volume, in: change.rows)
+        if type.encryption != nil { return type.id }
+        // The compute service names these disks after their server.
+        guard let server = volume.name?.split(separator: " ").first else { return nil }
+        let others = try Volume.all(ofServer: ServerID(String(server)), in: change.rows)
+        return others.first { $0.projectID == volume.projectID && $0.disk?.isEncrypted == true }?.typeID
     }
 
     /// As in Cinder, an image that names an unknown type gets the default. A flavor's disk is no volume to its user.
@@ -111,13 +127,15 @@ struct VolumeCreation {
             volume.imageMetadata = other.imageMetadata
             let disk = try other.diskToCopy(in: change.rows)
             return Source(
-                contents: .volume(disk, through: change.newDisk(in: disk.backend)), minSize: other.size,
-                defaultSize: other.size, typeID: other.typeID, backend: other.disk?.backend)
+                contents: .volume(disk, through: change.newDisk(like: disk)), minSize: other.size,
+                defaultSize: other.size, typeID: other.typeID, backend: disk.backend, isEncrypted: disk.isEncrypted)
         }
         guard let id = request.backupID else { return Source() }
         let backup = try call.find(Backup.self, id, in: change)
         try backup.require(.available, to: "restore it")
-        return Source(contents: .backup(backup.id, backup.archive), minSize: backup.size, defaultSize: backup.size)
+        return Source(
+            contents: .backup(backup.id, backup.archive), minSize: backup.size, defaultSize: backup.size,
+            typeID: backup.encryptedTypeID, isEncrypted: backup.encryptedTypeID != nil)
     }
 
     private func use(_ snapshot: Snapshot, _ volume: inout Volume) throws -> Source {
@@ -127,7 +145,7 @@ struct VolumeCreation {
         volume.imageMetadata = snapshot.imageMetadata
         return Source(
             contents: .snapshot(snapshot.disk), minSize: snapshot.size, defaultSize: snapshot.size,
-            typeID: snapshot.typeID, backend: snapshot.disk.backend)
+            typeID: snapshot.typeID, backend: snapshot.disk.backend, isEncrypted: snapshot.disk.isEncrypted)
     }
 
     private func use(_ disk: RestorePointDisk, _ volume: inout Volume) throws -> Source {
@@ -145,7 +163,8 @@ struct VolumeCreation {
         }
         return Source(
             contents: try point.archive.map { .backup(part.id, $0) } ?? .snapshot(part.existingSnapshot()),
-            minSize: part.size, defaultSize: part.size, typeID: typeID, backend: part.snapshot?.backend)
+            minSize: part.size, defaultSize: part.size, typeID: typeID, backend: part.snapshot?.backend,
+            isEncrypted: part.isEncrypted == true)
     }
 
     /// Beside its original, a copy stays nameless: clients find volumes by their names and properties.

@@ -25,7 +25,8 @@ extension VolumeView {
         metadata = volume.metadata
         if let isReadonly = volume.isReadonly { metadata["readonly"] = isReadonly ? "True" : "False" }
         attachments = try volume.attachments(in: rows).filter { $0.status == .attached }.map { Attachment($0, call) }
-        volumeType = try VolumeType.find(volume.typeID, in: rows)?.name
+        let type = try VolumeType.find(volume.typeID, in: rows)
+        volumeType = type?.name
         volumeTypeID = volume.typeID
         availabilityZone = volume.zone
         userID = volume.userID
@@ -33,6 +34,8 @@ extension VolumeView {
         sourceVolumeID = volume.sourceVolid
         migrationStatus = volume.migrationStatus
         providerID = volume.disk?.id
+        encrypted = volume.disk?.isEncrypted ?? (type?.encryption != nil)
+        encryptionKeyID = volume.disk?.keyID
         createdAt = Moment(volume.createdAt)
         updatedAt = volume.updatedAt.map { Moment($0) }
     }

@@ -46,6 +46,12 @@ struct SnapshotActions: Sendable {
         guard rotation == nil || known.imageID != nil else {
             throw Fault.invalid("Backup is not supported for volume-backed instances.")
         }
+        if let root = known.rootDisk, root.isLocal,
+            try context.volumes(as: .nova, call.id).find(VolumeView.self, root.volumeID)?.encrypted == true
+        {
+            throw Fault.invalid(
+                "The server's disk is encrypted, and images are not. Use `ringfort server snapshot` instead.")
+        }
         try context.read { try Usage.require(.metadataItems, total: request.metadata.count, in: known.projectID, $0) }
         var snapshots: [VolumeID: SnapshotID] = [:]
         var properties = known.image.properties.filter { !Self.uninherited.contains($0.key) }

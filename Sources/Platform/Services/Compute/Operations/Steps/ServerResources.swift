@@ -46,6 +46,9 @@ struct ServerResources: Sendable {
             case .existing: break
             }
             if disk.role == .backup { volume.metadata = [VolumeClient.attachedBackupKey: "true"] }
+            if disk.isLocal {
+                volume.metadata = [VolumeClient.ownerKey: projectID].merging(volume.metadata ?? [:]) { $1 }
+            }
             try client(disk).ensure(volume)
         }
     }

@@ -1,0 +1,115 @@
+import PlatformKit
+import SQL
+import ServiceAPI
+
+/// A key of the key manager that was made for a volume. The row is there before the key, and until it is released.
+struct VolumeKey: Record {
+    static let table = "volume_key"
+
+    let id: String
+    let projectID, userID, name: String
+    var isCreated = false
+    /// Set by a transfer, until the key manager has the key in `projectID` too.
+    var isMoving = false
+
+    /// The columns that name keys: those that follow a volume to another project, and those that do not.
+    private static let transferred = [("volume", "disk"), ("snapshot", "disk"), ("workflow", "input")]
+    private static let leftBehind = [("backup", "archive"), ("restore_point", "archive"), ("restore_point", "parts")]
+
+    init(id: String, for volume: Volume) {
+        self.id = id
+        projectID = volume.owner
+        userID = volume.userID
+        name = "volume-\(volume.id)"
+    }
+
+    /// The keys that nothing names. A new use is always copied from an older one, so they stay unused.
+    static func unused(in rows: SQLConnection) throws -> Set<String> {
+        let all = Set(try rows.rows("SELECT id FROM volume_key").compactMap { $0.text("id") })
+        return try all.subtracting(find(all, in: transferred + leftBehind, rows))
+    }
+
+    /// The keys of a volume and its snapshots. Throws if their new owner could destroy what the old one keeps.
+    static func transferable(with volume: Volume, in rows: SQLConnection) throws -> Set<String> {
+        let keys = Set(try ([volume.disk?.keyID] + volume.snapshots(in: rows).map(\.disk.keyID)).compactMap { $0 })
+        guard try find(keys, in: leftBehind, rows).isEmpty else {
+            throw Fault.invalid(
+                "Invalid volume: Its key also encrypts backups or server snapshots in this store. "
+                    + "Delete them, or transfer a clone.")
+        }
+        return keys
+    }
+
+    /// The keys that other projects need. One may still be in this project, as after a transfer during an outage.
+    static func uses(besides project: String, in rows: SQLConnection) throws -> [ProjectHoldings.Use] {
+        func use(_ key: String?, by kind: String, _ id: String, of holder: String) -> ProjectHoldings.Use? {
+            let owner = DatabaseProject.owner(of: holder) ?? holder
+            guard let key, owner != project else { return nil }
+            return ProjectHoldings.Use(kind: kind, id: id, project: owner, used: key)
+        }
+        let volumes = try Volume.all(where: "disk LIKE '%key_id%'", in: rows).compactMap {
+            use($0.disk?.keyID, by: "volume", $0.id.text, of: $0.owner)
+        }
+        let snapshots = try Snapshot.all(where: "disk LIKE '%key_id%'", in: rows).compactMap {
+            use($0.disk.keyID, by: "volume snapshot", $0.id.text, of: $0.projectID)
+        }
+        let backups = try Backup.all(where: "archive LIKE '%key_id%'", in: rows).compactMap {
+            use($0.archive.keyID, by: "volume backup", $0.id.text, of: $0.projectID)
+        }
+        return volumes + snapshots + backups
+    }
+
+    private static func find(_ keys: Set<String>, in columns: [(String, String)], _ rows: SQLConnection) throws
+        -> Set<String>
+    {
+        guard !keys.isEmpty else { return [] }
+        var found: Set<String> = []
+        for (table, column) in columns {
+            for row in try rows.rows("SELECT \(column) FROM \(table) WHERE \(column) LIKE '%key_id%'") {
+                let strings = row.text(column)?.utf8.split(separator: UInt8(ascii: "\"")) ?? []
+                found.formUnion(strings.map { String(decoding: $0, as: UTF8.self) }.filter(keys.contains))
+            }
+        }
+        return found
+    }
+}
+
+extension Change {
+    /// A disk for a volume. If it is to be encrypted, it gets the volume's key, or a new one.
+    func newDisk(for volume: Volume, in backend: Backend, isEncrypted: Bool) throws -> Disk {
+        var disk = Disk(id: newID(), backend: backend)
+        guard isEncrypted else { return disk }
+        guard backend.driver == .store else { throw Fault.invalid("The file driver cannot hold encrypted volumes.") }
+        try requireEncryptionSupport()
+        disk.keyID = try volume.disk?.keyID ?? newKey(for: volume)
+        return disk
+    }
+
+    /// A disk for a volume's new contents. What was encrypted stays so, whatever the volume's type says.
+    func newDisk(for volume: Volume, in backend: Backend, isSourceEncrypted: Bool) throws -> Disk {
+        let isEncrypted =
+            try isSourceEncrypted || volume.disk?.isEncrypted == true
+            || VolumeType.of(volume, in: rows).encryption != nil
+        return try newDisk(for: volume, in: backend, isEncrypted: isEncrypted)
+    }
+
+    /// Release 0.11 would overlook a key, and cannot return once the tables are migrated.
+    func requireEncryptionSupport() throws {
+        guard world.hasOlderNodes() else { return }
+        throw Fault.conflict("Volumes can be encrypted once all nodes are upgraded.")
+    }
+
+    private func newKey(for volume: Volume) throws -> String {
+        let key = VolumeKey(id: newID(), for: volume)
+        try key.insert(in: rows)
+        return key.id
+    }
+}
+
+extension Volume {
+    /// The project whose data it holds. The disks of flavors and databases are themselves in hidden projects.
+    var owner: String {
+        let project = (projectID == VolumeClient.serverDiskProject ? metadata[VolumeClient.ownerKey] : nil) ?? projectID
+        return DatabaseProject.owner(of: project) ?? project
+    }
+}
