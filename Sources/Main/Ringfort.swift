@@ -10,6 +10,8 @@ import StorageWire
 import StoreCommands
 
 /// The one binary.
+///
+/// Give every command a `commandName`. Each start would otherwise derive it by reflection, in about a millisecond.
 @main
 struct Ringfort: ParsableCommand {
     static let version = ProgramReport.own.version

@@ -28,6 +28,7 @@ struct DetachOptions: ParsableArguments {
 extension ServerBackupCommand {
     struct Attach: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "attach",
             abstract: "Give a server the disks of a backup, read-only, to copy files from. Nothing is restored.",
             discussion: "Example: ringfort server backup attach web monday --disk vdb")
 
@@ -39,6 +40,7 @@ extension ServerBackupCommand {
 
     struct Detach: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "detach",
             abstract: "Take an attached backup away from a server. Unmount it first.",
             discussion: "Example: ringfort server backup detach web")
 
@@ -52,6 +54,7 @@ extension ServerBackupCommand {
 extension ServerSnapshotCommand {
     struct Attach: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "attach",
             abstract: "Give a server the disks of a snapshot, read-only, to copy files from. Nothing is restored.",
             discussion: "Example: ringfort server snapshot attach web before-upgrade --disk vdb")
 
@@ -63,6 +66,7 @@ extension ServerSnapshotCommand {
 
     struct Detach: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "detach",
             abstract: "Take an attached snapshot away from a server. Unmount it first.",
             discussion: "Example: ringfort server snapshot detach web")
 
@@ -81,6 +85,7 @@ struct VolumeBackupCommand: ParsableCommand {
 
     struct Attach: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "attach",
             abstract: "Give a server a volume backup as a read-only disk. Nothing is restored.",
             discussion: "Example: ringfort volume backup attach web monday")
 
@@ -95,6 +100,7 @@ struct VolumeBackupCommand: ParsableCommand {
 
     struct Detach: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "detach",
             abstract: "Take an attached volume backup away from a server. Unmount it first.",
             discussion: "Example: ringfort volume backup detach web")
 

@@ -13,6 +13,7 @@ struct ImageCommand: ParsableCommand {
 
     struct Catalog: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "catalog",
             abstract: "List the images that can be pulled.", discussion: "Example: ringfort image catalog --json")
         @OptionGroup var cloud: CloudAccessOptions
 
@@ -33,6 +34,7 @@ struct ImageCommand: ParsableCommand {
 
     struct Pull: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "pull",
             abstract: "Download the current build of an image, and check it against its published checksum.",
             discussion: """
                 The node downloads it, and goes on if the command is interrupted. A build that the project already has \
@@ -53,6 +55,7 @@ struct ImageCommand: ParsableCommand {
 
     struct RegisterDatabases: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "register-databases",
             abstract: "Upload database images, and make each the default version of its datastore.",
             discussion: """
                 Needs an administrator. Build the images first:

@@ -9,6 +9,7 @@ struct ProjectCommand: ParsableCommand {
 
     struct Create: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Create a project.", discussion: "Example: ringfort project create shop --member ann")
 
         @Argument(help: "The project's name.") var name: String
@@ -27,6 +28,7 @@ struct ProjectCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the projects, and deleted ones that still have resources.",
             discussion: "Example: ringfort project list --json")
 
@@ -39,6 +41,7 @@ struct ProjectCommand: ParsableCommand {
 
     struct Delete: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete an empty project, or with --purge all that it has too.",
             discussion: """
                 A purge can be interrupted and repeated. It keeps what is locked or protected, and what another \

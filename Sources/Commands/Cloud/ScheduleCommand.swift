@@ -13,6 +13,7 @@ struct ScheduleCommand: ParsableCommand {
         enum Kind: String, EnumerableFlag { case snapshot, backup }
 
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Add a schedule for servers, for volumes or for databases.",
             discussion: """
                 Example:
@@ -41,6 +42,7 @@ struct ScheduleCommand: ParsableCommand {
 
     struct Edit: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "edit",
             abstract: "Change a schedule. What you leave out stays.",
             discussion: """
                 Servers, volumes or databases that you give replace all earlier ones. A count of 0 ends that kind of \
@@ -69,6 +71,7 @@ struct ScheduleCommand: ParsableCommand {
 
     struct Pause: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "pause",
             abstract: "Start no further runs of a schedule.", discussion: "Example: ringfort schedule pause nightly")
 
         @Argument(help: "The schedule's name or id.") var name: String
@@ -81,6 +84,7 @@ struct ScheduleCommand: ParsableCommand {
 
     struct Resume: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "resume",
             abstract: "Let a paused schedule run again, from its next time.",
             discussion: "Example: ringfort schedule resume nightly")
 
@@ -94,6 +98,7 @@ struct ScheduleCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the project's schedules, and their failed runs.",
             discussion: "Example: ringfort schedule list --json")
 
@@ -106,6 +111,7 @@ struct ScheduleCommand: ParsableCommand {
 
     struct Run: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "run",
             abstract: "Run a schedule now, and wait for it.", discussion: "Example: ringfort schedule run nightly")
 
         @Argument(help: "The schedule's name or id.") var name: String
@@ -118,6 +124,7 @@ struct ScheduleCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a schedule. Its snapshots and backups stay.",
             discussion: "Example: ringfort schedule remove nightly")
 

@@ -14,6 +14,7 @@ struct ServerBackupCommand: ParsableCommand {
 
     struct Create: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Back up all disks of a server as they are at one instant.",
             discussion: "Example: ringfort server backup create web --target offsite")
 
@@ -33,6 +34,7 @@ struct ServerBackupCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List backups, newest first.", discussion: "Example: ringfort server backup list web")
 
         @Argument(help: "A server's name or id. Defaults to all of the project.", completion: .names(.server))
@@ -46,6 +48,7 @@ struct ServerBackupCommand: ParsableCommand {
 
     struct Restore: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "restore",
             abstract:
                 "Restart a server from a backup, after a snapshot of the present; or make a new server or volume.",
             discussion: "Example: ringfort server backup restore web --new-server web")
@@ -71,6 +74,7 @@ struct ServerBackupCommand: ParsableCommand {
 
     struct Verify: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Read a backup back, and check every chunk.",
             discussion: "Example: ringfort server backup verify web")
 
@@ -88,6 +92,7 @@ struct ServerBackupCommand: ParsableCommand {
 
     struct Protect: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "protect",
             abstract: "Keep a backup from being deleted or pruned.",
             discussion: "Example: ringfort server backup protect web monday")
 
@@ -105,6 +110,7 @@ struct ServerBackupCommand: ParsableCommand {
 
     struct Unprotect: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "unprotect",
             abstract: "Let a backup be deleted or pruned again.",
             discussion: "Example: ringfort server backup unprotect web monday")
 
@@ -122,6 +128,7 @@ struct ServerBackupCommand: ParsableCommand {
 
     struct Delete: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete a backup. No other depends on it.",
             discussion: "Example: ringfort server backup delete web monday")
 
@@ -140,6 +147,7 @@ struct ServerBackupCommand: ParsableCommand {
 
     struct Forget: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "forget",
             abstract: "For administrators: remove backups from this cloud, and leave them at their target.",
             discussion: "Example: ringfort server backup forget web monday")
 
@@ -165,6 +173,7 @@ struct ServerBackupCommand: ParsableCommand {
 
     struct Import: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "import",
             abstract: "For administrators: add the backups that a lost cloud has left at a target to your project.",
             discussion: "Example: ringfort server backup import offsite")
 

@@ -7,6 +7,7 @@ import Launch
 extension ServerCommand {
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the project's servers.",
             discussion: "Example: ringfort server list")
 
@@ -17,6 +18,7 @@ extension ServerCommand {
 
     struct Show: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show a server's status, addresses, size, volumes and CDs.",
             discussion: "Example: ringfort server show web")
 
@@ -28,6 +30,7 @@ extension ServerCommand {
 
     struct SSH: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "ssh",
             abstract: "Log in to a server with ssh, or run a command there.",
             discussion: """
                 Finds the address, the user and the key. With --json, prints them instead.
@@ -53,6 +56,7 @@ extension ServerCommand {
 
     struct Console: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "console",
             abstract: "Open a server's serial console. Ctrl-] leaves it.",
             discussion: "Example: ringfort server console web")
 

@@ -5,6 +5,7 @@ import Launch
 extension ServerCommand {
     struct Resize: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "resize",
             abstract: "Change a server's CPUs and memory. A running server restarts.",
             discussion: """
                 If no flavor has these sizes, an administrator gets a new one. Other users get the next larger \
@@ -41,6 +42,7 @@ extension ServerCommand {
 
     struct Attach: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "attach",
             abstract: "Attach a volume, or an ISO image as a CD.",
             discussion: "Example: ringfort server attach web --volume data --size 10GiB")
 
@@ -70,6 +72,7 @@ extension ServerCommand {
 
     struct Detach: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "detach",
             abstract: "Detach a volume, or eject a CD. Unmount it in the guest first.",
             discussion: "Example: ringfort server detach web --volume data")
 

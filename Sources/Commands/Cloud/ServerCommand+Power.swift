@@ -5,6 +5,7 @@ import Launch
 extension ServerCommand {
     struct Start: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "start",
             abstract: "Start servers, or resume paused, suspended and shelved ones.",
             discussion: "Example: ringfort server start web")
 
@@ -16,6 +17,7 @@ extension ServerCommand {
 
     struct Stop: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "stop",
             abstract: "Shut servers down.",
             discussion: "Example: ringfort server stop web")
 
@@ -27,6 +29,7 @@ extension ServerCommand {
 
     struct Reboot: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "reboot",
             abstract: "Reboot servers.",
             discussion: "Example: ringfort server reboot web")
 
@@ -41,6 +44,7 @@ extension ServerCommand {
 
     struct Delete: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete servers with their root disks. At a terminal, asks first.",
             discussion: "Example: ringfort server delete web-1 web-2")
 

@@ -16,6 +16,7 @@ struct ServerCommand: ParsableCommand {
 
     struct Rewind: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "rewind",
             abstract: "Take a server back to any second in its rewind window, or set or show that window.",
             discussion: """
                 The server restarts. A snapshot keeps its present state.
@@ -48,6 +49,7 @@ struct ServerCommand: ParsableCommand {
 
     struct Grow: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "grow",
             abstract: "Grow a server's root disk while it runs.",
             discussion: "Example: ringfort server grow web --size 40")
 

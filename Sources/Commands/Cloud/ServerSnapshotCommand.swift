@@ -10,6 +10,7 @@ struct ServerSnapshotCommand: ParsableCommand {
 
     struct Create: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Take a snapshot of all disks of a server at one instant.",
             discussion: "Example: ringfort server snapshot create web before-upgrade")
 
@@ -27,6 +28,7 @@ struct ServerSnapshotCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List snapshots, newest first.", discussion: "Example: ringfort server snapshot list web")
 
         @Argument(help: "A server's name or id. Defaults to all of the project.", completion: .names(.server))
@@ -40,6 +42,7 @@ struct ServerSnapshotCommand: ParsableCommand {
 
     struct Rollback: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "rollback",
             abstract:
                 "Restart a server from a snapshot, after a snapshot of the present; or make a new server or volume.",
             discussion: "Example: ringfort server snapshot rollback web before-upgrade")
@@ -56,6 +59,7 @@ struct ServerSnapshotCommand: ParsableCommand {
 
     struct Delete: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "delete",
             abstract: "Delete a snapshot. No other depends on it.",
             discussion: "Example: ringfort server snapshot delete web monday")
 

@@ -17,6 +17,7 @@ struct AlertCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Add a channel for mail or for a webhook.",
             discussion: """
                 Examples:
@@ -75,6 +76,7 @@ struct AlertCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the channels, and why any of them fails.",
             discussion: "Example: ringfort alert list --data ./data --json")
         @OptionGroup var options: RunningStoreOptions
@@ -100,6 +102,7 @@ struct AlertCommand: ParsableCommand {
 
     struct Test: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "test",
             abstract: "Have the running node send a test message; exit with 1 if that fails.",
             discussion: "Example: ringfort alert test ops --all-nodes --data ./data")
         @OptionGroup var options: RunningStoreOptions
@@ -129,6 +132,7 @@ struct AlertCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a channel.", discussion: "Example: ringfort alert remove ops --data ./data")
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "The name of the channel.") var name: String

@@ -21,6 +21,7 @@ struct BackupCommand: ParsableCommand {
 
     struct Create: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Write a backup to a tar file. The node can keep running.",
             discussion: """
                 Each database is copied as of one moment. With PostgreSQL, pg_dump must be installed.
@@ -64,6 +65,7 @@ struct BackupCommand: ParsableCommand {
 
     struct Restore: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "restore",
             abstract: "Restore a backup into a stopped node, or into an empty data directory.",
             discussion: """
                 Into a node of the same cluster: the node takes over the OpenStack services from its next start. Use \

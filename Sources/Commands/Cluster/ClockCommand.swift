@@ -20,6 +20,7 @@ struct ClockCommand: ParsableCommand {
 
     struct Show: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Show the time that each node trusts.", discussion: "Example: ringfort clock show --json")
         @OptionGroup var options: RunningStoreOptions
 
@@ -28,6 +29,7 @@ struct ClockCommand: ParsableCommand {
 
     struct Confirm: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "confirm",
             abstract: "Tell all nodes that the clock is right.",
             discussion: """
                 Check `date` first. Everything that has expired by the new date is then deleted or unlocked.

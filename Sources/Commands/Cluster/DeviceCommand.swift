@@ -79,6 +79,7 @@ struct DeviceCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the devices in the cluster map.",
             discussion: "Example: ringfort device list --data ./data --json (`ringfort status` also queries each node)")
         @OptionGroup var options: RunningStoreOptions
@@ -120,6 +121,7 @@ struct DeviceCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Add a device to the node that runs on --data.",
             discussion: """
                 PATH is a directory on the node's disk. Its last component becomes the device name.
@@ -154,6 +156,7 @@ struct DeviceCommand: ParsableCommand {
 
     struct Drain: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "drain",
             abstract: "Move a device's data to other devices.",
             discussion: "Example: ringfort device drain --data ./data store-2/d1")
         @OptionGroup var options: RunningStoreOptions
@@ -169,6 +172,7 @@ struct DeviceCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a device from the cluster.",
             discussion: """
                 Fails while the device still has partitions or data. Use --force for a lost device: all of its data is \
@@ -193,6 +197,7 @@ struct DeviceCommand: ParsableCommand {
 
     struct Replace: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "replace",
             abstract: "Replace a device with an empty disk.",
             discussion: """
                 The device keeps its id and its partitions, and its data is rebuilt from the other replicas. Without \

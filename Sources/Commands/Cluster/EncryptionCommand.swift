@@ -24,6 +24,7 @@ struct EncryptionCommand: ParsableCommand {
 
     struct On: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "on",
             abstract: "Encrypt the traffic between nodes, and reject unencrypted connections.",
             discussion: """
                 Each node switches within seconds: it encrypts new requests and rejects new unencrypted connections. \
@@ -39,6 +40,7 @@ struct EncryptionCommand: ParsableCommand {
 
     struct Off: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "off",
             abstract: "Turn off encryption between nodes.",
             discussion: "Example: ringfort encryption off --data ./data")
         @OptionGroup var options: RunningStoreOptions
@@ -48,6 +50,7 @@ struct EncryptionCommand: ParsableCommand {
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "status",
             abstract: "Show whether encryption is on, and test whether each node accepts an unencrypted connection.",
             discussion: """
                 A node that rejects the test connection logs the rejection.

@@ -22,6 +22,7 @@ struct KeyCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Create a key pair, or import an existing one.",
             discussion: """
                 A new secret key is shown only once. Import a pair from MinIO, Ceph or another S3 store so that its \
@@ -81,6 +82,7 @@ struct KeyCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a key pair. Requests signed with it are refused from then on.",
             discussion: "Example: ringfort key remove --data ./data photos:ann RFAKQ5T7YH2MZK4X6B3N")
         @OptionGroup var options: UserCommand.Options
@@ -99,6 +101,7 @@ struct KeyCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the access keys of a user, without their secrets.",
             discussion: "Example: ringfort key list --data ./data photos:ann")
         @OptionGroup var options: UserCommand.Options

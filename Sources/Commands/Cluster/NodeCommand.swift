@@ -22,6 +22,7 @@ struct NodeCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the nodes in the cluster map.",
             discussion: "Example: ringfort node list --data ./data --json (`ringfort status` also queries each node)")
         @OptionGroup var options: RunningStoreOptions
@@ -47,6 +48,7 @@ struct NodeCommand: ParsableCommand {
 
     struct Drain: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "drain",
             abstract: "Move a node's data to other nodes.",
             discussion: """
                 The node keeps serving the data that it still has. Only one replica of each partition moves at a time. \
@@ -64,6 +66,7 @@ struct NodeCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a node from the cluster.",
             discussion: """
                 Fails while the node's devices still have partitions or data, or it has the only copy of the cloud's \
@@ -102,6 +105,7 @@ struct NodeCommand: ParsableCommand {
 
     struct Forget: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "forget",
             abstract: "Remove permanently lost nodes when the remaining nodes are not a majority.",
             discussion: """
                 Cluster changes need a majority, so a two-node cluster cannot be changed while one node is down. If \
@@ -124,6 +128,7 @@ struct NodeCommand: ParsableCommand {
 
     struct Rebalance: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "rebalance",
             abstract: "Move the partitions that earlier changes could not move yet.",
             discussion: """
                 Only one replica of a partition moves at a time. The partition then cannot move for min_part_hours, so \

@@ -24,6 +24,7 @@ struct PolicyCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the storage policies.", discussion: "Example: ringfort policy list --data ./data --json")
         @OptionGroup var options: RunningStoreOptions
 
@@ -57,6 +58,7 @@ struct PolicyCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Add a storage policy.",
             discussion: """
                 All nodes must be reachable and run ringfort 0.3 or newer; 0.9 or newer for --erasure.
@@ -118,6 +120,7 @@ struct PolicyCommand: ParsableCommand {
 
     struct Set: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "set",
             abstract:
                 "Rename a storage policy, change its aliases, compression or device class, make it the default, or deprecate it.",
             discussion: """

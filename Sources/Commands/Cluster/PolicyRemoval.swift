@@ -8,6 +8,7 @@ import StorageWire
 extension PolicyCommand {
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a storage policy that no container or object uses.",
             discussion: """
                 All nodes must be reachable. It waits up to five minutes for running requests, and the policy is \

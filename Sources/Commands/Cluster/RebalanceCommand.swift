@@ -26,6 +26,7 @@ struct RebalanceCommand: ParsableCommand {
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "status",
             abstract: "Show how much data each device still has to move, and the estimated time.",
             discussion: """
                 PARTITIONS is the number of partition replicas assigned to the device, and BEHIND is how many of them \
@@ -99,6 +100,7 @@ struct RebalanceCommand: ParsableCommand {
 
     struct Pause: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "pause",
             abstract: "Pause the replicators on all nodes until they are resumed, even across restarts.",
             discussion: """
                 While they are paused, nothing is repaired or moved, and the cluster does not settle. Reads and writes \
@@ -113,6 +115,7 @@ struct RebalanceCommand: ParsableCommand {
 
     struct Resume: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "resume",
             abstract: "Resume the replicators on all nodes.",
             discussion: "Example: ringfort rebalance resume --data ./data")
         @OptionGroup var options: WorkersCommand.StoreOptions
@@ -122,6 +125,7 @@ struct RebalanceCommand: ParsableCommand {
 
     struct Pace: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "pace",
             abstract: "Limit the replication rate of each node.",
             discussion: """
                 UNITS is objects per second per node (tables, for the replicator of listings); 0 means no limit.

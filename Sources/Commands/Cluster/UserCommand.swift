@@ -56,6 +56,7 @@ struct UserCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Add a user.",
             discussion: """
                 Without --key, a random key is generated and printed. Roles: .admin owns the account; .reseller_admin \
@@ -91,6 +92,7 @@ struct UserCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a user.",
             discussion: """
                 The user's tokens are revoked. The data in the account is kept.
@@ -134,6 +136,7 @@ struct UserCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the users and their roles; keys are not shown.",
             discussion: "Example: ringfort user list --data ./data --json (the same as JSON, for scripts)")
         @OptionGroup var options: Options

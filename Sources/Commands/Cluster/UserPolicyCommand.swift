@@ -26,6 +26,7 @@ struct UserPolicyCommand: ParsableCommand {
 
     struct Set: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "set",
             abstract: "Add a policy to a user, or replace the one with the same name.",
             discussion: """
                 policy.json:
@@ -58,6 +59,7 @@ struct UserPolicyCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a policy from a user.",
             discussion: "Example: ringfort user policy remove --data ./data photos:ann read-cats")
         @OptionGroup var options: UserCommand.Options
@@ -75,6 +77,7 @@ struct UserPolicyCommand: ParsableCommand {
 
     struct Show: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "show",
             abstract: "Print the document of a policy.",
             discussion: "Example: ringfort user policy show --data ./data photos:ann read-cats")
         @OptionGroup var options: UserCommand.Options
@@ -92,6 +95,7 @@ struct UserPolicyCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the policies of a user.",
             discussion: "Example: ringfort user policy list --data ./data photos:ann --json")
         @OptionGroup var options: UserCommand.Options

@@ -129,6 +129,7 @@ struct WorkersCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "Show the background workers.",
             discussion: "Example: ringfort workers list --data ./data --json (the same as JSON, for scripts)")
         @OptionGroup var options: Options
@@ -162,6 +163,7 @@ struct WorkersCommand: ParsableCommand {
 
     struct Pace: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "pace",
             abstract: "Set a worker's rate limit.",
             discussion: """
                 The unit depends on the worker: bytes for the auditor. 0 means no limit. An idle worker starts its \

@@ -12,6 +12,7 @@ struct BucketCommand: ParsableCommand {
 
     struct Create: EndpointCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Create a bucket.", discussion: "Example: ringfort bucket create photos --versioning on")
 
         @Argument(help: "The bucket's name.", transform: bucket(named:)) var name: S3Location
@@ -30,7 +31,7 @@ struct BucketCommand: ParsableCommand {
     }
 
     struct Delete: EndpointCommand {
-        static let configuration = CommandConfiguration(abstract: "Delete an empty bucket.")
+        static let configuration = CommandConfiguration(commandName: "delete", abstract: "Delete an empty bucket.")
 
         @Argument(help: "The bucket's name.", completion: .buckets, transform: bucket(named:)) var name: S3Location
         @OptionGroup var access: EndpointOptions
@@ -42,7 +43,7 @@ struct BucketCommand: ParsableCommand {
     }
 
     struct Show: EndpointCommand {
-        static let configuration = CommandConfiguration(abstract: "Show a bucket's settings.")
+        static let configuration = CommandConfiguration(commandName: "show", abstract: "Show a bucket's settings.")
 
         @Argument(help: "The bucket's name.", completion: .buckets, transform: bucket(named:)) var name: S3Location
         @OptionGroup var access: EndpointOptions
@@ -74,6 +75,7 @@ struct BucketCommand: ParsableCommand {
 
     struct Rewind: EndpointCommand {
         static let configuration = CommandConfiguration(
+            commandName: "rewind",
             abstract: "Take a versioned bucket back to an earlier time.",
             discussion: """
                 It only adds versions and delete markers, so another rewind can undo it.
@@ -95,6 +97,7 @@ struct BucketCommand: ParsableCommand {
 
     struct Import: EndpointCommand {
         static let configuration = CommandConfiguration(
+            commandName: "import",
             abstract: "Copy a bucket from another S3 store, with all its versions.",
             discussion: """
                 Versions and delete markers keep their order, times, tags and locks, and get new ids. The bucket here \

@@ -16,6 +16,7 @@ struct ObjectCommand: ParsableCommand {
 
     struct Where: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "where",
             abstract: "Show where an object's replicas belong and what each device has.",
             discussion: """
                 Prints the partition, its primary and handoff devices, and the version of the object on each. If the \

@@ -22,6 +22,7 @@ struct SettingsCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List all settings with their current values and descriptions.",
             discussion: "Example: ringfort settings list --data ./data --json")
         @OptionGroup var options: RunningStoreOptions
@@ -54,6 +55,7 @@ struct SettingsCommand: ParsableCommand {
 
     struct Set: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "set",
             abstract: "Change a setting.",
             discussion: """
                 The first time a setting is changed in a cluster, all nodes must be reachable and run ringfort 0.5 or \
@@ -82,6 +84,7 @@ struct SettingsCommand: ParsableCommand {
 
     struct Unset: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "unset",
             abstract: "Reset a setting to its default.",
             discussion: "Example: ringfort settings unset --data ./data read-only")
         @OptionGroup var options: RunningStoreOptions

@@ -99,6 +99,7 @@ struct CloudCommand: ParsableCommand {
 
     struct Restore: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "restore",
             abstract: "Restore a backup on all nodes, while they and their guests keep running.",
             discussion: """
                 Users, projects, networks, flavors and quotas go back to the backup. Servers, volumes, images, stacks \

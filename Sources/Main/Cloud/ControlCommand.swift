@@ -14,7 +14,8 @@ struct ControlCommand: ParsableCommand {
         subcommands: [Status.self, Switch.self, Move.self, Promote.self, Upgrade.self], defaultSubcommand: Status.self)
 
     struct Status: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Show the control nodes, and which may be promoted.")
+        static let configuration = CommandConfiguration(
+            commandName: "status", abstract: "Show the control nodes, and which may be promoted.")
 
         @OptionGroup var options: RunningStoreOptions
 
@@ -23,6 +24,7 @@ struct ControlCommand: ParsableCommand {
 
     struct Switch: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "switch",
             abstract: "Make another control node the database's primary.",
             discussion: "No change is lost. The APIs return 503 for a few seconds.")
 
@@ -34,6 +36,7 @@ struct ControlCommand: ParsableCommand {
 
     struct Move: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "move",
             abstract: "Give the role of a control node to another node.",
             discussion: """
                 The other node needs --cloud-port. Until it has its copy of the database, the cloud does not survive the \
@@ -66,6 +69,7 @@ struct ControlCommand: ParsableCommand {
 
     struct Promote: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "promote",
             abstract: "Force a primary when no control node may be promoted.",
             discussion: """
                 For a cloud that has two control nodes up, but has lost every copy of the database that is known to be \
@@ -91,6 +95,7 @@ struct ControlCommand: ParsableCommand {
 
     struct Upgrade: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "upgrade",
             abstract: "Move the database to the newest major version of PostgreSQL.",
             discussion: """
                 All control nodes need that version's package beside the old one. The APIs return 503 meanwhile; guests \

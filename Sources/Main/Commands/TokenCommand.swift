@@ -18,6 +18,7 @@ struct TokenCommand: ParsableCommand {
 
     struct Create: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "create",
             abstract: "Create a single-use token that lets one node join.",
             discussion: """
                 Until the token expires, anyone who has it can join the cluster and obtain its secrets, so treat it \

@@ -25,6 +25,7 @@ struct BackupTargetCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Add a backup target, or change one.",
             discussion: """
                 The bucket or folder must exist. A small object is written and deleted to check the settings. Of an \
@@ -120,7 +121,8 @@ struct BackupTargetCommand: ParsableCommand {
     }
 
     struct List: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List the backup targets, without their secrets.")
+        static let configuration = CommandConfiguration(
+            commandName: "list", abstract: "List the backup targets, without their secrets.")
 
         @OptionGroup var location: DataOptions
         var data: String { location.path }
@@ -158,7 +160,8 @@ struct BackupTargetCommand: ParsableCommand {
     }
 
     struct Remove: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Remove a backup target that holds no backups.")
+        static let configuration = CommandConfiguration(
+            commandName: "remove", abstract: "Remove a backup target that holds no backups.")
 
         @Argument(help: "The name of the target.")
         var name: String

@@ -23,6 +23,7 @@ struct AuditCommand: ParsableCommand {
 
     struct Search: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "search",
             abstract: "List the records that match all filters, newest first.",
             discussion: "Example: ringfort audit search --data ./data --user alice --action delete --json")
 
@@ -82,6 +83,7 @@ struct AuditCommand: ParsableCommand {
 
     struct Verify: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Check that no stored record was removed or altered.",
             discussion: """
                 It checks every node's chain of signed batches, up to the newest that the node knows. Whoever has a \

@@ -23,6 +23,7 @@ struct RemoteCommand: ParsableCommand {
 
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "add",
             abstract: "Register a remote, or replace one.",
             discussion: """
                 The accounts that you name can replicate to every bucket that the key may write. The endpoint is first \
@@ -118,6 +119,7 @@ struct RemoteCommand: ParsableCommand {
 
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "list",
             abstract: "List the remotes, without their credentials.",
             discussion: "Example: ringfort remote list --data ./data --json")
         @OptionGroup var options: RunningStoreOptions
@@ -152,6 +154,7 @@ struct RemoteCommand: ParsableCommand {
 
     struct Remove: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "remove",
             abstract: "Remove a remote. Nothing is deleted there.",
             discussion: "Example: ringfort remote remove offsite --data ./data")
         @OptionGroup var options: RunningStoreOptions

@@ -13,6 +13,7 @@ struct ReplicationCommand: ParsableCommand {
 
     struct Status: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "status",
             abstract: "Show the backlog and lag of each bucket that replicates to a remote.",
             discussion: "Example: ringfort replication status --data ./data --json")
         @OptionGroup var options: RunningStoreOptions
@@ -52,6 +53,7 @@ struct ReplicationCommand: ParsableCommand {
 
     struct Verify: ParsableCommand {
         static let configuration = CommandConfiguration(
+            commandName: "verify",
             abstract: "Compare a bucket with its remote copies, and optionally repair them.",
             discussion: """
                 Lists both sides and checks that every version is at the remote, with its ETag and in its order. A \
