@@ -25,6 +25,8 @@ TIMEOUT_SECONDS = 600
 @functools.cache
 def load_openstack():
     """Loads what every command would load for itself: all commands, formatters and the list of packages."""
+    # Collecting would take a fifth of the time, and find nothing.
+    gc.disable()
     with warnings.catch_warnings():
         warnings.simplefilter("ignore")
         for part in PARTS:
@@ -36,6 +38,9 @@ def load_openstack():
                     with contextlib.suppress(ImportError, AttributeError):
                         entry.load()
         importlib.import_module("cliff.command")._get_distributions_by_modules()
+        # It loads the plugins for signing in.
+        sys.modules["openstackclient.shell"].OpenStackShell()
+    gc.enable()
     return sys.modules["openstackclient.shell"].main
 
 
@@ -73,7 +78,7 @@ def become(main, arguments, environment, directory, out, errors):
     code = 1
     try:
         # A collection would copy every page that is shared with the parent.
-        gc.freeze()
+        gc.disable()
         signal.alarm(TIMEOUT_SECONDS)
         os.chdir(directory)
         os.dup2(out.fileno(), 1)

@@ -16,12 +16,14 @@ import unittest
 
 import isolation
 import manual
+import openstack_server
 import ringfort
 from image_mirror import Mirror, qcow2
 from network_hosts import EXTERNAL_NETWORK, run
 from ringfort import BINARY, ROOT, Process
 
 PROGRAM, DATA, OPTIONS = map(pathlib.Path, ("/usr/bin/ringfort", "/var/lib/ringfort", "/etc/default/ringfort"))
+CLIENTS = pathlib.Path("/usr/lib/test-clients")
 INIT_OPTIONS = f"""\
 RINGFORT_LISTEN=0.0.0.0
 RINGFORT_TLS=true
@@ -52,6 +54,7 @@ def install():
     run(ROOT / "packaging/install-files", BINARY, "/usr", "/usr", timeout=600)
     DATA.mkdir(exist_ok=True)
     pathlib.Path("/etc/hosts").write_text("127.0.0.1 localhost\n")
+    openstack_server.start(CLIENTS, unittest.addModuleCleanup)
 
 
 class Greeter(socketserver.BaseRequestHandler):
@@ -91,7 +94,7 @@ class PackagedCloudTestCase(unittest.TestCase):
         run("mount", "--bind", self.scratch / "data", DATA)
         self.addCleanup(run, "umount", "--lazy", DATA)
         OPTIONS.write_text(INIT_OPTIONS)
-        path = f"{self.home}/bin:{pathlib.Path(sys.executable).parent}:/usr/sbin:/usr/bin:/sbin:/bin"
+        path = f"{self.home}/bin:{CLIENTS}:{pathlib.Path(sys.executable).parent}:/usr/sbin:/usr/bin:/sbin:/bin"
         self.environment = {"PATH": path, "HOME": str(self.home), "LANG": "C.UTF-8"}
         self.service = None
 

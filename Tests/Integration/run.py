@@ -125,6 +125,8 @@ def run(name, port_ranges, max_seconds):
         # Tests count objects and bytes, which must not depend on whether a minute has passed.
         environment.setdefault("RINGFORT_TEST_AUDIT_SECONDS", "86400")
         environment["RINGFORT_TEST_RESPONSES"] = responses.name
+        # Files import each other, and would all compile the same modules.
+        environment.pop("PYTHONDONTWRITEBYTECODE", None)
         process = subprocess.Popen(command, cwd=HERE, env=environment, stdout=output, stderr=output)
         _, status, usage = os.wait4(process.pid, 0)
         process.returncode = os.waitstatus_to_exitcode(status)
