@@ -30,7 +30,7 @@ func systemLibrary(_ name: String, _ pkgConfig: String?, _ debian: String) -> Ta
 let proxyDependencies: [Target.Dependency] = [
     "JSON", "Ring", "Access", "Daemon", "AMQP", "StorageWire", "HTTPServer", "S3Protocol", "CCrypto", "CDigest",
     "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", "ErasureCoding", "Tar", nioCore, nioPosix,
-    logging,
+    "Throttling", logging,
 ]
 
 // `make layers` compiles Proxy without some of its folders, to prove that the others do not need them.
@@ -88,6 +88,7 @@ let package = Package(
             swiftSettings: settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]),
         target("Access", "Base/Access", ["JSON", "Encoding", "Cryptography", "CCrypto", "CDigest"]),
         target("Addressing", "Base/Addressing", []),
+        target("Throttling", "Base/Throttling", []),
         target("Patterns", "Base/Patterns", ["CPCRE2"]),
         target("Tar", "Base/Tar", [nioCore]),
         target("XML", "Base/XML", ["CExpat"]),
@@ -210,7 +211,10 @@ let package = Package(
             ]),
         target(
             "Identity", "Platform/Services/Identity",
-            ["JSON", "Access", "Daemon", "SQL", "PlatformKit", "Patterns", "CCrypto", "CLDAP", nioCore, logging]),
+            [
+                "JSON", "Access", "Daemon", "SQL", "PlatformKit", "Patterns", "Throttling", "CCrypto", "CLDAP", nioCore,
+                logging,
+            ]),
         target(
             "Images", "Platform/Services/Images",
             [
@@ -262,7 +266,7 @@ let package = Package(
         // Floor 4
         target(
             "ObjectClient", "Operator/ObjectClient",
-            ["LocalNode", "JSON", "Encoding", "Cryptography", "Daemon", "HTTPClient", "S3Protocol", "CKernel", nioCore]),
+            ["LocalNode", "Throttling", "JSON", "Encoding", "Cryptography", "Daemon", "HTTPClient", "S3Protocol", "CKernel", nioCore]),
         target(
             "OperatorTools", "Operator/Tools",
             [
@@ -280,7 +284,7 @@ let package = Package(
         // Floor 5. Of these, only StoreCommands waits for Proxy to compile.
         target(
             "CommandKit", "Commands/Kit",
-            ["LocalNode", "Setup", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "CKernel", arguments]),
+            ["LocalNode", "Throttling", "Setup", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "CKernel", arguments]),
         target(
             "CloudCommands", "Commands/Cloud",
             ["CommandKit", "Setup", "JSON", "Access", "Daemon", "PlatformKit", "ServiceAPI", "Launch", arguments]),
@@ -297,7 +301,7 @@ let package = Package(
             [
                 "CommandKit", "LocalNode", "OperatorTools", "JSON", "Ring", "Access", "Daemon", "StorageWire",
                 "ClusterMap", "ErasureCoding", "S3Protocol", "Proxy", "Storage", "PlatformKit", "VirtualDisk",
-                "VolumeExport", "CloudCommands", "Launch", nioCore, logging, arguments,
+                "VolumeExport", "CloudCommands", "Launch", "Throttling", nioCore, logging, arguments,
             ]),
 
         // Floor 6
@@ -321,7 +325,7 @@ let package = Package(
                 "Databases",
                 "Dashboard",
                 "Launch",
-                "OpenAPI", "ControlNode", "CloudBackups",
+                "OpenAPI", "ControlNode", "CloudBackups", "Throttling",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],
@@ -378,6 +382,7 @@ let package = Package(
             ["Orchestration", "PlatformKit", "Cryptography", "JSON", "TestWorld", nioCore, logging]),
         tests("ControlNodeTests", ["ControlNode"]),
         tests("CloudBackupsTests", ["CloudBackups", "PlatformKit", "SQL", "VirtualDisk", "Daemon", "TestDatabases", nioCore]),
+        tests("ThrottlingTests", ["Throttling"]),
         tests("PatternsTests", ["Patterns"]),
         tests("FormatTests", ["Encoding", "Tar", "XML", nioCore]),
         tests("TLSTests", ["TLS", "CSSL"]),

@@ -71,6 +71,12 @@ bench-s3: release
 	scripts/install-dependencies peers
 	.venv/bin/python benchmarks/S3/bench.py $(ARGS)
 
+# How close a limited user gets to the limit on three nodes.
+.PHONY: bench-limits
+bench-limits: release
+	scripts/install-dependencies test
+	.venv/bin/python benchmarks/Limits/bench.py $(ARGS)
+
 # A node's CPU time for changes and object requests, with and without the audit log.
 bench-audit: release
 	scripts/install-dependencies test

@@ -44,6 +44,7 @@ OTHERS_IN_CI = (
     "test_network_proxies", "test_s3_clients", "test_metering_outages", "test_admin", "test_alarms", "test_bench",
     "test_client", "test_cloud_broker", "test_cloud_commands", "test_cloud_events", "test_cloud_nodes",
     "test_cluster_settings", "test_compute_hardware", "test_compute_networks", "test_dashboard_buckets",
+    "test_limits",
     "test_dashboard_servers", "test_dashboard_tasks", "test_federation", "test_gone_clients", "test_iam_web_identity",
     "test_image_cache", "test_kubernetes", "test_launch", "test_ldap", "test_network_reconciler", "test_options",
     "test_outbound", "test_placement", "test_s3_commands", "test_s3_notifications", "test_settings",

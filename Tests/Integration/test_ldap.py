@@ -94,6 +94,13 @@ class SignInTests(DirectoryTestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
+    def test_guessing_is_slowed_under_every_spelling_of_a_name(self):
+        self.directory.add_users("guessed", "spared")
+        self.configure()
+        statuses = (self.sign_in("Guessed" + " " * number, "guess") for number in range(20))
+        self.assertIn(429, statuses)
+        self.assertTrue(self.is_valid(self.sign_in("spared")))
+
     def test_a_member_of_a_group_uses_the_client_and_the_dashboard(self):
         self.directory.add_users("ann", "bob", mail="staff@example.org")
         self.directory.add_group("staff", person("ann").upper().replace(",", ", "))

@@ -128,6 +128,10 @@ class HowToTests(unittest.TestCase):
         self.assertRegex(printed, r"PutObject +success +contracts/lease.txt")
         self.assertIn("Nothing was removed or altered.", printed)
 
+    def test_rate_limits(self):
+        self.start()
+        self.assertRegex(self.follow("Documentation/rate-limits.md"), r"account +500 +- +AUTH_acme")
+
     def test_quick_start(self):
         printed = self.follow("Documentation/quick-start.md")
         self.assertEqual(printed.count("meow\n"), 2, printed)

@@ -53,7 +53,7 @@ struct BucketCommand: ParsableCommand {
 
     struct Change: EndpointCommand {
         static let configuration = CommandConfiguration(
-            commandName: "set", abstract: "Change a bucket's versioning, quotas, auditing or public reading.",
+            commandName: "set", abstract: "Change a bucket's versioning, quotas, limits, auditing or public reading.",
             discussion: "Example: ringfort bucket set photos --quota 10GiB --public on")
 
         @Argument(help: "The bucket's name.", completion: .buckets, transform: bucket(named:)) var name: S3Location
@@ -62,7 +62,9 @@ struct BucketCommand: ParsableCommand {
 
         func validate() throws {
             guard !settings.isEmpty else {
-                throw ValidationError("Give --versioning, --public, --quota, --max-objects or --audit-objects.")
+                throw ValidationError(
+                    "Give --versioning, --public, --quota, --max-objects, --requests-per-second, --bytes-per-second "
+                        + "or --audit-objects.")
             }
         }
 
@@ -162,6 +164,8 @@ struct BucketCommand: ParsableCommand {
             add("Quota", "quota", usage.maxBytes, isSize: true)
             add("Objects", "objects", usage.objects, isSize: false)
             add("Max objects", "max_objects", usage.maxObjects, isSize: false)
+            add("Requests/s", "requests_per_second", usage.requestRate, isSize: false)
+            add("Bytes/s", "bytes_per_second", usage.byteRate, isSize: true)
             let isAudited = usage.auditsObjects
             rows.append(("Audited", isAudited ? "on" : "off", JSONMember("audit_objects", .bool(isAudited))))
         }

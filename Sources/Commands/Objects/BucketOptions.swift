@@ -40,21 +40,24 @@ struct BucketOptions: ParsableArguments {
         transform: { text in try Limit(text, expected: "a whole number") { Int64($0) } })
     var maxObjects: Limit?
 
+    @OptionGroup var rates: RateOptions
+
     @Option(
         help: ArgumentHelp("Record reads and writes of objects in the audit log. Only on Ringfort.", valueName: "state")
     )
     var auditObjects: Switch?
 
     var isEmpty: Bool { versioning == nil && publicReading == nil && !needsSwift }
-    private var needsSwift: Bool { quota != nil || maxObjects != nil || auditObjects != nil }
+    private var needsSwift: Bool { quota != nil || maxObjects != nil || auditObjects != nil || !rates.isEmpty }
 
     /// `nil` if the Swift API is not needed. Call it first, so that missing access fails before anything has changed.
     func quotaAccess(to bucket: Bucket) throws -> BucketQuota? {
         guard needsSwift else { return nil }
         guard let access = try BucketQuota(of: bucket) else {
             throw CommandError(
-                "S3 has no quotas or auditing, so they need Ringfort's Swift API: log in, pass --data DIR, or load a "
-                    + "credentials.env. A Swift client can also set them: swift post BUCKET -m quota-bytes:BYTES")
+                "S3 has no quotas, limits or auditing, so they need Ringfort's Swift API: log in, pass --data DIR, or "
+                    + "load a credentials.env. A Swift client can also set them: swift post BUCKET -m quota-bytes:BYTES"
+            )
         }
         return access
     }
@@ -62,6 +65,7 @@ struct BucketOptions: ParsableArguments {
     func apply(to bucket: Bucket, _ access: BucketQuota?) throws {
         if let quota { try access?.set(.bytes, to: quota.value) }
         if let maxObjects { try access?.set(.objects, to: maxObjects.value) }
+        try access?.setRates(requests: rates.requestsPerSecond, bytes: rates.bytesPerSecond)
         if let auditObjects { try access?.setAuditsObjects(auditObjects == .on) }
         if let versioning { try bucket.setVersioning(versioning == .on) }
         if let publicReading { try bucket.setPublic(publicReading == .on) }

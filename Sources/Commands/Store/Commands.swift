@@ -4,7 +4,7 @@ package import ArgumentParser
 package var storeCommands: [any ParsableCommand.Type] {
     [
         SettingsCommand.self, RemoteCommand.self, ReplicationCommand.self, VerifyCommand.self, DoctorCommand.self,
-        ObjectCommand.self, AuditCommand.self,
+        ObjectCommand.self, AuditCommand.self, LimitCommand.self, QuotaCommand.self,
     ]
 }
 

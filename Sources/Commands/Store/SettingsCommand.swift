@@ -72,8 +72,9 @@ struct SettingsCommand: ParsableCommand {
             let value = Setting(rawValue: name)?.normalized(self.value) ?? self.value
             try options.ask { client in
                 if name == Setting.swiftEnforcesPolicies.rawValue { try client.checkWire(.version9, know: name) }
-                if name.hasPrefix("audit.") { try client.checkWire(.version11, know: name) }
-                if name == Setting.kmsKeys.rawValue { try client.checkWire(.version11, know: name) }
+                if ["audit.", "s3.kms-keys", "sign-in.", "metrics.", TrafficRules.settingPrefix].contains(where: { name.hasPrefix($0) }) {
+                    try client.checkWire(.version11, know: name)
+                }
                 // Where there are settings all nodes know them.
                 guard try client.map().settings.isEmpty else { return }
                 try client.checkPrograms(SettingsCommand.firstAble, know: "settings")

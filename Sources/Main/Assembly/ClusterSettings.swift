@@ -1,6 +1,7 @@
 import ClusterMap
 import OperatorTools
 import Proxy
+import Throttling
 
 /// What the proxies of a cluster go by, besides the rings.
 struct ClusterSettings: Equatable {
@@ -38,6 +39,8 @@ struct SettingsInForce {
     private var values: ClusterSettings
     /// `nil` when nothing is set.
     private(set) var settings: ProxySettings?
+
+    var signInAttempts: Int { settings?.signInAttempts ?? SignInThrottle.defaultFreeAttempts }
 
     /// Gives them to an event loop. The one setting that new clusters begin with leaves requests on their short path.
     func apply(to loop: ProxyLoop) {

@@ -236,6 +236,9 @@ final class Member: Sendable {
         if let proxy {
             storage.handler.usesProxy { proxy.oldestRings }
             users.onChange { proxy.users.reload() }
+            try parts.start("rate exchange") {
+                try RateExchange(proxy.rates, map: self.map, calls: calls, registry: process.registry)
+            } stop: { $0.close() }
         }
         let settler = Settler(self.map) { [handler = storage.handler] in handler.status() }
         running.withLock {

@@ -12,6 +12,7 @@ import Ring
 import Storage
 import StorageWire
 import Synchronization
+import Throttling
 
 /// The listener for clients and what answers behind it.
 final class ProxyAssembly: Sendable {
@@ -70,9 +71,10 @@ final class ProxyAssembly: Sendable {
                 try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(),
                 try RandomBytes.makeUInt64()
             ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking, hasOlderNodes: hasOlderNodes,
-            audit: frontend.audit)
+            audit: frontend.audit, bufferBytes: buffers.limit)
         self.api = api
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey, managed: keys)
+        api.signIns.allow(freeAttempts: settings.signInAttempts)
         let digestLanes = DigestLanes(
             workers, maxWorkers: System.coreCount / 2, patience: .milliseconds(12),
             takesSHA256: getenv("RINGFORT_TEST_SHA_LANES") == nil ? nil : true)
@@ -93,7 +95,8 @@ final class ProxyAssembly: Sendable {
         self.loops = loops.map { (eventLoop: $0.0, proxy: $0.1) }
         for (eventLoop, proxy) in loops.prefix(1) {
             eventLoop.scheduleRepeatedAsyncTask(initialDelay: Self.logInterval, delay: Self.logInterval) { _ in
-                api.deliverLogs(proxy.value, all: false)
+                api.metrics.buckets.refresh(proxy.value)
+                return api.deliverLogs(proxy.value, all: false)
             }
         }
         let application = ProxyRouter(
@@ -103,7 +106,7 @@ final class ProxyAssembly: Sendable {
             mayReadMetrics: { frontend.mayReadMetrics($0) }
         ) { path in
             guard path == "/metrics" else { return nil }
-            return ("text/plain; version=0.0.4; charset=utf-8", registry.render())
+            return ("text/plain; version=0.0.4; charset=utf-8", registry.render() + api.metrics.buckets.render())
         }
         self.application = application
         var configuration = frontend.httpConfiguration
@@ -133,6 +136,7 @@ final class ProxyAssembly: Sendable {
             return known
         }
         let cluster = rings.cluster(nodes)
+        api.signIns.allow(freeAttempts: settings.signInAttempts)
         inUse.add(cluster, version: rings.version)
         policies.withLock { $0 = cluster.policies }
         for loop in loops {
@@ -158,6 +162,8 @@ final class ProxyAssembly: Sendable {
     var cloudRestartsServers: Bool { settings.withLock { $0.settings?.cloudRestartsServers ?? true } }
     var storagePolicies: [StoragePolicy] { policies.withLock { $0 } }
     var cloudBackupDays: Int { settings.withLock { $0.settings?.cloudBackupDays } ?? Int(Setting.cloudBackupDays.standard) ?? 0 }
+    var rates: SharedRates { api.rates }
+    var signIns: SignInThrottle { api.signIns }
     var accountTally: AccountTally { api.metrics.accounts }
     var cloudBrokerQueues: BrokerQueueType { settings.withLock { $0.settings?.cloudBrokerQueues ?? .transient } }
 

@@ -14,6 +14,7 @@ import Metering
 import NIOCore
 import NIOPosix
 import PlatformKit
+import StoreCommands
 import Synchronization
 import VirtualDisk
 
@@ -97,11 +98,14 @@ final class CloudAssembly: Sendable {
         let identity = try parts.start("identity") {
             try IdentityService(
                 path: Self.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
-                ask: { [pages] in try pages.ask($0) }, trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
+                ask: { [pages] in try pages.ask($0) }, signIns: proxy.signIns,
+                trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
         } stop: {
             $0.close()
         }
         world.projectState = { try identity.state(ofProject: $0) }
+        calls.serve(IdentityLookup.users) { try identity.userIDs(named: $0) }
+        calls.serve(IdentityLookup.projects) { try identity.projectIDs(named: $0) }
         let removal = ProjectRemoval(identity)
         var service = identity.service
         service.routes += removal.routes

@@ -5,6 +5,7 @@ package import NIOCore
 import S3Protocol
 package import StorageWire
 import Synchronization
+package import Throttling
 
 /// What the requests of both APIs share, on all event loops.
 package final class Gateway: Sendable {
@@ -14,6 +15,9 @@ package final class Gateway: Sendable {
     package let users: UserDirectory
     package let constraints: Constraints
     package let facts = ContainerFactsCache()
+    package let rates = SharedRates()
+    package let signIns = SignInThrottle { Double(NIODeadline.now().uptimeNanoseconds) / 1e9 }
+    let pacedTransfers: PacedTransfers
     let metadataTurns = MetadataTurns()
     let signingKeys = SigningKeys()
     let userPolicies = UserPolicies()
@@ -41,10 +45,11 @@ package final class Gateway: Sendable {
         users: UserDirectory, constraints: Constraints, metrics: ProxyMetrics, logger: Logger,
         timestamps: TimestampSource, version: String, seed: (UInt64, UInt64, UInt64, UInt64), publicURL: String? = nil,
         nodesLacking: VersionCheck? = nil, hasOlderNodes: @escaping @Sendable () -> Bool = { false },
-        audit: (any AuditSink)? = nil
+        audit: (any AuditSink)? = nil, bufferBytes: Int = .max
     ) {
         self.hasOlderNodes = hasOlderNodes
         self.audit = audit
+        pacedTransfers = PacedTransfers(bufferBytes: bufferBytes)
         self.nodesLacking = nodesLacking
         self.publicURL = publicURL.map { Array($0.utf8) }
         self.users = users

@@ -9,6 +9,8 @@ package final class ProxyMetrics: Sendable {
     package let bytesIn: Counter
     package let bytesOut: Counter
     package let accounts = AccountTally()
+    package let buckets = BucketMetrics()
+    let delayedByLimit, refusedByLimit: Counter
     let recorder: RequestRecorder
     private let operations = Mutex<[RequestOperation: OperationMetrics]>([:])
 
@@ -36,6 +38,8 @@ package final class ProxyMetrics: Sendable {
         }
         self.requests = requests
         self.durations = durations
+        delayedByLimit = try registry.counter("ringfort_limit_delayed_total", "Requests that have waited for a limit")
+        refusedByLimit = try registry.counter("ringfort_limit_refused_total", "Requests that a limit has refused")
         bytesIn = try registry.counter(
             "ringfort_http_received_bytes_total", "Bytes of request bodies", labels: [])
         bytesOut = try registry.counter(

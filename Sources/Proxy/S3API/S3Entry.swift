@@ -223,7 +223,7 @@ extension GatewayRequest {
         isOwner = s3.isLetIn || owns(account)
         if case .owner = entry, !isOwner { return fail(S3Error(.accessDenied)) }
         // The handler checks the rights itself, and creates no object that a quota would count.
-        proceed(after: .quota)
+        RequestThrottle.admit(self) { $0.proceed(after: .quota) }
     }
 
     /// Finds out which object a website shows, and runs the request if everybody may read that.

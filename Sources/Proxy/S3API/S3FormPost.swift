@@ -90,7 +90,7 @@ final class S3FormPost: ObjectRequest {
         }
         isReading = false
         guard !isAnswered, !hasEnded else { return }
-        if isWaiting || isHeldBack { exchange.pauseBody() } else { exchange.resumeBody() }
+        RequestThrottle.setUploadPaused(isWaiting || isHeldBack, of: self)
     }
 
     private func take(_ event: MultipartParser.Event) throws(S3Error) {

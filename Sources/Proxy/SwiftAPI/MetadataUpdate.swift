@@ -1,4 +1,5 @@
 internal import Access
+import Throttling
 
 /// What a PUT or POST changes in the metadata of an account or container: values are merged, empty ones delete.
 package struct MetadataUpdate: Sendable, Equatable {
@@ -53,6 +54,8 @@ package struct MetadataUpdate: Sendable, Equatable {
         try self.init(.container, headers, rights, constraints)
         try checkNumber("X-Container-Meta-Quota-Bytes", "Invalid bytes quota.")
         try checkNumber("X-Container-Meta-Quota-Count", "Invalid count quota.")
+        try checkRate(TrafficLimit.requestsHeader, in: TrafficLimit.requestRates)
+        try checkRate(TrafficLimit.bytesHeader, in: TrafficLimit.byteRates)
         try chooseVersions()
     }
 
@@ -201,6 +204,11 @@ package struct MetadataUpdate: Sendable, Equatable {
 
     private func checkNumber(_ name: StaticString, _ sentence: String) throws(OperationError) {
         if let value = change(of: name)?.value, value.decimal == nil { throw OperationError(.invalid, sentence) }
+    }
+
+    private func checkRate(_ name: StaticString, in range: ClosedRange<Int>) throws(OperationError) {
+        guard let value = change(of: name)?.value, !range.contains(Int(clamping: value.decimal ?? 0)) else { return }
+        throw OperationError(.invalid, "\(name) takes a number from \(range.lowerBound) to \(range.upperBound).")
     }
 
     /// Gathers fields; the closure that feeds it cannot throw, so the first failure is kept.

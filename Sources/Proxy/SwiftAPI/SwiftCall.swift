@@ -100,11 +100,11 @@ final class SwiftCall: APICall {
     }
 
     override func failedSignIn(of request: GatewayRequest, status: UInt16) -> (reason: String, user: [UInt8]?)? {
-        guard case .auth = request.endpoint, status == 401 else { return nil }
+        guard case .auth = request.endpoint, status == 401 || status == 429 else { return nil }
         let gateway = request.gateway
         let known = request.v1User.flatMap { name in gateway.users.users(now: gateway.now()) { $0[name]?.qualifiedName }
         }
-        return (known == nil ? "unknown user" : "wrong key", known)
+        return (status == 429 ? "too many attempts" : known == nil ? "unknown user" : "wrong key", known)
     }
 
     override func changesConfiguration(_ request: GatewayRequest) -> Bool {

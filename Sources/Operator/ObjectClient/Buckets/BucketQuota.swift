@@ -1,7 +1,8 @@
 import HTTPClient
 import LocalNode
+import Throttling
 
-/// A bucket's quotas, usage and auditing. S3 has no requests for them, so this uses the Swift API of the same endpoint.
+/// A bucket's quotas, limits, usage and auditing. S3 has no requests for them, so this uses the endpoint's Swift API.
 package struct BucketQuota {
     /// What a quota counts.
     package enum Measure: String {
@@ -13,7 +14,7 @@ package struct BucketQuota {
 
     /// The quotas are `nil` where there is none.
     package struct Usage {
-        package let bytes, objects, maxBytes, maxObjects: Int?
+        package let bytes, objects, maxBytes, maxObjects, requestRate, byteRate: Int?
         /// Whether the container's read ACL admits anonymous requests.
         let isPublic: Bool
         package let auditsObjects: Bool
@@ -50,10 +51,15 @@ package struct BucketQuota {
     package func usage() throws -> Usage? {
         guard let response = try S3Failure.ignoring(403, 404, in: { try send("HEAD", []) }) else { return nil }
         func number(_ name: String) -> Int? { response.header(name).flatMap { Int($0) } }
+        // The operator's quota holds beside the owner's.
+        func quota(_ measure: Measure) -> Int? {
+            [measure.header, "X-Container-Quota-" + measure.rawValue].compactMap(number).min()
+        }
         let grants = (response.header("X-Container-Read") ?? "").split(separator: ",")
         return Usage(
             bytes: number("X-Container-Bytes-Used"), objects: number("X-Container-Object-Count"),
-            maxBytes: number(Measure.bytes.header), maxObjects: number(Measure.objects.header),
+            maxBytes: quota(.bytes), maxObjects: quota(.objects),
+            requestRate: number("\(TrafficLimit.requestsHeader)"), byteRate: number("\(TrafficLimit.bytesHeader)"),
             isPublic: grants.contains { $0.hasPrefix(".r:") && !$0.hasPrefix(".r:-") },
             auditsObjects: ["true", "1", "yes", "on", "t", "y"].contains(
                 response.header(Self.auditHeader)?.lowercased()))
@@ -62,6 +68,15 @@ package struct BucketQuota {
     /// Sets a quota, or removes it for `nil`.
     package func set(_ measure: Measure, to limit: Int64?) throws {
         try set(measure.header, to: limit.map { "\($0)" } ?? "")
+    }
+
+    /// Sets the owner's limit. `nil` leaves a rate as it is, and 0 removes it.
+    package func setRates(requests: Int?, bytes: Int?) throws {
+        for case (let header, let rate?) in [
+            (TrafficLimit.requestsHeader, requests), (TrafficLimit.bytesHeader, bytes),
+        ] {
+            try set("\(header)", to: rate == 0 ? "" : "\(rate)")
+        }
     }
 
     /// Whether the audit log records the reads and writes of objects.

@@ -3,6 +3,7 @@ import Glibc
 import JSON
 import PlatformKit
 import SQL
+import Throttling
 
 /// Makes tokens, tells what they say, and takes them back.
 struct Authentication: Sendable {
@@ -108,6 +109,9 @@ struct Authentication: Sendable {
         } catch let fault as Fault where fault.status == 401 || fault.status == 403 {
             call.tell(events.authentication("failure", of: claimant, call, fault))
             throw fault
+        } catch let refusal as SignInThrottle.Refusal {
+            // No event: a refusal is so cheap that a client could flood the broker.
+            return Reply(refusal)
         }
     }
 
@@ -125,9 +129,10 @@ struct Authentication: Sendable {
         for name in Set(names).sorted(by: { $0.text < $1.text }) {
             let next: Proof =
                 switch name.string.flatMap({ Token.Method(rawValue: $0) }) {
-                case .password: try provePassword(identity["password"] ?? .null, &claimant)
+                case .password: try provePassword(identity["password"] ?? .null, call, &claimant)
                 case .token: try proveToken(identity["token"] ?? .null)
-                case .applicationCredential: try proveCredential(identity["application_credential"] ?? .null, &claimant)
+                case .applicationCredential:
+                    try proveCredential(identity["application_credential"] ?? .null, call, &claimant)
                 case .totp: try proveCode(identity["totp"] ?? .null, &claimant)
                 case .oauth1: try proveAccess(call)
                 case .external, .mapped, nil: throw Fault.unauthorized
@@ -251,20 +256,29 @@ struct Authentication: Sendable {
             ], headers: [("Openstack-Auth-Receipt", try receipt.sealed(by: keys, now: now()))])
     }
 
-    private func provePassword(_ json: JSONValue, _ claimant: inout String?) throws -> Proof {
+    private func provePassword(_ json: JSONValue, _ call: Call, _ claimant: inout String?) throws -> Proof {
         guard let user = json["user"], let password = user["password"]?.string, password.utf8.count <= Password.longest
         else { throw Fault.invalid("Invalid input: 'user' with its 'password' is required") }
         let known = try find(user)
         claimant = known?.text("id")
         if let (directory, login) = try directories.login(of: user) {
-            guard let id = try directory.authenticate(login, password: password) else { throw Fault.unauthorized }
+            let id = try directory.authenticate(login, password: password, from: call.address, passwords.throttle)
+            guard let id else { throw Fault.unauthorized }
             return Proof(user: id, methods: [.password])
         }
-        guard try passwords.isRight(password, of: known), let known, let id = known.text("id") else {
+        let name = known == nil ? try spelling(of: user) : []
+        let isRight = try passwords.isRight(password, of: known, named: name, from: call.address)
+        guard isRight, let known, let id = known.text("id") else {
             throw Fault.unauthorized
         }
         try passwords.expectCurrent(known)
         return Proof(user: id, methods: [.password], password: known.text("password"))
+    }
+
+    /// The same for all ways to name one user.
+    private func spelling(of user: JSONValue) throws -> [String?] {
+        if let id = user[nonEmpty: "id"]?.string { return [id] }
+        return [try database.read { try Self.domain(user["domain"], $0) }, user["name"]?.string?.lowercased()]
     }
 
     private func proveCode(_ json: JSONValue, _ claimant: inout String?) throws -> Proof {
@@ -303,7 +317,7 @@ struct Authentication: Sendable {
         } != nil
     }
 
-    private func proveCredential(_ json: JSONValue, _ claimant: inout String?) throws -> Proof {
+    private func proveCredential(_ json: JSONValue, _ call: Call, _ claimant: inout String?) throws -> Proof {
         guard let secret = json["secret"]?.string, secret.utf8.count <= Password.longest else {
             throw Fault.invalid("Invalid input: 'secret' is required")
         }
@@ -326,7 +340,11 @@ struct Authentication: Sendable {
             return (try ApplicationCredentials.Facts(id, rows, now: now()), row?.text("secret"))
         }
         claimant = known?.user
-        guard Password.isRight(secret, for: stored ?? Self.nobody ?? ""), let known, stored != nil else {
+        let name = ["credential", known?.id ?? json[nonEmpty: "id"]?.string ?? json["name"]?.string]
+        let proven = try passwords.throttle.attempt(user: name, password: secret, from: call.address) {
+            Password.isRight(secret, for: stored ?? Self.nobody ?? "") && stored != nil ? known : nil
+        }
+        guard let known = proven else {
             throw Fault.unauthorized
         }
         return Proof(user: known.user, methods: [.applicationCredential], applicationCredential: known)

@@ -2,6 +2,7 @@ import JSON
 package import Logging
 package import PlatformKit
 import SQL
+package import Throttling
 
 /// The identity API of OpenStack (Keystone v3): users, projects, roles, tokens, the catalog.
 package final class IdentityService: Sendable {
@@ -20,7 +21,8 @@ package final class IdentityService: Sendable {
     ///   - now: seconds since 1970.
     package init(
         path: String, keys: FernetKeys, secrets: FernetKeys, ask: @escaping WebQuestion.Ask,
-        trustedNow: (@Sendable () -> Int64)? = nil, now: @escaping @Sendable () -> Int64
+        signIns: SignInThrottle? = nil, trustedNow: (@Sendable () -> Int64)? = nil,
+        now: @escaping @Sendable () -> Int64
     ) throws {
         let trustedNow = trustedNow ?? now
         database = try Database(path: path, migrations: Schema.migrations)
@@ -28,7 +30,9 @@ package final class IdentityService: Sendable {
         credentials = Credentials(database: database, keys: secrets, now: now)
         authentication = Authentication(
             database: database, keys: keys,
-            passwords: Passwords(database: database, credentials: credentials, now: now),
+            passwords: Passwords(
+                database: database, credentials: credentials, throttle: signIns ?? SignInThrottle { Double(now()) },
+                now: now),
             oauth: OAuthTokens(database: database, secrets: secrets, trustedNow: trustedNow, now: now),
             directories: Directories(database: database, secrets: secrets, now: now), trustedNow: trustedNow, now: now)
         federation = FederatedSignIn(

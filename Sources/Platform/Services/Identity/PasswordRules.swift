@@ -2,6 +2,7 @@ import JSON
 import Patterns
 import PlatformKit
 import SQL
+import Throttling
 
 /// What operators want of passwords, and of those who try them. Nothing, unless they say so.
 package struct PasswordRules: Equatable, Sendable {
@@ -83,6 +84,7 @@ package struct PasswordRules: Equatable, Sendable {
 struct Passwords: Sendable {
     let database: Database
     let credentials: Credentials
+    let throttle: SignInThrottle
     let now: @Sendable () -> Int64
 
     /// Of the table of users: what the questions here are about.

@@ -1,6 +1,7 @@
 import JSON
 import PlatformKit
 import SQL
+import Throttling
 
 /// Users, their passwords, and the groups that they are in.
 struct People: Sendable {
@@ -138,7 +139,13 @@ struct People: Sendable {
                 WHERE user.id = ? AND user.enabled = 1 AND project.enabled = 1
                 """, [.text(call["id"])])
         }
-        guard try passwords.isRight(old, of: known), let known else {
+        let isRight: Bool
+        do {
+            isRight = try passwords.isRight(old, of: known, named: [call["id"]], from: call.address)
+        } catch let refusal as SignInThrottle.Refusal {
+            return Reply(refusal)
+        }
+        guard isRight, let known else {
             call.tell(IdentityEvents(now: now).authentication("failure", of: known?.text("id"), call, .unauthorized))
             throw Fault.unauthorized
         }

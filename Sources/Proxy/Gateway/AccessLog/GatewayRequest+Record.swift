@@ -11,6 +11,10 @@ extension GatewayRequest {
         let sentBytes = head.method == .head ? 0 : exchange.sentBytes
         metrics.record(
             status: status, nanoseconds: nanoseconds, receivedBytes: exchange.receivedBytes, sentBytes: sentBytes)
+        throttle?.finish(self, status: status, sentBytes: sentBytes)
+        if let capacity = loop.settings?.measuredBuckets, capacity > 0 {
+            gateway.metrics.buckets.count(self, status: status, sentBytes: sentBytes, capacity: capacity)
+        }
         if status < 400, head.method != .options, let account {
             gateway.metrics.accounts.count(
                 account, isRead: head.method == .get || head.method == .head, receivedBytes: exchange.receivedBytes,

@@ -59,7 +59,7 @@ final class BodySender {
     }
 
     /// Why `prepare` has failed.
-    var failure: OperationError { .unreadable(stream) }
+    var failure: OperationError { .unreadable((stream as? PacedStream)?.source ?? stream) }
 
     /// Goes after the head of the answer.
     func start() {

@@ -239,6 +239,7 @@ class ObjectGet: ObjectRequest {
         _ range: Range<UInt64>
     ) {
         if head.method != .head, let body = inline(view, reply) {
+            if throttle?.admitsDownload(of: self, isStreamed: false) == false { return slowDown() }
             gateway.metrics.bytesOut.add(UInt64(range.count))
             respond(
                 status, headers, body: body.getSlice(at: body.readerIndex + Int(range.lowerBound), length: range.count))
@@ -297,6 +298,7 @@ class ObjectGet: ObjectRequest {
         prepared: @escaping () -> Void
     ) {
         guard let read else { return }
+        if throttle?.admitsDownload(of: self, isStreamed: true) == false { return slowDown() }
         guard exchange.reserveStream(BodySender.length(of: pieces)) else {
             fail(OperationError(.unavailable))
             return finish()
@@ -304,7 +306,9 @@ class ObjectGet: ObjectRequest {
         let sender = BodySender(
             pieces, inline: inline(view, reply), exchange: exchange,
             open: { [unowned self] range, onChunk, onEnd in
-                stream(view, reply, read, range, outlet: exchange, onChunk: onChunk, onEnd: onEnd)
+                let paced = throttle?.pace(
+                    { self.stream(view, reply, read, range, onChunk: $0, onEnd: $1) }, onChunk: onChunk, onEnd: onEnd)
+                return paced ?? stream(view, reply, read, range, outlet: exchange, onChunk: onChunk, onEnd: onEnd)
             },
             onEnd: { [unowned self] in sent($0, status) })
         self.sender = sender
@@ -321,6 +325,11 @@ class ObjectGet: ObjectRequest {
             prepared()
             sender.start()
         }
+    }
+
+    private func slowDown() {
+        fail(RateLimits.refusal)
+        finish()
     }
 
     private func sent(_ whole: Bool, _ status: HTTPStatus) {

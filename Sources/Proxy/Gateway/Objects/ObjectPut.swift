@@ -20,7 +20,10 @@ class ObjectPut: ObjectRequest {
         guard received <= gateway.constraints.maxFileSize else {
             return giveUp { fail(OperationError(.tooLarge, "Your request is too large.")) }
         }
-        if let upload { return upload.write(chunk) }
+        if let upload {
+            throttle?.paceUpload()
+            return upload.write(chunk)
+        }
         guard !isAnswered else { return }
         // Only what came with the head: the body is paused until rights and container are known.
         if early == nil { early = chunk } else { early?.writeImmutableBuffer(chunk) }
@@ -93,12 +96,12 @@ class ObjectPut: ObjectRequest {
         upload.timestamp = signedTime
         upload.digest = digest
         upload.onPause = { [self] paused in
-            if paused { exchange.pauseBody() } else { exchange.resumeBody() }
+            RequestThrottle.setUploadPaused(paused, of: self)
         }
         self.upload = upload
         if let early { upload.write(early) }
         early = nil
-        if hasEnded { upload.finish() } else { exchange.resumeBody() }
+        if hasEnded { upload.finish() } else { RequestThrottle.setUploadPaused(false, of: self) }
     }
 
     private func answer(_ outcome: ObjectUpload.Outcome) {

@@ -60,7 +60,7 @@ extension GatewayRequest {
             }
         }
         call.consultPolicies(on: place, action, for: self) { [self] result in
-            if let result { return reached(result) }
+            if let result { return RequestThrottle.admit(self, to: result, then: reached) }
             let question = Authorization.Question(
                 action: action, target: .object, account: place.account, referrer: head.value(of: "referer"))
             reach(question, container: place.container) { [self] result in
@@ -88,10 +88,12 @@ extension GatewayRequest {
                 case .unauthenticated: then(.failure(OperationError(.unauthenticated)))
                 case .forbidden: then(.failure(OperationError(.forbidden)))
                 case .allow:
-                    if let facts = judgement.facts { return then(.success(facts)) }
+                    if let facts = judgement.facts {
+                        return RequestThrottle.admit(self, to: .success(facts), then: then)
+                    }
                     find(account: question.account, container: container) { [self] found in
                         switch found {
-                        case .success(let facts?): then(.success(facts))
+                        case .success(let facts?): RequestThrottle.admit(self, to: .success(facts), then: then)
                         case .success(nil): then(.failure(OperationError(.notFound)))
                         case .failure(let failure):
                             log(failure)
@@ -183,6 +185,7 @@ extension GatewayRequest {
         case .forbidden: fail(OperationError(.forbidden))
         case .allow(let owner):
             isOwner = owner
+            isGrantedAccess = true
             // Whoever may write by the container's access list is bound to quotas as others are.
             guard let account, let container, facts == nil else { return proceed(after: .authorize) }
             guard needsFacts else {

@@ -11,6 +11,8 @@ enum PipelineStage: UInt8 {
     case authorize
     /// Applies the `Deny` statements of policies to a request of the Swift API.
     case denials
+    /// Waits for the limits of the user, the account and the bucket.
+    case throttle
     /// Checks the container's and the account's quotas before an object is written.
     case quota
     /// Waits for the request's turn where operators limit rates.
@@ -34,6 +36,7 @@ extension GatewayRequest {
         case .authenticate: authenticateCaller()
         case .authorize: authorize(access)
         case .denials: checkDenials()
+        case .throttle: RequestThrottle.admit(self) { $0.proceed(after: .throttle) }
         case .quota: checkQuotas()
         case .rateLimit: limitRate()
         }

@@ -23,6 +23,10 @@ class GatewayRequest: HTTPRequestHandler {
     private(set) var isGone = false
     /// Set when rights are known.
     var isOwner = false
+    /// Whether the pipeline has authorized the request, rather than leaving that to its handler.
+    final var isGrantedAccess = false
+    /// Set once a limit applies.
+    final var throttle: RequestThrottle?
     /// No majority of the account's replicas could be reached: that is enough for containers whose storage policy is eventual, and for no others.
     var isAccountUncertain = false
     /// Whether the request itself sees to that, by `isCertain`.

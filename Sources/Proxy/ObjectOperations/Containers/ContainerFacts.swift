@@ -4,6 +4,7 @@ package import Ring
 package import StorageWire
 import S3Protocol
 import Synchronization
+import Throttling
 
 /// What requests for objects have to know of their container.
 package final class ContainerFacts: Sendable {
@@ -15,6 +16,8 @@ package final class ContainerFacts: Sendable {
     package let cors: CORS?
     /// `nil` when there are none, as mostly.
     let quotas: Quotas?
+    /// What the owner has set; `nil` for no limit.
+    let trafficLimit: TrafficLimit?
     let versioning: Versioning
     /// Whether ETags of objects are in quotes, where the container or its account says so.
     let quotesETags: Bool?
@@ -58,6 +61,10 @@ package final class ContainerFacts: Sendable {
         self.hash = hash
         self.quotas = quotas
         self.head = head
+        let limit = TrafficLimit(
+            requests: head.value(of: TrafficLimit.requestsHeader)?.decimal.map { Int(clamping: $0) },
+            bytes: head.value(of: TrafficLimit.bytesHeader)?.decimal.map { Int(clamping: $0) })
+        trafficLimit = limit.isEmpty ? nil : limit
         versioning = Versioning(head)
         policy = head.bucketPolicy
         publicAccess = head.publicAccess

@@ -19,7 +19,7 @@ struct Quota: Equatable, Sendable {
 
 /// The quotas that containers and accounts have in their metadata.
 struct Quotas: Equatable, Sendable {
-    /// Of a container, which its owner sets.
+    /// Of a container, the lower of its owner's and the operator's.
     var container = Quota()
     /// Of its account, which only resellers set.
     var account = Quota()
@@ -28,6 +28,9 @@ struct Quotas: Equatable, Sendable {
     let policyIndex: UInt8
 
     static let prefix: StaticString = "X-Account-Quota-"
+    /// The operator's quotas of a container. No request can change them.
+    static let imposedBytes: StaticString = "X-Container-Quota-Bytes"
+    static let imposedCount: StaticString = "X-Container-Quota-Count"
     /// The older spelling.
     static let legacy: StaticString = "X-Account-Meta-Quota-Bytes"
 
@@ -35,8 +38,9 @@ struct Quotas: Equatable, Sendable {
     ///   - policy: name of the container's storage policy.
     init(container: TableHead, account: TableHead?, policy: String) {
         policyIndex = container.policy
-        self.container.bytes = container.value(of: "X-Container-Meta-Quota-Bytes")?.decimal
-        self.container.count = container.value(of: "X-Container-Meta-Quota-Count")?.decimal
+        func lowest(_ names: StaticString...) -> UInt64? { names.compactMap { container.value(of: $0)?.decimal }.min() }
+        self.container.bytes = lowest("X-Container-Meta-Quota-Bytes", Self.imposedBytes)
+        self.container.count = lowest("X-Container-Meta-Quota-Count", Self.imposedCount)
         guard let account else { return }
         func value(_ name: String) -> UInt64? {
             let name = Array(name.utf8).map(ASCII.lower)

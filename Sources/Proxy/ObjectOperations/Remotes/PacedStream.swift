@@ -14,12 +14,12 @@ final class TransferPace {
     }
 }
 
-/// Passes a body on at a remote's rate limit. Its source is paused while bytes wait. Bound to its event loop.
+/// Passes a body on at a limited rate. Its source is paused while bytes wait. Bound to its event loop.
 final class PacedStream: BodyStream {
     private let eventLoop: any EventLoop
-    private let pace: TransferPace
+    private let reserve: (_ bytes: Int) -> NIODeadline
     private let rate: Int
-    private var source: (any BodyStream)?
+    private(set) var source: (any BodyStream)?
     private var onChunk: ((ByteBuffer) -> Void)?
     private var onEnd: ((Bool) -> Void)?
     private var waiting = CircularBuffer<ByteBuffer>()
@@ -30,13 +30,16 @@ final class PacedStream: BodyStream {
     /// Small enough that no connection is idle for long.
     private var sliceSize: Int { min(rate / 20, 1 << 20) }
 
-    /// - Parameter rate: in bytes a second, within `Remote.rateLimits`.
+    /// - Parameters:
+    ///   - rate: in bytes a second, at least 64 KiB.
+    ///   - reserve: returns when so many bytes may go.
     init(
-        _ open: RemoteBucket.StreamOpener, _ pace: TransferPace, rate: Int, on eventLoop: any EventLoop,
-        onChunk: @escaping (ByteBuffer) -> Void, onEnd: @escaping (Bool) -> Void
+        _ open: RemoteBucket.StreamOpener, rate: Int, on eventLoop: any EventLoop,
+        onChunk: @escaping (ByteBuffer) -> Void, onEnd: @escaping (Bool) -> Void,
+        reserve: @escaping (_ bytes: Int) -> NIODeadline
     ) {
         self.eventLoop = eventLoop
-        self.pace = pace
+        self.reserve = reserve
         self.rate = rate
         self.onChunk = onChunk
         self.onEnd = onEnd
@@ -78,7 +81,7 @@ final class PacedStream: BodyStream {
         }
         let slice = chunk.readSlice(length: min(chunk.readableBytes, sliceSize)) ?? chunk
         if chunk.readableBytes > 0 { waiting.prepend(chunk) }
-        let due = pace.reserve(slice.readableBytes, rate: rate, now: eventLoop.now)
+        let due = reserve(slice.readableBytes)
         timer = eventLoop.assumeIsolated().scheduleTask(deadline: due) { [self] in
             timer = nil
             if onEnd != nil { onChunk?(slice) }

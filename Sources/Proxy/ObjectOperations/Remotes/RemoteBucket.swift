@@ -131,7 +131,9 @@ final class RemoteBucket {
             outbound.finish(isWhole: isWhole)
         }
         if let rate = remote.rateLimit {
-            stream = PacedStream(open, pace, rate: rate, on: loop.eventLoop, onChunk: outbound.write, onEnd: end)
+            stream = PacedStream(open, rate: rate, on: loop.eventLoop, onChunk: outbound.write, onEnd: end) {
+                [pace, loop] in pace.reserve($0, rate: rate, now: loop.eventLoop.now)
+            }
         } else {
             stream = open(outbound.write, end)
         }

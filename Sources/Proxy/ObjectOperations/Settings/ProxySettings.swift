@@ -1,6 +1,7 @@
 package import AMQP
 package import Access
 import HTTPClient
+import NIOCore
 
 /// What operators have set, as requests need it. Event loops have none while everything is as by default.
 ///
@@ -9,6 +10,14 @@ package final class ProxySettings: Sendable {
     /// `nil` when every account can be written.
     let readOnly: ReadOnlyMode?
     let rateLimits: RateLimits?
+    /// `nil` when no user, account or bucket has a limit.
+    let traffic: TrafficRules?
+    /// Default limits do not apply to them.
+    let unlimitedAccounts: Set<[UInt8]>
+    let longestWait: TimeAmount
+    package let signInAttempts: Int
+    /// How many buckets have their own metrics.
+    let measuredBuckets: Int
     let hostNames: HostNames?
     /// `nil` when no host names a bucket.
     let bucketDomains: BucketDomains?
@@ -60,7 +69,12 @@ package final class ProxySettings: Sendable {
     /// - Throws: `SettingError` for the first one that is unknown or makes no sense.
     package init(_ values: [String: String], proxies: Int) throws(SettingError) {
         remotes = try Remote.all(in: values)
+        traffic = try TrafficRules(values)
         let values = try SettingValues(values)
+        unlimitedAccounts = values.accounts(.rateLimitExempt)
+        longestWait = .milliseconds(Int64(try values.number(.rateLimitLongestWait, in: 0...3600) * 1000))
+        signInAttempts = Int(try values.number(.signInAttempts, in: 0...2000))
+        measuredBuckets = Int(try values.number(.measuredBuckets, in: 0...2000))
         readOnly = try ReadOnlyMode(values)
         rateLimits = try RateLimits(values, proxies: proxies)
         hostNames = try HostNames(values)

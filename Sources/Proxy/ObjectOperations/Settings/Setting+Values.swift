@@ -42,7 +42,7 @@ extension Setting {
         case .accounts: return items.first { !Self.isAccount($0) }.map(wrong)
         case .emails: return items.first { $0.contains { $0 <= 32 || $0 == UInt8(ascii: ";") } }.map(wrong)
         case .hosts: return items.first { !Self.isHost($0) }.map(wrong)
-        case .depth, .length, .seconds, .days:
+        case .count, .depth, .length, .seconds, .days:
             guard self != .rateLimitLongestWait, let number = Double(value), number != number.rounded() else {
                 return nil
             }

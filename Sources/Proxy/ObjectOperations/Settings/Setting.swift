@@ -10,6 +10,8 @@ package enum Setting: String, CaseIterable, Sendable {
     case rateLimitLongestWait = "rate-limit.longest-wait"
     case rateLimitExempt = "rate-limit.exempt"
     case rateLimitDenied = "rate-limit.denied"
+    case signInAttempts = "sign-in.attempts"
+    case measuredBuckets = "metrics.buckets"
     case hostNamesDomains = "host-names.domains"
     case hostNamesAliases = "host-names.aliases"
     case hostNamesServer = "host-names.server"
@@ -58,6 +60,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case days = "a number of days from 0 to 3650"
         case domains = "domains, separated by commas"
         case emails = "pairs ADDRESS=ACCOUNT, separated by commas"
+        case count = "a number from 0 to 2000"
         case depth = "a number from 0 to 10"
         case address = "an IPv4 address, perhaps with :PORT"
         case ipv4 = "an IPv4 address"
@@ -100,8 +103,11 @@ package enum Setting: String, CaseIterable, Sendable {
         case .rateLimitListing:
             (.sizedRates, "", "How often a container can be listed per second, once it has SIZE objects.")
         case .rateLimitLongestWait: (.seconds, "60", "Requests that would wait longer than this get 498 immediately.")
-        case .rateLimitExempt: (.accounts, "", "Accounts that are exempt from rate limits.")
+        case .rateLimitExempt: (.accounts, "", "Accounts that are exempt from these rates and from default limits.")
         case .rateLimitDenied: (.accounts, "", "Accounts whose requests all get 497.")
+        case .signInAttempts:
+            (.count, "10", "Wrong passwords for a user before their sender's address has to wait; 0 for no waits.")
+        case .measuredBuckets: (.count, "0", "How many buckets have their own metrics on each node.")
         case .hostNamesDomains:
             (.domains, "", "ACCOUNT.DOMAIN and CONTAINER.ACCOUNT.DOMAIN lead to account and container.")
         case .hostNamesAliases:

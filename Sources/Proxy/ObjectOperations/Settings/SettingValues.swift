@@ -7,6 +7,7 @@ struct SettingValues {
     /// Refuses names that no setting has: one that is misspelled would have no effect, and nobody would know.
     init(_ values: [String: String]) throws(SettingError) {
         for name in values.keys.sorted() where Setting(rawValue: name) == nil && !name.hasPrefix(Remote.settingPrefix) {
+            if name.hasPrefix(TrafficRules.settingPrefix) { continue }
             throw SettingError("there is no setting \(name): `ringfort settings` shows them")
         }
         self.values = values

@@ -125,7 +125,7 @@ final class ArchivePut: GatewayRequest {
         // What is behind the archive is read too: some clients look for an answer only when they have sent all.
         if isOver, uploads.isIdle, hasEnded || failure != nil || uploads.isOver { return end(uploads) }
         let isWaiting = isHeldBack || isDecompressing || isResting || next != nil
-        if isWaiting, !isOver { exchange.pauseBody() } else { exchange.resumeBody() }
+        RequestThrottle.setUploadPaused(isWaiting && !isOver, of: self)
     }
 
     private func rest() {

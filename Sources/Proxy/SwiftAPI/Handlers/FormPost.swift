@@ -95,7 +95,7 @@ final class FormPost: GatewayRequest {
         while !isWaiting, !isHeldBack, !isAnswered, let event = parser?.next() { take(event) }
         isReading = false
         guard !isAnswered, !hasEnded else { return }
-        if isWaiting || isHeldBack { exchange.pauseBody() } else { exchange.resumeBody() }
+        RequestThrottle.setUploadPaused(isWaiting || isHeldBack, of: self)
     }
 
     private func take(_ event: MultipartParser.Event) {

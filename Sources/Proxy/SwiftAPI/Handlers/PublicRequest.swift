@@ -1,6 +1,7 @@
 import Access
 import HTTPServer
 import NIOCore
+import Throttling
 
 /// What needs no token: `/info`, `/healthcheck`, and the way to a token.
 final class PublicRequest: GatewayRequest {
@@ -36,13 +37,25 @@ final class PublicRequest: GatewayRequest {
         return headers
     }
 
+    private func postpone(_ refusal: SignInThrottle.Refusal) {
+        var headers = headers()
+        headers.append("Content-Type", "text/plain; charset=UTF-8")
+        headers.append("Retry-After", refusal.seconds)
+        respond(HTTPStatus(rawValue: 429), headers, body: ByteBuffer(string: refusal.message))
+    }
+
     /// v1 authentication: user and key in, token and storage URL out.
     private func authenticate() {
         let user = head.value(of: "x-auth-user") ?? head.value(of: "x-storage-user")
         let key = head.value(of: "x-auth-key") ?? head.value(of: "x-storage-pass")
-        guard let user, let key,
-            let token = gateway.users.authenticate(qualifiedName: user, key: key, now: gateway.now())
-        else { return fail(OperationError(.unauthenticated)) }
+        guard let user, let key else { return fail(OperationError(.unauthenticated)) }
+        let result = Result {
+            try gateway.signIns.attempt(user: user, password: key, from: exchange.clientAddress?.ipAddress) {
+                gateway.users.authenticate(qualifiedName: user, key: key, now: gateway.now())
+            }
+        }
+        if case .failure(let refusal as SignInThrottle.Refusal) = result { return postpone(refusal) }
+        guard case .success(let token?) = result else { return fail(OperationError(.unauthenticated)) }
         var headers = headers()
         headers.append("Content-Type", "text/plain; charset=UTF-8")
         headers.append("X-Auth-Token", bytes: token.text)

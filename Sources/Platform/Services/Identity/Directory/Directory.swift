@@ -2,6 +2,7 @@ import Daemon
 import PlatformKit
 import SQL
 import Synchronization
+import Throttling
 
 /// One domain's directory, under one revision of its configuration: checks passwords, and keeps the copy up to date.
 ///
@@ -91,7 +92,9 @@ final class Directory: Sendable {
     // MARK: Signing in
 
     /// Returns the id of the enabled user who has this password, after updating that user and their groups in the copy.
-    func authenticate(_ login: Login, password: String) throws -> String? {
+    func authenticate(
+        _ login: Login, password: String, from address: String?, _ throttle: SignInThrottle
+    ) throws -> String? {
         guard !password.isEmpty else { return nil }
         do {
             let connection = try connect()
@@ -101,9 +104,15 @@ final class Directory: Sendable {
                 case .name(let name): try reader.user(named: name)
                 case .directoryID(let id): try reader.user(withID: id)
                 }
-            guard let found, found.record.isEnabled, try connection.bind(found.entry.dn, password: password) else {
-                return nil
+            // Attempts count for the entry, because a directory accepts many spellings of its name.
+            let user = ["directory", copy.domain, found?.record.id ?? "\(login)".lowercased().filter { $0 != " " }]
+            // A repeated password counts too, since the directory counts it towards its own lockout.
+            let unique = Int.random(in: .min ... .max)
+            let isRight = try throttle.attempt(user: user, password: unique, from: address) { () -> Bool? in
+                guard let found, found.record.isEnabled else { return nil }
+                return try connection.bind(found.entry.dn, password: password) ? true : nil
             }
+            guard let found, isRight == true else { return nil }
             try connection.bindForSearching()
             try store(found.record, groups: try reader.groups(of: found))
             return found.record.id

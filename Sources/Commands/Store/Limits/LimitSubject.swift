@@ -1,0 +1,107 @@
+import Access
+import ArgumentParser
+import ClusterMap
+import Logging
+import NIOCore
+import OperatorTools
+package import PlatformKit
+import Proxy
+import VolumeExport
+
+/// The identity service's ids for a name or an id.
+package enum IdentityLookup {
+    package static let users = NodeCall<String, [String]>("identity.users")
+    package static let projects = NodeCall<String, [String]>("identity.projects")
+}
+
+/// What `ringfort limit` and `ringfort quota` act on.
+struct LimitSubject: ParsableArguments {
+    enum Kind: String, CaseIterable, ExpressibleByArgument {
+        case user, account, project, bucket
+    }
+
+    @OptionGroup var store: RunningStoreOptions
+    @Argument(help: "What the name stands for.") var kind: Kind
+    @Argument(
+        help: "A name or an id. A user of the store is ACCOUNT:NAME, and a bucket is ACCOUNT/NAME or PROJECT/NAME.")
+    var name: String
+
+    var scope: TrafficRules.Scope { kind == .user ? .user : kind == .bucket ? .bucket : .account }
+
+    /// Its name in the cluster's settings. Throws unless it exists.
+    func storedName() throws -> String {
+        if Array(name.utf8) == TrafficRules.wildcard { return name }
+        if kind == .user {
+            return try users()[Array(name.utf8)] == nil ? id(of: name, .user) : name
+        }
+        let (account, bucket) = try place()
+        if bucket != nil { _ = try usage() }
+        let path = account + (bucket.map { [UInt8(ascii: "/")] + $0 } ?? [])
+        return String(decoding: path, as: UTF8.self)
+    }
+
+    /// Throws for a bucket that does not exist.
+    func usage() throws -> OperatorQuota.Usage {
+        let usage = try withQuota { $0.usage() }
+        guard usage.exists || kind != .bucket else { throw CommandError("there is no bucket \(name)") }
+        return usage
+    }
+
+    func withQuota<Value: Sendable>(
+        _ body: @escaping @Sendable (OperatorQuota) -> EventLoopFuture<Value>
+    ) throws -> Value {
+        let (account, bucket) = try place()
+        let directory = ClusterDirectory(store.data)
+        _ = try NodeFile.read(from: directory)
+        let proxy = try DetachedProxy(
+            directory: directory, logger: Logger(label: "quota") { _ in SwiftLogNoOpLogHandler() })
+        defer { proxy.close() }
+        do {
+            return try proxy.eventLoop.flatSubmit {
+                body(OperatorQuota(proxy.loop.value, account: account, bucket: bucket))
+            }.wait()
+        } catch {
+            throw CommandError("no majority of the replicas of \(name) responds: see `ringfort status`")
+        }
+    }
+
+    private func place() throws -> (account: [UInt8], bucket: [UInt8]?) {
+        switch kind {
+        case .user: throw CommandError("objects belong to accounts and buckets, so a user has no quota")
+        case .account: return (try account(name), nil)
+        case .project: return (StorageAccount.name(of: try id(of: name, .project).utf8), nil)
+        case .bucket:
+            guard let slash = name.lastIndex(of: "/"), slash != name.startIndex, name.last != "/" else {
+                throw CommandError("name a bucket as ACCOUNT/BUCKET or PROJECT/BUCKET")
+            }
+            return (try account(String(name[..<slash])), Array(name[slash...].utf8.dropFirst()))
+        }
+    }
+
+    /// An account that has users in the store, or else a project's.
+    private func account(_ given: String) throws -> [UInt8] {
+        let prefix = StorageAccount.resellerPrefix
+        let name = given.utf8.starts(with: prefix) ? String(given.dropFirst(prefix.count)) : given
+        let hasUsers = try users().accountsWithPrincipals.contains(Array(name.utf8))
+        return StorageAccount.name(of: try (hasUsers ? name : id(of: name, .account)).utf8)
+    }
+
+    private func users() throws -> UserFile {
+        let directory = ClusterDirectory(store.data)
+        return try directory.users(directory.open()).load()
+    }
+
+    private func id(of name: String, _ kind: Kind) throws -> String {
+        let ids = try store.ask { cluster in
+            let nodes = try cluster.map().nodes.filter(\.role.hasAPI)
+            let call = kind == .user ? IdentityLookup.users : IdentityLookup.projects
+            return try? CallClient(cluster.client, in: ClusterDirectory(store.data)).ask(any: nodes, call, name)
+        }
+        guard let ids else {
+            throw CommandError("there is no \(kind) \(name) in the store, and no identity service responds")
+        }
+        guard let id = ids.first else { throw CommandError("there is no \(kind) \(name)") }
+        guard ids.count == 1 else { throw CommandError("\(name) exists in several domains: give its id") }
+        return id
+    }
+}

@@ -1,0 +1,65 @@
+import Testing
+
+@testable import Throttling
+
+struct GuessTableTests {
+    private var table = GuessTable()
+    private let pair = GuessTable.Pair(user: -1, client: -2)
+
+    private func wait(_ pair: GuessTable.Pair, at now: Double = 0) -> Double? {
+        var copy = table
+        return copy.begin(pair, password: -1, now: now)
+    }
+
+    @Test mutating func waitsDoubleUpToFiveMinutes() {
+        var waits: [Double] = []
+        for password in 0..<20 {
+            let now = waits.reduce(0, +)
+            table.fail(pair, password: password, now: now)
+            waits.append(wait(pair, at: now) ?? 0)
+        }
+        #expect(waits == [0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 4, 8, 16, 32, 64, 128, 256, 300, 300])
+        table.succeed(pair)
+        #expect(wait(pair) == nil)
+    }
+
+    @Test mutating func anOutdatedPasswordCountsOnce() {
+        for _ in 0..<200 { table.fail(pair, password: 7, now: 0) }
+        #expect(wait(pair) == nil)
+    }
+
+    @Test mutating func aTurnGoesToOneAttempt() {
+        for password in 0..<10 { table.fail(pair, password: password, now: 0) }
+        let waits = [20, 21].map { table.begin(pair, password: $0, now: 1) }
+        #expect(waits == [nil, 1])
+    }
+
+    @Test mutating func manyAddressesGetFewerAttemptsAndLockNobodyOut() {
+        for client in 0..<200 { table.fail(.init(user: pair.user, client: client), password: 0, now: 0) }
+        #expect(wait(pair) == nil)
+        for password in 0..<3 { table.fail(pair, password: password, now: 0) }
+        #expect(wait(pair) == 30)
+    }
+
+    @Test mutating func madeUpNamesFreeNobody() {
+        for password in 0..<10 { table.fail(pair, password: password, now: 0) }
+        for user in 0...GuessTable.maxEntries {
+            table.fail(.init(user: user, client: pair.client), password: 0, now: 0)
+        }
+        #expect(table.count <= GuessTable.maxEntries)
+        #expect(wait(pair) == 1)
+    }
+
+    @Test(arguments: [
+        ("2001:db8::1", "2001:db8::2", "2001:db8:0:1::1"), ("192.0.2.1", "::ffff:192.0.2.1", "::ffff:192.0.2.2"),
+    ])
+    func aClientIsItsNetwork(first: String, same: String, other: String) throws {
+        let throttle = SignInThrottle { 0 }
+        throttle.allow(freeAttempts: 1)
+        _ = try throttle.attempt(user: "jane", password: "wrong", from: first) { Bool?.none }
+        #expect(throws: SignInThrottle.Refusal(seconds: 1)) {
+            try throttle.attempt(user: "jane", password: "right", from: same) { true }
+        }
+        #expect(try throttle.attempt(user: "jane", password: "right", from: other) { true } == true)
+    }
+}
