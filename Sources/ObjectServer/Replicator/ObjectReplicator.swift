@@ -263,7 +263,7 @@ package final class ObjectReplicator: @unchecked Sendable {
     /// How many of its other primaries have the same as the device, for each partition.
     private func compare(
         _ device: UInt16, _ log: DeviceLog, _ policy: UInt8, _ ring: Ring
-    ) -> EventLoopFuture<[UInt32: Int]> {
+    ) -> EventLoopFuture<[UInt16]> {
         let behind = log.behind(.objects(policy), partPower: ring.partPower)
         return log.workers.run(on: eventLoop) {
             // And with those whose place the device took, other partitions of which it may share.
@@ -280,11 +280,11 @@ package final class ObjectReplicator: @unchecked Sendable {
     private func compare(
         _ device: UInt16, _ log: DeviceLog, _ policy: UInt8, _ ring: Ring,
         _ peers: [(key: UInt16, value: [UInt32])], _ behind: [UInt32: UInt16?]
-    ) -> EventLoopFuture<[UInt32: Int]> {
+    ) -> EventLoopFuture<[UInt16]> {
         let needed = ObjectServer.othersNeeded(replicas: Int(ring.replicaCount.rounded(.up)))
         /// How many others each of those partitions has nothing to learn from any more.
         var agreed: [UInt32: Int] = [:]
-        var alike: [UInt32: Int] = [:]
+        var alike = [UInt16](repeating: 0, count: ring.partitionCount)
         return BoundedTasks.run(peers.count, width: 1, on: eventLoop) { [self] index in
             let (other, shared) = peers[index]
             // A primary shares no partition with a device whose place it took in it.
@@ -299,7 +299,7 @@ package final class ObjectReplicator: @unchecked Sendable {
                 log: log, node: node, on: eventLoop
             ) { [self] versions in fetch(versions, policy, to: device, from: other, clients: clients(of: device)) }
             return comparison.run(shared).assumeIsolated().map { [self] in
-                for partition in shared where !comparison.unsettled.contains(partition) {
+                for partition in behind.isEmpty ? [] : shared where !comparison.unsettled.contains(partition) {
                     guard let source = behind[partition] else { continue }
                     if source == other {
                         // It has what the device would have, and takes no more.
@@ -310,7 +310,7 @@ package final class ObjectReplicator: @unchecked Sendable {
                     }
                 }
                 damaged[device, default: []].formUnion(comparison.damaged)
-                if !isSuccessor { for partition in comparison.alike { alike[partition, default: 0] += 1 } }
+                if !isSuccessor { for partition in comparison.alike { alike[Int(partition)] += 1 } }
                 current.differingPartitions += Int64(comparison.differingPartitions)
                 if !comparison.unsettled.isEmpty { noteUnfinished(device, in: policy) }
                 if !comparison.unsettled.isEmpty || comparison.differingPartitions > 0 { current.isComplete = false }
@@ -401,11 +401,13 @@ package final class ObjectReplicator: @unchecked Sendable {
 
 extension Ring {
     /// The partitions of which a device is the first primary and that are alike on as many others as there are, in ascending order.
-    fileprivate func firstPlaces(of device: UInt16, in alike: [UInt32: Int]) -> [UInt32] {
-        alike.filter { partition, others in
-            let primaries = primaries(of: Int(partition)).deviceIDs
+    fileprivate func firstPlaces(of device: UInt16, in alike: [UInt16]) -> [UInt32] {
+        alike.indices.filter { partition in
+            let others = Int(alike[partition])
+            guard others > 0 else { return false }
+            let primaries = primaries(of: partition).deviceIDs
             return primaries.first == device && others == primaries.count - 1
-        }.keys.sorted()
+        }.map { UInt32($0) }
     }
 }
 
