@@ -3,16 +3,20 @@
 The command hands its arguments, variables, directory and standard streams to this server.
 """
 
+import contextlib
 import marshal
 import os
 import pathlib
 import socket
+import sqlite3
 import subprocess
 import sys
+import time
 
 import cloud_client
 
 MAX_REQUEST_BYTES = 1 << 18
+MAX_PAUSE_SECONDS = 30
 COMMAND = """\
 #!{python} -IS
 import marshal, os, socket, sys
@@ -26,8 +30,8 @@ sys.exit(int(server.recv(16)))
 """
 
 
-def start(folder, add_cleanup):
-    """Puts the command into a new folder. It runs in the caller's namespaces, and one at a time."""
+def start(folder, data, add_cleanup):
+    """Puts the command for the cloud in `data` into a new folder. One runs at a time, in the caller's namespaces."""
     folder.mkdir()
     command, address = folder / "openstack", folder / "socket"
     client = pathlib.Path(sys.executable).with_name("openstack")
@@ -36,14 +40,28 @@ def start(folder, add_cleanup):
     with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as listener:
         listener.bind(str(address))
         listener.listen()
-        words = ["setpriv", "--pdeathsig", "KILL", sys.executable, __file__]
+        words = ["setpriv", "--pdeathsig", "KILL", sys.executable, __file__, data]
         environment = {"PATH": os.defpath, "HOME": folder, "LANG": "C.UTF-8"}
         server = subprocess.Popen(words, stdin=listener, env=environment)
     add_cleanup(server.wait)
     add_cleanup(server.kill)
 
 
+def pause(data):
+    """Examples count on the seconds between two real commands, in which a volume is attached, for instance."""
+
+    def has_operations(file):
+        with contextlib.closing(sqlite3.connect(f"file:{file}?mode=ro", 60, uri=True)) as database:
+            return database.execute("SELECT 1 FROM workflow").fetchall()
+
+    files = [file for name in ("volumes", "compute") for file in data.glob(f"cloud/{name}.db")]
+    deadline = time.monotonic() + MAX_PAUSE_SECONDS
+    while any(map(has_operations, files)) and time.monotonic() < deadline:
+        time.sleep(0.1)
+
+
 def run(connection, client):
+    """Returns the command's exit status."""
     request, streams, *_ = socket.recv_fds(connection, MAX_REQUEST_BYTES, 3)
 
     def command(arguments):
@@ -56,15 +74,18 @@ def run(connection, client):
     with open(streams[0]), open(streams[1], "w") as out, open(streams[2], "w") as errors:
         if (child := os.fork()) == 0:
             cloud_client.become(command, *marshal.loads(request), out, errors)
-    connection.send(b"%d" % os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
+    return os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
 
 
 def main():
     sys.argv[0] = "openstack"
-    listener = socket.socket(fileno=0)
+    listener, data = socket.socket(fileno=0), pathlib.Path(sys.argv[1])
     while True:
         with listener.accept()[0] as connection:
-            run(connection, cloud_client.load_openstack())
+            pause(data)
+            status = run(connection, cloud_client.load_openstack())
+            pause(data)
+            connection.send(b"%d" % status)
 
 
 if __name__ == "__main__":

@@ -54,7 +54,7 @@ def install():
     run(ROOT / "packaging/install-files", BINARY, "/usr", "/usr", timeout=600)
     DATA.mkdir(exist_ok=True)
     pathlib.Path("/etc/hosts").write_text("127.0.0.1 localhost\n")
-    openstack_server.start(CLIENTS, unittest.addModuleCleanup)
+    openstack_server.start(CLIENTS, DATA, unittest.addModuleCleanup)
 
 
 class Greeter(socketserver.BaseRequestHandler):
