@@ -41,6 +41,7 @@ GUARDING_DATA = (
 )  # fmt: skip
 OTHERS_IN_CI = (
     "test_manual_cloud", "test_manual_services", "test_manual_operator", "test_package", "test_network_packets",
+    "test_alerts", "test_object_commands", "test_server_commands", "test_manual_certificate", "test_audit_log",
     "test_network_proxies", "test_s3_clients", "test_metering_outages", "test_admin", "test_alarms", "test_bench",
     "test_client", "test_cloud_broker", "test_cloud_commands", "test_cloud_events", "test_cloud_nodes",
     "test_cluster_settings", "test_compute_hardware", "test_compute_networks", "test_dashboard_buckets",
@@ -48,8 +49,8 @@ OTHERS_IN_CI = (
     "test_dashboard_servers", "test_dashboard_tasks", "test_federation", "test_gone_clients", "test_iam_web_identity",
     "test_image_cache", "test_kubernetes", "test_launch", "test_ldap", "test_network_reconciler", "test_options",
     "test_outbound", "test_placement", "test_s3_commands", "test_s3_notifications", "test_settings",
-    "test_object_commands", "test_server_commands", "test_login", "test_stack_servers", "test_stack_types",
-    "test_dashboard_operator", "test_manual_certificate", "test_alerts", "test_audit_log",
+    "test_login", "test_stack_servers", "test_stack_types",
+    "test_dashboard_operator",
     "test_iam_managed", "test_iam_projects",
 )  # fmt: skip
 AFTER_MAKE_TEST = GUARDING_DATA + OTHERS_IN_CI
