@@ -26,6 +26,7 @@ from dashboard_client import Visitor
 from ringfort import BINARY, ROOT, Store, call, ringfort, ringfort_json, sign_in
 from s3 import connect
 from test_clock import DAY, checks, shift
+from volume_api import VolumeAPI
 from test_identity import Cloud
 from test_join import JoinTestCase, eventually
 
@@ -113,6 +114,19 @@ class CloudTests(unittest.TestCase):
         found = {r.get("request_id"): (r.get("method"), r.get("resource"), r.get("status")) for r in search(self.cloud)}
         missing = [route for id, route in sent.items() if found.get(id) != (route[0], route[1].rstrip("/"), route[2])]
         self.assertEqual(missing, [])
+
+    def test_exports_and_changes_by_get_are_recorded_and_projects_are_found_by_name(self):
+        name, project, token = self.member()
+        made = self.send("POST", "/volume/v3/volumes", token, {"volume": {"size": 1}})
+        volume, api = json.loads(made.body)["volume"]["id"], VolumeAPI(self.cloud, self.cloud.cloud_port)
+        api.wait("volume", volume)
+        api.read(volume, 512)
+        self.assertIn(("volume export",), brief(search(self.cloud, resource=volume), "action"))
+        self.assertEqual({record["project"] for record in search(self.cloud, project=name)}, {project})
+        spec = api("POST", "qos-specs", {"qos_specs": {"name": name}})["qos_specs"]["id"]
+        api("GET", f"qos-specs/{spec}/associate?vol_type_id={api.make_type(name)}")
+        api("GET", f"qos-specs/{spec}/disassociate_all")
+        self.assertEqual(brief(search(self.cloud, resource=f"{spec}/"), "method"), [("GET",)] * 2)
 
     def test_a_project_sees_its_own_records(self):
         (name, project, token), (_, other, _) = self.member(), self.member()

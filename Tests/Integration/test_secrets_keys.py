@@ -121,6 +121,9 @@ class KeyTests(OnPostgreSQL, KeyTestCase):
         self.assertEqual(statuses, [403, 200, 202, 403])
         self.assertTrue(outcome(bucket.get_object, Key="old") == LARGE)
 
+        (record, *_) = self.command("audit", "--resource", f"{self.name}/arn")["records"]
+        self.assertEqual((record["service"], record["result"]), ("s3", "refused"))
+
         self.command("kms", "enable", key)
         for name, body in bodies.items():
             self.until(name, body)

@@ -35,7 +35,9 @@ struct CommandAudit {
     }
 
     private static func begin(_ command: any ParsableCommand) throws -> CommandRecord? {
-        guard !(command is any ServingCommand) else { return nil }
+        // The API has recorded the attachments that guests' exports serve.
+        let isOperatorsExport = (command as? VolumeExportCommand).map { $0.attachment == nil } ?? false
+        guard isOperatorsExport || !(command is any ServingCommand) else { return nil }
         var audit = CommandAudit()
         audit.read(command)
         let isReader =

@@ -169,7 +169,10 @@ final class S3Call: APICall {
         request.fail(self.error(for: error, of: request))
     }
 
-    override func fail(_ request: GatewayRequest, with problem: EncryptionProblem) { request.fail(S3Error(problem)) }
+    override func fail(_ request: GatewayRequest, with problem: EncryptionProblem) {
+        if case .refused = problem { isKeyRefused = true }
+        request.fail(S3Error(problem))
+    }
 
     /// An error of the operations that both APIs share.
     func error(for error: OperationError, of request: GatewayRequest) -> S3Error {

@@ -32,7 +32,7 @@ struct AuditCommand: ParsableCommand {
         var since: String?
         @Option(help: ArgumentHelp("Before this time.", valueName: "time")) var until: String?
         @Option(help: "A user's name or id.") var user: String?
-        @Option(help: "A project's id, or an account of the store.") var project: String?
+        @Option(help: "A project's name or id, or an account of the store.") var project: String?
         @Option(help: "The client's IP address.") var address: String?
         @Option(help: "Such as s3, swift, iam, identity, compute or command.") var service: String?
         @Option(help: "A part of the action's name.") var action: String?
@@ -49,6 +49,7 @@ struct AuditCommand: ParsableCommand {
         }
 
         func run() throws {
+            let project = try project.map(projectID)
             let filters = [
                 "since": since, "until": until, "user": user, "project": project, "address": address,
                 "service": service, "action": action, "resource": resource, "result": result, "request_id": requestId,
@@ -62,6 +63,16 @@ struct AuditCommand: ParsableCommand {
             show(page.records)
             for warning in page.warnings { Terminal.say("Warning: \(warning)") }
             if let next = page.next { Terminal.say("There are older records: add --marker \(next)") }
+        }
+
+        /// An account of the store keeps its name, and so does what the identity service does not know.
+        private func projectID(_ name: String) throws -> String {
+            let directory = ClusterDirectory(options.data)
+            let accounts = try directory.users(directory.open()).load().accountsWithPrincipals
+            let ids =
+                try accounts.contains(Array(name.utf8)) ? [] : options.ids(of: name, IdentityLookup.projects) ?? []
+            guard ids.count <= 1 else { throw CommandError("\(name) exists in several domains: give its id") }
+            return ids.first ?? name
         }
 
         private func show(_ records: [JSONValue]) {

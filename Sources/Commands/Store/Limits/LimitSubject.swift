@@ -14,6 +14,16 @@ package enum IdentityLookup {
     package static let projects = NodeCall<String, [String]>("identity.projects")
 }
 
+extension RunningStoreOptions {
+    /// `nil` if no identity service responds.
+    func ids(of name: String, _ lookup: NodeCall<String, [String]>) throws -> [String]? {
+        try ask { cluster in
+            let nodes = try cluster.map().nodes.filter(\.role.hasAPI)
+            return try? CallClient(cluster.client, in: ClusterDirectory(data)).ask(any: nodes, lookup, name)
+        }
+    }
+}
+
 /// What `ringfort limit` and `ringfort quota` act on.
 struct LimitSubject: ParsableArguments {
     enum Kind: String, CaseIterable, ExpressibleByArgument {
@@ -92,12 +102,7 @@ struct LimitSubject: ParsableArguments {
     }
 
     private func id(of name: String, _ kind: Kind) throws -> String {
-        let ids = try store.ask { cluster in
-            let nodes = try cluster.map().nodes.filter(\.role.hasAPI)
-            let call = kind == .user ? IdentityLookup.users : IdentityLookup.projects
-            return try? CallClient(cluster.client, in: ClusterDirectory(store.data)).ask(any: nodes, call, name)
-        }
-        guard let ids else {
+        guard let ids = try store.ids(of: name, kind == .user ? IdentityLookup.users : IdentityLookup.projects) else {
             throw CommandError("there is no \(kind) \(name) in the store, and no identity service responds")
         }
         guard let id = ids.first else { throw CommandError("there is no \(kind) \(name)") }

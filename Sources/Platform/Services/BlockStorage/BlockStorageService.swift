@@ -30,6 +30,10 @@ package final class BlockStorageService: Sendable {
             caller: context.configuration.caller, challenge: { _ in "Keystone" },
             fault: { fault, _ in FaultView.body(of: fault) })
         service.countsLastSlash = true
+        // Cinder changes a QoS spec's types with GET.
+        service.isAudited = { [changes = service.isAudited] route in
+            changes(route) || route.path.hasSuffix("associate") || route.path.hasSuffix("/disassociate_all")
+        }
         service.owners = ResourceOwner.rows(
             in: context.database,
             [

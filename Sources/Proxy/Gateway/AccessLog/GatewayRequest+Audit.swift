@@ -19,7 +19,7 @@ extension GatewayRequest {
         guard head.method != .options else { return false }
         let isWanted =
             status == 401 || status == 403 || isAboutAuditedObjects || call.changesConfiguration(self)
-            || status >= 400 && call.failedSignIn(of: self, status: status) != nil
+            || call.isKeyRefused || status >= 400 && call.failedSignIn(of: self, status: status) != nil
         return isWanted && gateway.audit?.isEnabled == true
     }
 
@@ -69,6 +69,7 @@ extension GatewayRequest {
         let metrics = call.metrics(of: self, status: status)
         var record = AuditRecord(service: metrics.api, action: metrics.operation, result: .init(status: status))
         record.status = status
+        if call.isKeyRefused { record.result = .refused }
         record.method = String(decoding: head.methodBytes, as: UTF8.self)
         record.address = exchange.clientAddress?.ipAddress
         // Clients can add text of their own to the id.

@@ -85,9 +85,14 @@ class APICall {
         request.respond(.internalServerError, request.headers())
     }
 
+    /// The key manager has refused the request, which S3 reports with 400.
+    var isKeyRefused = false
+
     /// Responds that an object cannot be decrypted.
     func fail(_ request: GatewayRequest, with problem: EncryptionProblem) {
-        if case .refused(let refusal) = problem { return fail(request, with: OperationError(.forbidden, refusal.message)) }
+        if case .refused(let refusal) = problem {
+            return fail(request, with: OperationError(.forbidden, refusal.message))
+        }
         fail(request, with: OperationError(problem == .unavailable ? .unavailable : .forbidden))
     }
 

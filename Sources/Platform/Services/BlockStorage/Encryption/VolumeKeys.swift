@@ -87,7 +87,7 @@ struct VolumeKeys: DiskKeys {
             let finding = Finding.problem(
                 "volume-key-unusable",
                 "The keys of these attached volumes are disabled, deleted or missing: \(Finding.list(ids)).",
-                fix: "Enable the key with `ringfort kms enable ID`. Until then, the guest waits.")
+                fix: "The guest waits until a member of the volume's project runs `ringfort kms enable KEY_ID`.")
             outcome.findings = [finding.about(ids)]
         }
     }

@@ -85,7 +85,7 @@ struct KeyRoutes: Sendable {
     private func find(_ call: Call, in rows: SQLConnection) throws -> Secret {
         guard let key = try Secret.find(Secret.id(in: call), in: rows), key.keyUsage != nil, !key.isReleased,
             call.caller?.project?.id == key.projectID
-        else { throw Fault(404, "The key was not found.") }
+        else { throw Fault(404, "The project that you are signed in to has no such key.") }
         return key
     }
 
