@@ -139,6 +139,8 @@ class EncryptionTests(ComputeTestCase):
         self.assert_holds(volume, contents, encrypted=False)
         api.delete("volume", parent)
         eventually(lambda: not self.has_key(api, released), "the deleted volume's key is released", 120)
+        self.change_key(released, "enable")
+        self.assertTrue(self.has_key(api, released))
         self.assertTrue(self.has_key(api, key))
         self.assert_holds(api.make("volume", backup_id=backup), contents)
         self.change_key(key, "disable")

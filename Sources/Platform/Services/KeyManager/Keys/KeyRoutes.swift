@@ -61,6 +61,7 @@ struct KeyRoutes: Sendable {
     private func enable(_ call: Call) throws -> KeyView {
         try change(call) { key, _ in
             key.isDisabled = false
+            key.isReleased = false
             key.deleteAt = nil
         }
     }
@@ -83,7 +84,7 @@ struct KeyRoutes: Sendable {
     }
 
     private func find(_ call: Call, in rows: SQLConnection) throws -> Secret {
-        guard let key = try Secret.find(Secret.id(in: call), in: rows), key.keyUsage != nil, !key.isReleased,
+        guard let key = try Secret.find(Secret.id(in: call), in: rows), key.keyUsage != nil,
             call.caller?.project?.id == key.projectID
         else { throw Fault(404, "The project that you are signed in to has no such key.") }
         return key

@@ -159,6 +159,7 @@ extension KeyStore: KeyService {
             try change(id) { key, rows in
                 key.acl = nil
                 key.isPrivate = false
+                key.deleteAt = nil
                 try context.changeMaterial(of: &key, in: rows) {
                     try $0.reencrypt(for: project, context.root, in: rows)
                 }
