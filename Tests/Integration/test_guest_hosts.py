@@ -57,6 +57,9 @@ class TwoHostTests(unittest.TestCase):
         self.one, self.two, self.database = hosts.one, hosts.two, hosts.database
         self.api = GuestAPI(self.one, hosts.port)
 
+    def new_volume(self):
+        return self.api.new_volume()
+
     def boot(self):
         """Starts the guest on host two, and a namespace on its network on host one."""
         api = self.api
@@ -65,7 +68,7 @@ class TwoHostTests(unittest.TestCase):
         probe = api.neutron("port", network_id=network)
         ringfort("host", "plug", probe["id"], "--namespace", "probe", "--data", self.one.data)
         shell(f"ip -n probe address add {probe['fixed_ips'][0]['ip_address']}/24 dev eth0")
-        self.volume = api.new_volume()
+        self.volume = self.new_volume()
         disk = {"source_type": "volume", "destination_type": "volume", "uuid": self.volume}
         fields = {"networks": [{"uuid": network}], "key_name": "key", "block_device_mapping_v2": [disk]}
         self.server = api.boot(api.tiny_image(), flavorRef=api.flavor(ram=256), host="two", config_drive=True, **fields)
@@ -150,3 +153,16 @@ class TwoHostTests(unittest.TestCase):
         api.do(server, "reboot", type="HARD")
         api.wait_for_console(server)
         self.assertEqual(ssh(f"dd if=/dev/vdb bs=512 skip={count} count=64 2>/dev/null | tr -d '\\0'"), "")
+
+
+class EncryptedTests(TwoHostTests):
+    """The same with the root disk and the volume encrypted."""
+
+    def new_volume(self):
+        kind = self.api("POST", "/volume/v3/types", {"volume_type": {"name": "encrypted"}})["volume_type"]["id"]
+        encryption = {"provider": "luks", "control_location": "front-end"}
+        self.api("POST", f"/volume/v3/types/{kind}/encryption", {"encryption": encryption})
+        self.api("PUT", f"/volume/v3/default-types/{self.api.project}", {"default_type": {"volume_type": kind}})
+        volume = super().new_volume()
+        self.assertTrue(self.api.volume(volume)["encrypted"])
+        return volume

@@ -33,6 +33,7 @@ class ServicePageTests(PageTestCase):
     def test_secrets(self):
         self.assertIn("swordfish", self.follow("secrets.md"))
         self.assertRegex(self.follow("keys.md"), r"payroll .* objects +2 +enabled")
+        self.assertRegex(self.follow("encrypted-volumes.md"), r"encrypted +\| True")
 
     def test_placement(self):
         self.assertRegex(self.follow("placement.md"), "VCPU=4|MEMORY_MB=8192")
