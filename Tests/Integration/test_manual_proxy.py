@@ -28,7 +28,9 @@ STORE, CLOUD = "https://s3.example.com", "https://cloud.example.com"
 KEYS = pathlib.Path("/etc/ssl/ringfort")
 PROXY = Namespace("proxy")
 ROUTES = re.findall(
-    r"^servers: \[\{url: (\S+)\}\]", "".join(one.read_text() for one in ROOT.glob("Documentation/api/*.yaml")), re.M
+    r"^servers: \[\{url: \"?([^\"}]+)\"?\}\]",
+    "".join(one.read_text() for one in ROOT.glob("Documentation/api/*.yaml")),
+    re.M,
 )
 
 
