@@ -15,7 +15,7 @@ TORTURE_SECONDS ?= 600
 TORTURE ?=
 torture: release
 	scripts/install-dependencies test
-	cd Tests/Integration && ../../.venv/bin/python torture.py --seconds $(TORTURE_SECONDS) $(TORTURE)
+	cd Tests/Integration && ../../.venv/bin/python -m harness.torture --seconds $(TORTURE_SECONDS) $(TORTURE)
 
 # The OpenStack services under faults at every step, and from SEEDS new seeds. `make simulate-cloud SEED=7 TRACE=1` shows one run.
 # `make simulate-cloud SERVICES=stacks` runs one group of tests. A simulation has one thread, so a group's halves run side by side.
@@ -48,8 +48,8 @@ upgrade: release
 	scripts/install-dependencies test
 	scripts/build-previous $(PREVIOUS)
 	cd Tests/Integration && \
-		RINGFORT_PREVIOUS=$(CURDIR)/.build/previous/build/release/ringfort ../../.venv/bin/python -m unittest test_upgrade test_s3_documents.StoredDocumentTests \
-		test_iam_web_identity.UpgradeTests
+		RINGFORT_PREVIOUS=$(CURDIR)/.build/previous/build/release/ringfort ../../.venv/bin/python -m unittest releases.test_upgrade s3_api.test_s3_documents.StoredDocumentTests \
+		access.test_iam_web_identity.UpgradeTests
 
 # Compiles the lower folders of Sources/Proxy without the higher ones, and each API without the other.
 layers:

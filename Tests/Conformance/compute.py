@@ -14,7 +14,7 @@ import sys
 
 from tempest import CONFIGURATION, PROGRAMS, install
 
-from compute_api import ComputeAPI, ComputeCloud  # isort: skip
+from harness.compute_api import ComputeAPI, ComputeCloud  # isort: skip
 
 COMPUTE_CONFIGURATION = """
 [compute]

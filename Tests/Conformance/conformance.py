@@ -14,7 +14,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
-from ringfort import Store, ringfort  # noqa: E402
+from harness.ringfort import Store, ringfort  # noqa: E402
 
 VERSION = "2.38.3"
 WORK = ROOT / ".build/conformance"

@@ -16,8 +16,8 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
-import isolation  # noqa: E402
-from database_guests import IMAGES, DatabaseCloud, MariaDB, PostgreSQL  # noqa: E402
+from harness import isolation  # noqa: E402
+from harness.database_guests import IMAGES, DatabaseCloud, MariaDB, PostgreSQL  # noqa: E402
 from tempest_plugins import RESULT, install  # noqa: E402
 
 VENV = ROOT / ".build/conformance/databases"

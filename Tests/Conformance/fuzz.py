@@ -18,11 +18,11 @@ import urllib.parse
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "Integration"))
-import descriptions  # noqa: E402
-import isolation  # noqa: E402
-from compute_api import ComputeAPI, ComputeCloud  # noqa: E402
-from mode import SEED  # noqa: E402
-from ringfort import call  # noqa: E402
+from harness import descriptions  # noqa: E402
+from harness import isolation  # noqa: E402
+from harness.compute_api import ComputeAPI, ComputeCloud  # noqa: E402
+from harness.mode import SEED  # noqa: E402
+from harness.ringfort import call  # noqa: E402
 from tempest_plugins import install  # noqa: E402
 
 VENV = HERE.parents[1] / ".build/conformance/fuzz"

@@ -16,11 +16,11 @@ import urllib.parse
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
-import isolation  # noqa: E402
-from ringfort import call  # noqa: E402
+from harness import isolation  # noqa: E402
+from harness.ringfort import call  # noqa: E402
 from tempest_plugins import install  # noqa: E402
-from test_identity import Cloud  # noqa: E402
-from volume_api import VolumeAPI  # noqa: E402
+from harness.cloud import Cloud  # noqa: E402
+from harness.volume_api import VolumeAPI  # noqa: E402
 
 VENV = ROOT / ".build/conformance/gabbits"
 # Where Gnocchi and Placement have the message of an error.

@@ -16,10 +16,10 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
-import isolation  # noqa: E402
+from harness import isolation  # noqa: E402
 from stacks import VENV, judge  # noqa: E402
 from tempest_plugins import CONFIGURATION, install  # noqa: E402
-from test_identity import Cloud  # noqa: E402
+from harness.cloud import Cloud  # noqa: E402
 
 LOG = ROOT / ".build/conformance/metering.log"
 

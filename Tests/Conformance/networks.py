@@ -14,9 +14,9 @@ import sys
 from tempest import CONFIGURATION, PROGRAMS, install
 
 # isort: split
-import isolation
-from network_api import NetworkAPI
-from network_hosts import EXTERNAL_NETWORK, Hypervisor
+from harness import isolation
+from harness.network_api import NetworkAPI
+from harness.network_hosts import EXTERNAL_NETWORK, Hypervisor
 
 NETWORK_CONFIGURATION = """
 [network]

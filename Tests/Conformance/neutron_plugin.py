@@ -19,8 +19,8 @@ from stacks import judge
 from tempest_plugins import install
 
 # isort: split
-import isolation
-from network_hosts import EXTERNAL_NETWORK, Hypervisor
+from harness import isolation
+from harness.network_hosts import EXTERNAL_NETWORK, Hypervisor
 
 HERE = pathlib.Path(__file__).resolve().parent
 VENV = HERE.parents[1] / ".build/conformance/neutron"

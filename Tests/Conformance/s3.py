@@ -18,8 +18,8 @@ import xml.etree.ElementTree as ElementTree
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
-from openid_provider import Provider  # noqa: E402
-from ringfort import Store, ringfort  # noqa: E402
+from harness.openid_provider import Provider  # noqa: E402
+from harness.ringfort import Store, ringfort  # noqa: E402
 
 REPOSITORY = "https://github.com/ceph/s3-tests"
 COMMIT = "8f0ae7b"

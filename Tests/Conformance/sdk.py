@@ -17,14 +17,14 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
-import isolation  # noqa: E402
-from compute_api import ComputeAPI  # noqa: E402
-from network_api import NetworkAPI  # noqa: E402
-from network_hosts import EXTERNAL_NETWORK  # noqa: E402
+from harness import isolation  # noqa: E402
+from harness.compute_api import ComputeAPI  # noqa: E402
+from harness.network_api import NetworkAPI  # noqa: E402
+from harness.network_hosts import EXTERNAL_NETWORK  # noqa: E402
 from stacks import judge  # noqa: E402
 from tempest_plugins import install  # noqa: E402
-from test_join import eventually  # noqa: E402
-from test_stack_servers import SimulatedHypervisor  # noqa: E402
+from harness.waiting import eventually  # noqa: E402
+from orchestration.test_stack_servers import SimulatedHypervisor  # noqa: E402
 
 VENV = ROOT / ".build/conformance/sdk"
 LOG = ROOT / ".build/conformance/sdk.log"

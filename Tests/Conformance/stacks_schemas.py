@@ -17,8 +17,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
 from tempest_plugins import install  # noqa: E402
-from test_identity import Cloud  # noqa: E402
-from volume_api import VolumeAPI  # noqa: E402
+from harness.cloud import Cloud  # noqa: E402
+from harness.volume_api import VolumeAPI  # noqa: E402
 
 VENV = ROOT / ".build/conformance/heat-schemas"
 LISTED = HERE / "stacks-schema-differences.txt"

@@ -18,7 +18,7 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "Tests/Integration"), str(ROOT / "benchmarks/Peers")]
-from ringfort import Store, ringfort  # noqa: E402
+from harness.ringfort import Store, ringfort  # noqa: E402
 from systems import OpenStackSwift  # noqa: E402
 
 REALM_KEY, USER_KEY = "the-realm's", "the-user's"

@@ -17,8 +17,8 @@ import threading
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
-from ringfort import ringfort  # noqa: E402
-from test_identity import Cloud  # noqa: E402
+from harness.ringfort import ringfort  # noqa: E402
+from harness.cloud import Cloud  # noqa: E402
 
 VERSION = "47.0.0"
 WORK = ROOT / ".build/conformance"

@@ -17,7 +17,7 @@ import sys
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
-from test_identity import Cloud  # noqa: E402
+from harness.cloud import Cloud  # noqa: E402
 
 REQUIREMENTS = HERE / "tempest-plugins-requirements.txt"
 EXPECTED_FAILURES = HERE / "tempest-plugins-expected-failures.txt"

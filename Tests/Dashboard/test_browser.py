@@ -4,10 +4,10 @@ import random
 import unittest
 import urllib.parse
 
-from browser import DOWN, END, ENTER, ESCAPE, TAB, Browser
-from dashboard_client import MARKUP, Cloud
-from ringfort import call
-from test_join import eventually
+from harness.browser import DOWN, END, ENTER, ESCAPE, TAB, Browser
+from harness.dashboard_client import MARKUP, Cloud
+from harness.ringfort import call
+from harness.waiting import eventually
 
 DROP = """const transfer = new DataTransfer();
     transfer.items.add(new File([arguments[1]], arguments[0], {type: arguments[2]}));

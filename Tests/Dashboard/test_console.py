@@ -2,12 +2,12 @@
 
 import time
 
-import isolation
+from harness import isolation
 import test_browser
-from browser import CONTROL, DOWN, ENTER, ESCAPE, SHIFT, TAB
-from dashboard_client import Cloud
-from guests import BOOT_SECONDS, GUEST
-from network_hosts import clean_host
+from harness.browser import CONTROL, DOWN, ENTER, ESCAPE, SHIFT, TAB
+from harness.dashboard_client import Cloud
+from harness.guests import BOOT_SECONDS, GUEST
+from harness.network_hosts import clean_host
 
 SYMBOLS = 'Aa1!@#$%^&()_+{}|:"<>~-=;,./'
 BRIGHT_PIXELS = """const canvas = document.querySelector("#screen canvas");

@@ -3,12 +3,12 @@
 import pathlib
 import unittest
 
-import isolation
-from browser import ENTER, Browser
-from compute_api import ComputeAPI
-from network_hosts import EXTERNAL_NETWORK
-from test_join import eventually
-from test_stack_servers import SimulatedHypervisor
+from harness import isolation
+from harness.browser import ENTER, Browser
+from harness.compute_api import ComputeAPI
+from harness.network_hosts import EXTERNAL_NETWORK
+from harness.waiting import eventually
+from orchestration.test_stack_servers import SimulatedHypervisor
 
 EXAMPLES = pathlib.Path(__file__).parents[2] / "Documentation/examples/stacks"
 MAIN = """heat_template_version: 2021-04-16

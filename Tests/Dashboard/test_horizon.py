@@ -4,9 +4,9 @@ import json
 import re
 import unittest
 
-from compute_api import SIMULATED_HOST, ComputeAPI
-from dashboard_client import Cloud
-from horizon import Horizon
+from harness.compute_api import SIMULATED_HOST, ComputeAPI
+from harness.dashboard_client import Cloud
+from harness.horizon import Horizon
 
 PAGES = """project/ project/api_access/ project/instances/ project/volumes/ project/snapshots/ project/backups/
     project/networks/ project/routers/ project/security_groups/ project/floating_ips/ project/network_topology/json

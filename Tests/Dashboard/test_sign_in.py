@@ -5,15 +5,16 @@ import hmac
 import time
 import unittest
 
-from broker import Broker
-from browser import ENTER, Browser
-from compute_api import DEADLINE_SECONDS, HOST, SIMULATED_HOST, ComputeAPI
-from dashboard_client import Cloud
-from openid_provider import Provider
-from postgresql import PostgreSQL
-from ringfort import free_port, ringfort
-from test_federation import RULES
-from test_join import JoinTestCase, eventually
+from harness.broker import Broker
+from harness.browser import ENTER, Browser
+from harness.compute_api import DEADLINE_SECONDS, HOST, SIMULATED_HOST, ComputeAPI
+from harness.dashboard_client import Cloud
+from harness.openid_provider import Provider
+from harness.postgresql import PostgreSQL
+from harness.ringfort import free_port, ringfort
+from identity_api.test_federation import RULES
+from harness.nodes import JoinTestCase
+from harness.waiting import eventually
 
 SECRET = b"12345678901234567890"
 

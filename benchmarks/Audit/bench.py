@@ -12,8 +12,8 @@ from collections.abc import Callable
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
 
-from ringfort import ringfort  # noqa: E402
-from test_identity import Cloud  # noqa: E402
+from harness.ringfort import ringfort  # noqa: E402
+from harness.cloud import Cloud  # noqa: E402
 
 Load = tuple[int, Callable[[int], int]]
 

@@ -8,8 +8,8 @@ import time
 
 from generators import SIZE, fill
 from nodes import again, cluster, objects, one_store, put, scratch, wire_bytes, workers
-from ringfort import ringfort
-from test_join import eventually
+from harness.ringfort import ringfort
+from harness.waiting import eventually
 
 # The replicators' first pass comes so long after the start of a process at most; at once where a device is behind.
 FIRST_PASS = 2.0

@@ -11,7 +11,7 @@ import time
 from generators import FILL_SLICE, SIZE, check, fill, generator, load, result, walk
 from healing import FIRST_PASS, put_large
 from nodes import SETTLE_SECONDS, again, cluster, put, workers
-from ringfort import call, ringfort
+from harness.ringfort import call, ringfort
 
 # Between two passes of replicators and expirer, and what an object is left alone after its time: the default.
 INTERVAL = 30

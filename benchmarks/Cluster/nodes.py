@@ -8,8 +8,8 @@ import shutil
 import sys
 import tempfile
 
-from ringfort import Store, call, call, ringfort, ringfort_json
-from test_join import Node
+from harness.ringfort import Store, call, call, ringfort, ringfort_json
+from harness.nodes import Node
 
 # Until the partitions have come to the nodes that joined.
 SETTLE_SECONDS = 300

@@ -3,9 +3,9 @@ process killed."""
 
 import statistics
 
-from cluster import Cluster
+from harness.cluster import Cluster
 from generators import SIZE, fill, load, rate
-from ringfort import Store
+from harness.ringfort import Store
 
 KEYS = 10_000
 

@@ -18,8 +18,8 @@ from typing import NamedTuple
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-from compute_api import ComputeAPI, ComputeCloud  # noqa: E402
-from ringfort import BINARY, Store  # noqa: E402
+from harness.compute_api import ComputeAPI, ComputeCloud  # noqa: E402
+from harness.ringfort import BINARY, Store  # noqa: E402
 
 MAX_MEBIBYTES = 200
 MAX_LIST_SECONDS = 0.15

@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-from ringfort import Client, Store, ringfort, ringfort_json
+from harness.ringfort import Client, Store, ringfort, ringfort_json
 
 POLICIES = ("plain", "compressed")
 CLIENTS = 8

@@ -17,7 +17,7 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-from compute_api import ComputeAPI, ComputeCloud  # noqa: E402
+from harness.compute_api import ComputeAPI, ComputeCloud  # noqa: E402
 
 COUNT = 1000
 PARALLEL = 100

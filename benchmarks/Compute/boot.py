@@ -18,8 +18,8 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-import isolation  # noqa: E402
-from guests import GuestAPI, GuestCloud, boot_sector  # noqa: E402
+from harness import isolation  # noqa: E402
+from harness.guests import GuestAPI, GuestCloud, boot_sector  # noqa: E402
 
 MIB = 1 << 20
 

@@ -14,8 +14,8 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-from compute_api import ComputeAPI, ComputeCloud  # noqa: E402
-from postgresql import PostgreSQL  # noqa: E402
+from harness.compute_api import ComputeAPI, ComputeCloud  # noqa: E402
+from harness.postgresql import PostgreSQL  # noqa: E402
 
 PARALLEL = 100
 ROUNDS = 3

@@ -13,8 +13,8 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-import isolation  # noqa: E402
-from control_nodes import ControlTestCase  # noqa: E402
+from harness import isolation  # noqa: E402
+from harness.control_nodes import ControlTestCase  # noqa: E402
 
 TICKS_PER_SECOND = 100
 # Connections that a burst has opened close meanwhile.

@@ -14,10 +14,10 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-import isolation  # noqa: E402
+from harness import isolation  # noqa: E402
 from boot import upload  # noqa: E402
-from guests import GuestAPI, GuestCloud  # noqa: E402
-from volume_export import Export, Volumes  # noqa: E402
+from harness.guests import GuestAPI, GuestCloud  # noqa: E402
+from harness.volume_export import Export, Volumes  # noqa: E402
 
 MAX_NODE_MIB, MAX_NODE_THREADS, MAX_EXPORT_MIB = 150, 64, 16
 

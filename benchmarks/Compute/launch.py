@@ -20,9 +20,9 @@ from xml.etree import ElementTree
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-import isolation  # noqa: E402
-from guests import BOOT_SECONDS, GUEST, GuestAPI, GuestCloud  # noqa: E402
-from ringfort import ringfort  # noqa: E402
+from harness import isolation  # noqa: E402
+from harness.guests import BOOT_SECONDS, GUEST, GuestAPI, GuestCloud  # noqa: E402
+from harness.ringfort import ringfort  # noqa: E402
 
 SSH_PORT = 2222
 DEVICES = f"""

@@ -13,8 +13,8 @@ from typing import Any
 
 from api import COUNT, copy_row, cpu_seconds
 
-import ringfort  # isort: skip
-from compute_api import ComputeAPI, ComputeCloud  # isort: skip
+from harness import ringfort  # isort: skip
+from harness.compute_api import ComputeAPI, ComputeCloud  # isort: skip
 
 ROUNDS, REQUESTS = 5, 5
 PAGES = {"servers": "servers/detail", "ports": "/networking/v2.0/ports"}

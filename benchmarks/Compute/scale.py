@@ -16,7 +16,7 @@ from typing import Any
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
 from api import copy_row, cpu_seconds  # noqa: E402
-from compute_api import ComputeAPI, ComputeCloud  # noqa: E402
+from harness.compute_api import ComputeAPI, ComputeCloud  # noqa: E402
 
 HOSTS = (100, 1000)
 SERVERS_PER_HOST = 20

@@ -12,10 +12,10 @@ from collections.abc import Callable
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
 
-from compute_api import SIMULATED_HOST, ComputeAPI  # noqa: E402
-from dashboard_client import Cloud, Visitor  # noqa: E402
-from horizon import Horizon  # noqa: E402
-from ringfort import call  # noqa: E402
+from harness.compute_api import SIMULATED_HOST, ComputeAPI  # noqa: E402
+from harness.dashboard_client import Cloud, Visitor  # noqa: E402
+from harness.horizon import Horizon  # noqa: E402
+from harness.ringfort import call  # noqa: E402
 
 FOLDER_SIZE = 10_000
 SERVERS_AT_ONCE = 25

@@ -13,12 +13,12 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-import isolation  # noqa: E402
-from cloud_client import load_openstack  # noqa: E402
-from database_guests import DatabaseCloud, MariaDB, PostgreSQL, Redis, Writer  # noqa: E402
-from guests import BOOT_SECONDS  # noqa: E402
-from ringfort import call  # noqa: E402
-from test_join import eventually  # noqa: E402
+from harness import isolation  # noqa: E402
+from harness.cloud_client import load_openstack  # noqa: E402
+from harness.database_guests import DatabaseCloud, MariaDB, PostgreSQL, Redis, Writer  # noqa: E402
+from harness.guests import BOOT_SECONDS  # noqa: E402
+from harness.ringfort import call  # noqa: E402
+from harness.waiting import eventually  # noqa: E402
 
 ENGINES: dict[str, Any] = {engine.name: engine for engine in (PostgreSQL, MariaDB, Redis)}
 

@@ -12,10 +12,10 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-import isolation  # noqa: E402
-from machine_clients import APIWriter, Counter, Pinger, S3Writer  # noqa: E402
-from machine_cloud import MachineCloud  # noqa: E402
-from machines import wait_until  # noqa: E402
+from harness import isolation  # noqa: E402
+from harness.machine_clients import APIWriter, Counter, Pinger, S3Writer  # noqa: E402
+from harness.machine_cloud import MachineCloud  # noqa: E402
+from harness.machines import wait_until  # noqa: E402
 
 IDLE_SECONDS = 30
 TARGETS = {

@@ -13,8 +13,8 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-from ringfort import call
-from test_identity import Cloud
+from harness.ringfort import call
+from harness.cloud import Cloud
 
 MEBIBYTE = os.urandom(1 << 20)
 

@@ -12,8 +12,9 @@ from typing import NamedTuple
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
 
-from ringfort import ringfort  # noqa: E402
-from test_join import Node, eventually  # noqa: E402
+from harness.ringfort import ringfort  # noqa: E402
+from harness.nodes import Node  # noqa: E402
+from harness.waiting import eventually  # noqa: E402
 
 # Covers the burst that an idle client may send.
 WARM_UP_SECONDS = 3

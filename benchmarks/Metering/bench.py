@@ -14,8 +14,8 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-from metering_api import MeteringAPI, MeteringCloud  # noqa: E402
-from test_join import eventually  # noqa: E402
+from harness.metering_api import MeteringAPI, MeteringCloud  # noqa: E402
+from harness.waiting import eventually  # noqa: E402
 
 START = 1_700_006_400
 # A month at the five minutes of the policy `low`, in batches of a day.

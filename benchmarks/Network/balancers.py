@@ -14,11 +14,11 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-import isolation  # noqa: E402
-from balanced import get  # noqa: E402
-from network_api import NetworkAPI  # noqa: E402
-from network_hosts import Guest, Hypervisor  # noqa: E402
-from test_network_proxies import listener_of, pool_of, processes_of  # noqa: E402
+from harness import isolation  # noqa: E402
+from harness.balanced import get  # noqa: E402
+from harness.network_api import NetworkAPI  # noqa: E402
+from harness.network_hosts import Guest, Hypervisor  # noqa: E402
+from networking.test_network_proxies import listener_of, pool_of, processes_of  # noqa: E402
 
 SAMPLES = 7
 PREAMBLE = "global\n nbthread 2\n maxconn 2000\ndefaults\n mode http\n"

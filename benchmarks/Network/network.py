@@ -15,9 +15,9 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-import isolation  # noqa: E402
-from network_api import NetworkAPI, address_of  # noqa: E402
-from network_hosts import Guest, Hypervisor, Namespace, run  # noqa: E402
+from harness import isolation  # noqa: E402
+from harness.network_api import NetworkAPI, address_of  # noqa: E402
+from harness.network_hosts import Guest, Hypervisor, Namespace, run  # noqa: E402
 
 SAMPLES = 15
 PARALLEL = 200

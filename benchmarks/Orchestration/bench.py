@@ -10,9 +10,9 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-from network_api import NetworkAPI  # noqa: E402
-from stack_api import Stack, resource, template  # noqa: E402
-from test_identity import Cloud  # noqa: E402
+from harness.network_api import NetworkAPI  # noqa: E402
+from harness.stack_api import Stack, resource, template  # noqa: E402
+from harness.cloud import Cloud  # noqa: E402
 
 
 def directly(api: Any, network: str, count: int) -> None:

@@ -18,8 +18,8 @@ from datetime import datetime
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "Tests/Integration"))
 
-from remotes import Site, add_remote, replicate, rule, versioned
-from ringfort import Client, ringfort
+from harness.remotes import Site, add_remote, replicate, rule, versioned
+from harness.ringfort import Client, ringfort
 
 CLIENTS = 32
 MAX_LAG_SECONDS = 1.0

@@ -14,8 +14,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / "Tests/Integration"))
 
 from botocore.awsrequest import AWSResponse
-from ringfort import Store
-from s3 import connect
+from harness.ringfort import Store
+from harness.s3 import connect
 
 SIZE = 4096
 KEYS = 2_000

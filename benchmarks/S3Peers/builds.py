@@ -18,8 +18,8 @@ from stores import STARTS, Programs, start_ringfort
 
 sys.path.insert(0, str(HERE.parents[1] / "Tests/Integration"))
 
-from ringfort import Store, free_port
-from volume_export import Export, Volumes
+from harness.ringfort import Store, free_port
+from harness.volume_export import Export, Volumes
 
 S3_ROWS = ("put4k", "get4k", "put1m", "get1m", "list")
 # The order matters: reads need data.

@@ -15,7 +15,7 @@ from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / "Tests/Integration"))
-from ringfort import BINARY, Store, call, ringfort  # noqa: E402
+from harness.ringfort import BINARY, Store, call, ringfort  # noqa: E402
 
 Figures = dict[str, Any]
 SEEKS_PER_SECOND, BYTES_PER_SECOND = 125, 200e6

@@ -22,9 +22,9 @@ from typing import NamedTuple
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "Tests/Integration"))
 
-from ringfort import free_port, ringfort  # noqa: E402
-from test_identity import Cloud  # noqa: E402
-from volume_export import Export, Volumes  # noqa: E402
+from harness.ringfort import free_port, ringfort  # noqa: E402
+from harness.cloud import Cloud  # noqa: E402
+from harness.volume_export import Export, Volumes  # noqa: E402
 
 
 class Workload(NamedTuple):

@@ -7,8 +7,8 @@ import statistics
 from bench import FILL, WORKLOADS, Target, fio, nbd
 
 # isort: split
-from test_identity import Cloud
-from volume_export import Export, Volumes
+from harness.cloud import Cloud
+from harness.volume_export import Export, Volumes
 
 LIMITS = [
     ("total_iops_sec", 500, "--rw=randrw --bs=4k --iodepth=8", "IOPS", 1),

@@ -17,8 +17,8 @@ from typing import Any
 from bench import FILL, FLUSHED_WRITES, fio, nbd
 
 # isort: split
-from compute_api import ComputeAPI, ComputeCloud
-from ringfort import ringfort
+from harness.compute_api import ComputeAPI, ComputeCloud
+from harness.ringfort import ringfort
 
 ROUNDS = 3
 

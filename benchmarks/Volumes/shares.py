@@ -22,9 +22,9 @@ import boto3
 from bench import exported, fio, nbd
 
 # isort: split
-from ringfort import ringfort_json
-from test_identity import Cloud
-from volume_export import Volumes
+from harness.ringfort import ringfort_json
+from harness.cloud import Cloud
+from harness.volume_export import Volumes
 
 TRANSFERS, LARGE = 4, 16 << 20
 

@@ -18,7 +18,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "Tests/Integration"), str(ROOT / "benchmarks/Cluster")]
 
 import generators  # noqa: E402
-from ringfort import Store  # noqa: E402
+from harness.ringfort import Store  # noqa: E402
 
 # Three replicas of 4 KiB, with their records, rows and index entries.
 BYTES_PER_OBJECT = 3 * 5000

@@ -16,8 +16,8 @@ import tempfile
 INTEGRATION = pathlib.Path(__file__).resolve().parents[2] / "Integration"
 sys.path.insert(0, str(INTEGRATION))
 
-import cluster  # noqa: E402
-from ringfort import Store, ringfort  # noqa: E402
+from harness import cluster  # noqa: E402
+from harness.ringfort import Store, ringfort  # noqa: E402
 
 # Of the rings: the fixture has to stay small.
 PART_POWER = 4

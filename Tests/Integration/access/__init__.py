@@ -1,0 +1,1 @@
+"""Users, IAM, TLS, keys, rate limits and the audit log."""

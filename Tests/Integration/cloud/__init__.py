@@ -1,0 +1,1 @@
+"""What the OpenStack services share, and the database service."""

@@ -1,0 +1,358 @@
+"""`ringfort cloud recover`: a lost cloud with simulated guests comes back on new ones, as a drill and in earnest."""
+# run.py: level=ci part=cloud
+
+import hashlib
+import hmac
+import json
+import random
+import shutil
+import time
+import unittest
+import unittest.mock
+
+from block_storage.test_backup_targets import versions
+from harness.compute_api import ComputeAPI, ComputeCloud
+from harness.network_api import NetworkAPI, address_of
+from harness.postgresql import PostgreSQL
+from harness.remotes import Site, client
+from harness.ringfort import ringfort, ringfort_json
+from harness.waiting import eventually
+from servers.test_compute import mapping
+from servers.test_server_snapshots import now
+
+FIRST, SECOND, LEDGER = (random.Random(seed).randbytes(size) for seed, size in enumerate((1 << 20, 1 << 19, 1 << 12)))
+PUBLIC = {"router__external": True, "provider__network_type": "flat", "provider__physical_network": "external"}
+
+
+class NewCloud(ComputeCloud):
+    def __init__(self, add_cleanup, public=None):
+        super().__init__()
+        add_cleanup(self.remove)
+        self.start()
+        self.admin, self.networks = ComputeAPI(self, self.cloud_port), NetworkAPI(self, self.cloud_port)
+        if public:
+            self.public = self.networks.create("network", name="public", **PUBLIC)["id"]
+            self.networks.subnet(public, self.public)
+
+    def command(self, *words):
+        return ringfort_json(*words, "--data", self.data)
+
+    def run(self, *words):
+        return ringfort(*words, "--data", self.data, check=False, timeout=300)
+
+    def member(self, api=ComputeAPI, name="shop"):
+        return api(self, self.cloud_port, name, "secret", "shop")
+
+    def contents(self, volume, length):
+        clone = self.admin.new_volume(source_volid=volume)
+        return self.admin.read(clone, length)
+
+
+def chunk_name(key_file, contents):
+    """As in Documentation/formats/volume-backup.md."""
+    names = hmac.digest(bytes.fromhex(key_file.read_text()), b"names", "sha256")
+    return hmac.digest(names, hashlib.sha256(contents).digest(), "sha256").hex()
+
+
+def states(report):
+    return {one["name"]: one["state"] for one in report["results"]}
+
+
+def notes(report):
+    return "\n".join(f"{one['kind']} {one['name']}: {one['detail']}" for one in report["plan"]["notes"])
+
+
+class RecoveryTests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.site = Site(cls.addClassCleanup)
+        cls.site.s3.create_bucket(Bucket="vault", ObjectLockEnabledForBucket=True)
+        (cls.site.scratch / "secret").write_text(cls.site.secret + "\r\n", encoding="utf-16")
+        cls.key = ("--key-file", cls.site.scratch / "key")
+        cls.bucket = ("--s3", f"http://127.0.0.1:{cls.site.port}", "--bucket", "vault", *cls.key)
+        cls.bucket += ("--user", cls.site.access_key, "--secret-file", cls.site.scratch / "secret")
+        lost = NewCloud(cls.addClassCleanup, "203.0.113.0/24")
+        ringfort("volume", "backup-target", "add", "old", *cls.bucket, "--default", "--lock", "1d", "--data", lost.data)
+        cls.build(lost)
+
+        def back_up(*servers):
+            for server in servers:
+                lost.command("server", "backup", "create", server)
+
+        back_up(cls.db, cls.off, cls.web)
+        shop = lost.member()
+
+        def back_up_ledger():
+            backup = shop("POST", "/volume/v3/backups", {"backup": {"volume_id": cls.ledger}})["backup"]
+            path = f"/volume/v3/backups/{backup['id']}"
+            eventually(lambda: shop("GET", path)["backup"]["status"] == "available", "the backup exists")
+
+        back_up_ledger()
+        taken = lost.command("cloud", "backup")
+        assert taken["targets"] == ["old"]
+        time.sleep(1)
+        cls.earlier = now()
+        shop("DELETE", f"servers/{cls.web}/os-volume_attachments/{cls.data}")
+        shop.settle(cls.web)
+        shop.write(cls.data, SECOND)
+        shop("POST", f"servers/{cls.web}/os-volume_attachments", {"volumeAttachment": {"volumeId": cls.data}})
+        shop.settle(cls.web)
+        back_up(cls.web)
+        cls.before = cls.describe(lost)
+
+        # The node sends a copy by itself, soon after a backup.
+        def is_copied():
+            return lost.command("cloud", "backups", "--target", "old")["backups"][-1]["name"] != taken["name"]
+
+        eventually(is_copied, "the node copies the cloud's backup", 240, pause=2)
+        cls.own = lost.run("cloud", "recover", "old", "--dry-run")
+        # No copy of the database has these: a volume's key and backup, a volume that a server has got, and a server.
+        ringfort("volume", "backup-target", "add", "old", "--no-cloud-backups", "--data", lost.data)
+        retype = {"os-retype": {"new_type": "gold", "migration_policy": "on-demand"}}
+        shop("POST", f"/volume/v3/volumes/{cls.ledger}/action", retype)
+        eventually(lambda: shop.volume(cls.ledger)["encrypted"], "the ledger is encrypted", 120)
+        shop.write(cls.ledger, LEDGER[::-1])
+        back_up_ledger()
+        cls.late = shop.new_volume(name="late")
+        shop("POST", f"servers/{cls.db}/os-volume_attachments", {"volumeAttachment": {"volumeId": cls.late}})
+        shop.settle(cls.db)
+        back_up(cls.db, lost.admin.boot(lost.admin.public_image(), name="stranger"))
+        cls.before["backups"] = cls.describe(lost)["backups"]
+        lost.kill()
+        cls.folder = cls.site.scratch / "copy"
+        for version in versions(cls.site, "vault"):
+            (cls.folder / version["Key"]).parent.mkdir(parents=True, exist_ok=True)
+            (cls.folder / version["Key"]).write_bytes(cls.site.s3.get_object(**version)["Body"].read())
+            # As somebody who has stolen the cloud would.
+            cls.site.s3.delete_object(Bucket="vault", Key=version["Key"])
+
+    @classmethod
+    def build(cls, lost):
+        lost.admin.make_user("shop")
+        shop, networks = lost.member(), lost.member(NetworkAPI)
+        image = lost.admin.public_image(name="base")
+        flavor = lost.admin.flavor({"hw:boot_menu": "true"}, name="own")
+        lost.admin("DELETE", "flavors/5")
+        lost.admin("PUT", f"os-quota-sets/{shop.project}", {"quota_set": {"instances": 7}})
+        lost.admin("POST", "/volume/v3/types", {"volume_type": {"name": "gold"}})
+        lost.admin("POST", "/volume/v3/types/gold/encryption", {"encryption": {"provider": "luks"}})
+        front = networks.subnet("10.1.0.0/24", networks.create("network", name="front")["id"])
+        back = networks.subnet("10.2.0.0/24", networks.create("network", name="back")["id"])
+        networks.router(front, gateway=lost.public)
+        group = networks.create("security_group", name="web")
+        networks.allow(group, protocol="tcp", port_range_min=443, port_range_max=443)
+        for owner in shop, lost.admin:
+            owner("POST", "os-keypairs", {"keypair": {"name": "laptop"}})
+        cls.data = shop.new_volume(name="data", metadata={"tier": "one"}, volume_type="gold")
+        cls.ledger, cls.scratch = shop.new_volume(name="ledger"), shop.new_volume(name="scratch")
+        shop.write(cls.data, FIRST)
+        shop.write(cls.ledger, LEDGER)
+        on_front, on_back = ({"uuid": subnet["network_id"]} for subnet in (front, back))
+        cls.web = shop.boot(
+            image,
+            name="web",
+            flavorRef=flavor,
+            networks=[on_front, on_back],
+            key_name="laptop",
+            security_groups=[{"name": "web"}],
+            block_device_mapping_v2=[mapping("volume", cls.data)],
+        )
+        cls.db, cls.off, cls.bare = (shop.boot(image, name=name, networks=[on_back]) for name in ("db", "off", "bare"))
+        shop.do(cls.off, "os-stop", "SHUTOFF")
+        (port,) = shop.ports(f"device_id={cls.web}&network_id={front['network_id']}")
+        cls.floating = networks.create("floatingip", floating_network_id=lost.public, port_id=port["id"])
+        balancer = networks.create("loadbalancer", vip_subnet_id=front["id"], provider="ovn")["id"]
+        pool = networks.create("pool", loadbalancer_id=balancer, protocol="TCP", lb_algorithm="SOURCE_IP_PORT")
+        networks.add_member(pool, address=address_of(port), protocol_port=80)
+        cls.secret = "/key-manager" + networks.store_secret(b"swordfish").split("/key-manager")[1]
+        user = lost.admin("GET", "/identity/v3/users?name=shop")["users"][0]["id"]
+        request = {"tenant_id": shop.project}
+        cls.s3_keys = shop("POST", f"/identity/v3/users/{user}/credentials/OS-EC2", request)["credential"]
+        at = time.strftime("%H:%M", time.gmtime(time.time() - 3600))
+        schedule = {"name": "nightly", "kind": "backup", "resource": "server", "names": ["db"], "target": "old"}
+        shop("POST", "os-schedules", {"schedule": schedule | {"times": [at], "keep": {"last": 1}}})
+
+    @classmethod
+    def describe(cls, cloud):
+        """What a recovery must keep, as the project's member sees it."""
+        shop = cloud.member()
+
+        def listed(path, *fields):
+            items = next(value for key, value in shop("GET", path).items() if not key.endswith("links"))
+            return sorted(([item[field] for field in fields] for item in items), key=lambda row: row[0])
+
+        own = f"project_id={shop.project}"
+        server_fields = ("name", "status", "flavor", "key_name", "security_groups")
+        return {
+            "servers": [[shop.server(one)[field] for field in server_fields] for one in (cls.web, cls.db)],
+            "ports": listed(f"/networking/v2.0/ports?{own}", "id", "mac_address", "fixed_ips", "security_groups"),
+            "rules": listed(f"/networking/v2.0/security-group-rules?{own}", "id", "port_range_min"),
+            "floating": listed("/networking/v2.0/floatingips", "id", "port_id"),
+            "pools": listed("/load-balancer/v2/lbaas/pools", "id", "members"),
+            "volume": [shop.volume(cls.data)[field] for field in ("name", "status", "metadata", "volume_type")],
+            "flavors": listed("flavors", "id", "name"),
+            "keys": [api("GET", "os-keypairs")["keypairs"] for api in (shop, cloud.admin)],
+            "quota": shop("GET", "limits")["limits"]["absolute"]["maxTotalInstances"],
+            "secret": shop.send("GET", f"{cls.secret}/payload").body,
+            "backups": listed("os-server-backups", "id", "status", "locked_until"),
+        }
+
+    def refused(self, cloud, says, *words):
+        done = cloud.run("cloud", "recover", *words)
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+        self.assertIn(says, done.stderr)
+
+    def test_a_cloud_does_not_recover_itself(self):
+        self.assertIn("only this cloud's own backups", self.own.stderr)
+
+    def test_a_drill_leaves_the_target_alone(self):
+        cloud, stored = NewCloud(self.addCleanup, "203.0.113.0/24"), versions(self.site, "vault")
+        self.refused(cloud, "Give its address", "offsite")
+        self.refused(cloud, "--key-file", "offsite", *(word for word in self.bucket if word not in self.key))
+        self.refused(cloud, "no backup of that cloud and time", "offsite", *self.bucket, "--at", "2d ago")
+        plan = cloud.run("cloud", "recover", "offsite", *self.bucket, "--drill", "--dry-run").stdout
+        for text in "projects: 1", "server web", "schedule nightly", "is named public-recovered", "server bare":
+            self.assertIn(text, plan)
+        self.assertEqual((cloud.command("volume", "backup-target", "list"), cloud.count("identity", "user")), ([], 1))
+
+        drill = ("cloud", "recover", "offsite", "--drill")
+        report = cloud.command(*drill, *self.bucket, "--at", self.earlier)
+        self.assertEqual(states(report), {"web": "running", "db": "running", "off": "shelved", "ledger": "restored"})
+        self.assertTrue(cloud.contents(self.data, len(FIRST)) == FIRST)
+        self.assertEqual(self.describe(cloud), self.before)
+        floating = cloud.networks.get("floatingip", self.floating)
+        self.assertEqual(floating["floating_ip_address"], self.floating["floating_ip_address"])
+        physical = cloud.networks("GET", "networks?provider:physical_network=external")["networks"]
+        self.assertEqual(
+            [(one["id"], cloud.admin.ports(f"network_id={one['id']}")) for one in physical], [(cloud.public, [])]
+        )
+        shop = cloud.member()
+        self.assertEqual(shop("GET", "os-schedules")["schedules"][0]["status"], "paused")
+        self.refused(cloud, "isolated networks of a drill", "offsite")
+
+        # Repeating brings back nothing that has been deleted or shelved, unless it is asked to.
+        shop.remove(self.web)
+        shop.do(self.db, "shelve", "SHELVED_OFFLOADED")
+        repeated = states(cloud.command(*drill))
+        self.assertEqual((repeated["web"], repeated["db"]), ("deleted", "shelved"))
+        eventually(lambda: not cloud.admin.volumes("all_tenants=1&status=deleting"), "its disk is gone")
+        plan = notes(cloud.command(*drill, "--again", "--dry-run"))
+        for text in (
+            f"server web: its volume {self.data} has other contents",
+            "server db: it stays as this cloud has it",
+        ):
+            self.assertIn(text, plan)
+        shop("DELETE", f"/volume/v3/volumes/{self.data}")
+        eventually(lambda: shop.status("GET", f"/volume/v3/volumes/{self.data}") == 404, "its volume is gone")
+        report = cloud.command(*drill, "--again")
+        self.assertEqual((states(report)["web"], states(report)["db"]), ("running", "shelved"))
+        self.assertTrue(cloud.contents(self.data, len(SECOND)) == SECOND)
+        self.assertEqual(cloud.networks.get("floatingip", self.floating)["port_id"], self.floating["port_id"])
+        self.assertEqual(cloud.command("cloud", "backup")["targets"], [])
+        self.assertEqual(versions(self.site, "vault"), stored)
+
+    def test_a_recovery_on_postgresql_substitutes_what_is_taken_and_goes_on_backing_up(self):
+        server = PostgreSQL()
+        self.addCleanup(server.remove)
+        server.start()
+        with unittest.mock.patch.object(ComputeCloud, "server", server):
+            cloud = NewCloud(self.addCleanup, "198.51.100.0/24")
+            cloud.server = server
+        cloud.admin.make_user("shop", project=("admin", "admin"))
+        cloud.admin("POST", "/volume/v3/types", {"volume_type": {"name": "gold"}})
+        own = cloud.admin.boot(cloud.admin.public_image(), networks=[{"uuid": cloud.admin.network()}])
+
+        report = cloud.command("cloud", "recover", "offsite", *self.bucket)
+        address = cloud.networks.get("floatingip", self.floating)["floating_ip_address"]
+        self.assertTrue(address.startswith("198.51.100."), address)
+        for text in (
+            f"floating IP {self.floating['floating_ip_address']}: has the address {address}",
+            "user shop: is named shop-recovered",
+            "volume type gold: is this cloud's",
+            "server bare: it has no backup",
+            "volume scratch: it has no backup",
+            "image base: upload it again",
+            "backup of server stranger: the cloud's backup does not have its server",
+        ):
+            self.assertIn(text, notes(report))
+        self.assertEqual(cloud.token("shop", "secret", {"project": {"name": "shop", "domain": {"id": "default"}}}), 401)
+        member = cloud.member
+        cloud.member = lambda api=ComputeAPI: member(api, "shop-recovered")
+        self.assertEqual(self.describe(cloud), self.before)
+        self.assertTrue(cloud.contents(self.data, len(SECOND)) == SECOND)
+        self.assertTrue(cloud.contents(self.ledger, len(LEDGER)) == LEDGER[::-1])
+        encrypted = [cloud.admin.volume(one)["encrypted"] for one in (self.data, self.ledger, self.late)]
+        self.assertEqual(encrypted, [True, True, False])
+        late = cloud.admin.volume(self.late)
+        self.assertEqual((late["name"], [one["server_id"] for one in late["attachments"]]), ("late", [self.db]))
+        self.assertEqual([one["status"] for one in cloud.admin.local_disks(self.off)], ["in-use"])
+        client(cloud.port, self.s3_keys["access"], self.s3_keys["secret"]).create_bucket(Bucket="works")
+        servers = cloud.admin("GET", "servers/detail?all_tenants=1")["servers"]
+        self.assertEqual(len({one["OS-EXT-SRV-ATTR:instance_name"] for one in servers}), 4)
+        self.assertEqual(cloud.admin.server(own)["status"], "ACTIVE")
+        networks = cloud.networks("GET", "networks?provider:network_type=geneve")["networks"]
+        self.assertEqual(len({one["provider:segmentation_id"] for one in networks}), 3)
+
+        (target,) = cloud.command("volume", "backup-target", "list")
+        self.assertEqual((target["default"], target["lock_seconds"]), (True, 86400))
+        shop = cloud.member()
+        (schedule,) = shop("GET", "os-schedules")["schedules"]
+        shop("POST", f"os-schedules/{schedule['id']}/runs")
+        runs = f"os-schedules/{schedule['id']}/runs"
+        eventually(lambda: "succeeded" in str(shop("GET", runs)), "the schedule backs up to the target", 120)
+
+    def test_damage_stops_only_its_server(self):
+        folder = self.site.scratch / "damaged"
+        shutil.copytree(self.folder, folder)
+        # Only the newest backup of web has this chunk.
+        name = chunk_name(self.site.scratch / "key", SECOND + FIRST[len(SECOND) :])
+        (chunk,) = folder.glob(f"encrypted/*/chunks/{name}")
+        chunk.write_bytes(b"rot")
+        newest = max(folder.glob("encrypted/cloud-backups/backups/*")).name
+        next(folder.glob(f"encrypted/cloud-backups/chunks/{newest}/*")).unlink()
+        cloud = NewCloud(self.addCleanup)
+        ringfort("volume", "backup-target", "add", "usb", "--folder", folder, *self.key, "--data", cloud.data)
+
+        done = cloud.run("cloud", "recover", "usb", "--json")
+        report = json.loads(done.stdout)
+        self.assertEqual((done.returncode, states(report)["web"], states(report)["db"]), (1, "failed", "running"))
+        for text in "it is damaged", "network public: has no host":
+            self.assertIn(text, notes(report))
+        eventually(lambda: "cloud recover usb" in cloud.run("doctor").stdout, "doctor reports it", 60, pause=1)
+        request = ("POST", f"/volume/v3/volumes/{self.data}/os-recover", {"recover": {"backup_id": "none"}})
+        self.assertEqual((cloud.member().status(*request), cloud.admin.status(*request)), (403, 400))
+        self.assertEqual(cloud.member().status("DELETE", f"/volume/v3/volumes/{self.data}"), 400)
+
+        # A new plan keeps the work that is left, and so does a cloud that takes over now.
+        self.assertEqual(cloud.run("cloud", "recover", "usb", "--again", "--at", self.earlier).returncode, 1)
+        third, source = NewCloud(self.addCleanup), ("cloud", "recover", "usb", "--folder", folder, *self.key)
+        cloud.command("cloud", "backup")
+        self.refused(third, "several clouds", *source[2:])
+        own = json.loads((cloud.data / "cluster.json").read_text())["cluster_id"]
+        servers = third.command(*source, "--dry-run", "--cloud", own)["plan"]["servers"]
+        self.assertEqual({one["name"] for one in servers if one["was_running"]}, {"web", "db"})
+
+        report = cloud.command("cloud", "recover", "usb", "--skip-damaged")
+        (web,) = (one for one in report["results"] if one["name"] == "web")
+        self.assertEqual(web["state"], "running")
+        self.assertIn("read as zeros: 0-1048575", web["detail"])
+        self.assertEqual(cloud.admin.status(*request), 409)
+
+        # Now the folder has backups of two clouds, of which one has taken the other's place.
+        self.assertEqual(cloud.command("cloud", "backup")["targets"], ["usb"])
+        plan = third.command(*source, "--dry-run")
+        self.assertEqual(plan["cloud"], own)
+        self.assertEqual(len(plan["plan"]["servers"]), 3)
+
+    def test_an_imported_server_keeps_its_networks_and_its_volume_its_name(self):
+        cloud = NewCloud(self.addCleanup)
+        networks = [cloud.admin.network(name, f"10.{number}.0.0/24") for number, name in enumerate(("front", "back"))]
+        ringfort("volume", "backup-target", "add", "old", *self.bucket, "--read-only", "--data", cloud.data)
+        cloud.command("server", "backup", "import", "old")
+        server = cloud.command("server", "backup", "restore", "web", "--new-server", "web")["id"]
+        self.assertEqual({one["network_id"] for one in cloud.admin.ports(f"device_id={server}")}, set(networks))
+        self.assertEqual([(one["name"], one["metadata"]) for one in cloud.admin.volumes()], [("data", {"tier": "one"})])
+
+
+if __name__ == "__main__":
+    unittest.main()

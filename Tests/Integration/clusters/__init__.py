@@ -1,0 +1,1 @@
+"""Several nodes of the store: membership, policies, repair and faults."""

@@ -1,0 +1,80 @@
+"""Settings where there are several proxies."""
+# run.py: level=ci part=cluster
+
+import json
+import unittest
+
+from harness.cluster import Cluster
+from harness.ringfort import call, ringfort, ringfort_json
+from harness.nodes import JoinTestCase
+
+
+class ClusterSettingsTests(JoinTestCase):
+    def test_all_nodes_go_by_them(self):
+        self.grow("two", "three")
+        self.agree()
+        clients = [node.client() for node in self.nodes]
+        for client in clients:
+            self.addCleanup(client.close)
+        self.assertEqual(clients[0]("PUT", "/c").status, 201)
+
+        def statuses(name):
+            return [client("PUT", f"/c/{name}", b"x").status for client in clients]
+
+        # Nobody has to wait: who has the answer of the command may count on it.
+        ringfort("settings", "set", "--data", self.nodes[1].data, "read-only", "yes")
+        self.assertEqual(statuses("a"), [405] * 3)
+        ringfort("settings", "unset", "--data", self.nodes[2].data, "read-only")
+        self.assertEqual(statuses("b"), [201] * 3)
+
+        # Each gives a third of what the cluster allows.
+        ringfort("settings", "set", "--data", self.nodes[0].data, "rate-limit.longest-wait", "0")
+        ringfort("settings", "set", "--data", self.nodes[0].data, "rate-limit.container", "0:0.3")
+        self.assertEqual([statuses(f"c{n}") for n in range(2)], [[201] * 3, [498] * 3])
+        ringfort("settings", "unset", "--data", self.nodes[0].data, "rate-limit.container")
+
+        # A node that was away goes by what was set meanwhile, before it lets anybody in.
+        self.nodes[2].kill()
+        done = ringfort("settings", "set", "--data", self.nodes[0].data, "read-only", "yes")
+        self.assertIn("not received the change yet: three", done.stdout)
+        self.nodes[2].again("up")
+        late = self.nodes[2].client()
+        self.addCleanup(late.close)
+        self.assertEqual(late("PUT", "/c/d", b"x").status, 405)
+        settings = ringfort_json("settings", "--data", self.nodes[2].data)["settings"]
+        self.assertEqual([s["name"] for s in settings if s["set"]], ["read-only", "rate-limit.longest-wait", "swift.enforce-policies"])
+
+    def test_the_first_one_needs_all_nodes(self):
+        self.grow("two")
+        # As in a cluster that an earlier release created.
+        ringfort("settings", "unset", "--data", self.nodes[0].data, "swift.enforce-policies")
+        self.nodes[1].kill()
+        refused = ringfort("settings", "set", "--data", self.nodes[0].data, "read-only", "yes", check=False)
+        self.assertIn("two does not report its version", refused.stderr)
+
+
+class ProxyTests(unittest.TestCase):
+    """Processes without a cluster map."""
+
+    def test_a_proxy_takes_them_at_its_start(self):
+        cluster = Cluster(proxies=2)
+        self.addCleanup(cluster.remove)
+        cluster.proxies[1].arguments += ["--setting", "read-only=yes", "--setting", "name-check.forbidden=<="]
+        cluster.start()
+        client = cluster.client()
+        self.addCleanup(client.close)
+        self.assertEqual(client("PUT", "/c").status, 201)
+        headers = {"X-Auth-Token": client.token}
+        refused = call(cluster.proxies[1].port, "PUT", f"{client.account}/c/a", b"x", headers)
+        self.assertEqual(refused.status, 405)
+        info = json.loads(call(cluster.proxies[1].port, "GET", "/info").body)
+        self.assertEqual(info["name_check"]["forbidden_chars"], "<=")
+        cluster.proxy.stop()
+        for setting, problem in [("read-only=x", "yes or no"), ("nothing=1", "no setting nothing"), ("x", "NAME=VALUE")]:
+            done = ringfort("proxy", "--data", cluster.proxies[0].data, "--setting", setting, check=False)
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(problem, done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()

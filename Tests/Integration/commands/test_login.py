@@ -1,0 +1,261 @@
+"""`ringfort login` and `logout`, clouds.yaml, and the order in which commands look for credentials."""
+# run.py: level=ci part=cloud
+
+import base64
+import hashlib
+import hmac
+import json
+import shutil
+import signal
+import ssl
+import time
+import unittest
+
+import boto3
+from harness import isolation
+from harness.cloud import Cloud
+from harness.command_user import CommandTestCase, Terminal
+from harness.compute_api import ComputeAPI
+
+
+def setUpModule():
+    global cloud, admin, url
+    isolation.enter()
+    cloud = Cloud()
+    unittest.addModuleCleanup(cloud.remove)
+    admin = ComputeAPI(cloud.start(), cloud.cloud_port)
+    url = f"http://127.0.0.1:{cloud.cloud_port}"
+
+
+class UserTestCase(CommandTestCase):
+    def setUp(self):
+        super().setUp()
+        self.user = admin.new_user()
+        self.user_id = admin("GET", f"/identity/v3/users?name={self.user.name}")["users"][0]["id"]
+        self.path = f"/identity/v3/users/{self.user_id}"
+        self.file = self.home / ".config/ringfort/login.json"
+        self.login = ("login", url, "--user", self.user.name, "--json")
+
+    def credential_counts(self):
+        credentials = admin("GET", f"{self.path}/application_credentials")["application_credentials"]
+        return len(credentials), len(admin("GET", f"{self.path}/credentials/OS-EC2")["credentials"])
+
+
+class LoginTests(UserTestCase):
+    def test_credentials_are_kept_until_they_are_revoked(self):
+        password = " pass wörd "
+        admin("PATCH", self.path, {"user": {"password": password}})
+        self.succeed("login", f"{url}/dashboard/servers", "--user", self.user.name, typed=password)
+        done = self.execute("ringfort", *self.login, typed=password + "\r\n")
+        saved = json.loads(self.file.read_text())
+        self.assertEqual([path.stat().st_mode & 0o777 for path in (self.file, self.file.parent)], [0o600, 0o700])
+        self.assertNotIn(password, str(saved))
+        for secret in (password, saved["credential"]["secret"], saved["key_pair"]["secret"]):
+            self.assertNotIn(secret, done.stdout + done.stderr)
+        keys = {"aws_access_key_id": saved["key_pair"]["access"], "aws_secret_access_key": saved["key_pair"]["secret"]}
+        s3 = boto3.client("s3", "us-east-1", endpoint_url=saved["store_url"], **keys)
+        self.addCleanup(s3.close)
+        self.assertEqual(s3.list_buckets()["Buckets"], [])
+
+        self.assertIn("cannot sign in", self.refuse(*self.login, typed="wrong"))
+        self.assertEqual(self.succeed("login", "--json"), json.loads(done.stdout))
+        self.assertEqual(
+            (self.succeed("server", "list", "--json"), self.credential_counts()), ({"servers": []}, (1, 1))
+        )
+        self.succeed("logout")
+        self.assertEqual((self.file.exists(), self.credential_counts()), (False, (0, 0)))
+        self.assertIn("not logged in", self.succeed("logout"))
+
+    def test_a_login_revokes_only_what_it_has_the_secrets_of(self) -> None:
+        self.succeed(*self.login, typed="secret")
+        self.succeed("server", "list")
+        saved, cached = (json.loads(path.read_text()) for path in (self.file, self.file.with_name("token.json")))
+        path = f"/v3/users/{self.user_id}/application_credentials/{saved['credential']['id']}"
+        right = {"secret": saved["credential"]["secret"], "key_pair": saved["key_pair"]}
+        for status, token, change in (
+            (403, cached["token"], {"secret": "wrong"}),
+            (403, cached["token"], {"key_pair": {**saved["key_pair"], "secret": "wrong"}}),
+            (400, cached["token"], {"key_pair": {}}),
+            (403, admin.new_user().token, {}),
+        ):
+            self.assertEqual(cloud.ask("POST", f"{path}/revoke", token, right | change)[0], status)
+        self.assertEqual(self.credential_counts(), (1, 1))
+
+        admin("DELETE", f"/identity{path}")
+        self.assertIn("--local", self.refuse("logout"))
+        self.succeed("logout", typed="secret")
+        self.assertEqual(self.credential_counts(), (0, 0))
+
+    def test_a_login_that_no_longer_works_says_why(self):
+        shown = self.succeed(*self.login, typed="secret")
+        self.succeed("server", "list")
+        cache = self.file.with_name("token.json")
+        token = json.loads(cache.read_text())["token"]
+        self.succeed("server", "list")
+        self.assertEqual((token in cache.read_text(), cache.stat().st_mode & 0o777), (True, 0o600))
+        cloud.ask("DELETE", "/v3/auth/tokens", admin.token, **{"X-Subject-Token": token})
+        self.succeed("server", "list")
+        self.assertNotIn(token, cache.read_text())
+        admin("DELETE", f"{self.path}/application_credentials/{shown['application_credential_id']}")
+        self.assertIn("ringfort login", self.refuse("server", "list"))
+        self.file.chmod(0o644)
+        self.assertIn("chmod 600", self.refuse("server", "list"))
+        self.file.chmod(0o600)
+        self.file.write_text("{")
+        self.assertIn("is damaged", self.refuse("server", "list"))
+        self.assertEqual((self.succeed("logout", "--local", "--json"), self.file.exists()), ({"revoked": False}, False))
+
+    def test_a_member_sets_a_buckets_quota(self) -> None:
+        self.succeed(*self.login, typed="secret")
+        self.succeed("bucket", "create", "limited", "--max-objects", "5")
+        shown = self.succeed("bucket", "set", "limited", "--quota", "1KiB", "--json")
+        self.assertEqual((shown["quota"], shown["max_objects"]), (1024, 5))
+        (self.home / "file").write_bytes(bytes(2000))
+        self.assertIn("quota", self.execute("ringfort", "cp", "file", "s3://limited/").stderr)
+        self.succeed("bucket", "set", "limited", "--quota", "none")
+        self.succeed("cp", "file", "s3://limited/")
+
+    def test_a_failed_login_leaves_no_credentials(self):
+        for message, *arguments in (
+            ("no identity service", f"http://127.0.0.1:{cloud.port}/photos"),
+            ("serve http instead", url.removeprefix("http://")),
+            ("without a user or a password", url.replace("//", "//ann:x@")),
+            ("64 hex digits", url, "--fingerprint", "AB"),
+            ("need an https URL", url, "--fingerprint", "AB" * 32),
+            ("no project none", url, "--project", "none"),
+        ):
+            self.assertIn(message, self.refuse("login", *arguments, "--user", self.user.name, typed="secret"))
+        self.file.mkdir(parents=True)
+        self.assertIn("login.json", self.refuse(*self.login, typed="secret"))
+        self.assertEqual(self.credential_counts(), (0, 0))
+
+    def test_a_reader_of_a_second_project(self):
+        other, role = admin.new_user(), admin("GET", "/identity/v3/roles?name=reader")["roles"][0]["id"]
+        admin("PUT", f"/identity/v3/projects/{other.project}/users/{self.user_id}/roles/{role}")
+        self.assertRegex(self.refuse(*self.login, typed="secret"), f"choose a --project: .*{other.name}")
+        shown = self.succeed(*self.login, "--project", other.name, "--domain", "Default", typed="secret")
+        self.assertEqual((shown["project_id"], shown["s3_access_key"]), (other.project, None))
+
+    def test_a_second_factor(self):
+        seed = b"12345678901234567890"
+        credential = {"type": "totp", "user_id": self.user_id, "blob": base64.b32encode(seed).decode()}
+        admin("POST", "/identity/v3/credentials", {"credential": credential})
+        options = {"multi_factor_auth_enabled": True, "multi_factor_auth_rules": [["password", "totp"]]}
+        admin("PATCH", self.path, {"user": {"options": options}})
+        self.assertIn("one-time code", self.refuse(*self.login, typed="secret"))
+        digest = hmac.digest(seed, int(time.time() // 30).to_bytes(8), "sha1")
+        code = (int.from_bytes(digest[digest[19] & 15 :][:4]) & 0x7FFFFFFF) % 1_000_000
+        self.succeed(*self.login, typed=f"secret\n{code:06}\n")
+        self.succeed("server", "list")
+
+    def test_each_source_of_credentials_overrides_the_next(self):
+        self.succeed(*self.login, typed="secret")
+        (self.home / "clouds.yaml").write_text("clouds: {}")
+        for variable, value, message in (
+            ("OS_CLOUD", "absent", "has no cloud absent"),
+            ("RINGFORT_DATA", "absent", "absent/openrc"),
+            ("OS_AUTH_URL", url, "OS_USERNAME is not set"),
+        ):
+            self.variables[variable] = value
+            self.assertIn(message, self.refuse("server", "list"))
+            self.assertIn(f"{variable} is set", self.execute("ringfort", "login").stderr)
+        self.succeed("server", "list", "--data", cloud.data)
+        self.succeed("server", "list", "--os-cloud", "ringfort", OS_CLIENT_CONFIG_FILE=cloud.data / "clouds.yaml")
+
+
+class CloudsFileTests(UserTestCase):
+    def test_passwords_and_application_credentials(self):
+        admin("PATCH", self.path, {"user": {"password": "007"}})
+        self.succeed(*self.login, typed="007")
+        credential = json.loads(self.file.read_text())["credential"]
+        text = f"""
+            clouds:
+              first: &first
+                auth: {{auth_url: "{url}", username: {self.user.name}, project_id: {self.user.project}, password: }}
+              second:
+                <<: *first
+                region_name: RegionOne
+              program:
+                auth_type: v3applicationcredential
+                auth:
+                  auth_url: {url}/identity/v3/
+                  application_credential_id: {credential["id"]}
+                  application_credential_secret: "{credential["secret"]}"
+        """
+        folder = self.home / ".config/openstack"
+        folder.mkdir()
+        (folder / "clouds.yaml").write_text(text, "utf-16", newline="\r\n")
+        (folder / "secure.yaml").write_text("clouds: {second: {auth: {password: 007}}}")
+        self.assertIn("clouds.first.auth.password", self.refuse("server", "list", OS_CLOUD="first"))
+        self.succeed("server", "list", OS_CLOUD="first", OS_PASSWORD="007")
+        for name in ("second", "program"):
+            self.succeed("server", "list", OS_CLOUD=name)
+
+    def test_errors_quote_no_secret(self):
+        for message, text in (
+            ("in line 2", "clouds:\n  a: password: hunter2"),
+            ("clouds.a.auth", "clouds: {a: {auth: hunter2}}"),
+            ("repeated key", "clouds: {a: {auth: {password: hunter2, password: hunter2}}}"),
+            ("auth_type", "clouds: {a: {auth_type: token}}"),
+            ("no section", "export OS_PASSWORD=hunter2"),
+            ("no section", ""),
+            ("quotes", "clouds: {a: {auth: {password: {{ hunter2 }}}}}"),
+            ("exceeds", "#" * 300_000),
+        ):
+            (self.home / "clouds.yaml").write_text(text)
+            errors = self.refuse("server", "list", "--os-cloud", "a")
+            self.assertIn(message, errors)
+            self.assertNotIn("hunter2", errors)
+
+
+class CertificateTests(CommandTestCase):
+    def start(self, *options):
+        self.cloud = Cloud()
+        self.addCleanup(self.cloud.remove)
+        self.cloud.arguments += options
+        self.password = self.cloud.start().variables()["OS_PASSWORD"] + "\n"
+        self.url = f"https://127.0.0.1:{self.cloud.cloud_port}"
+        self.login = ("login", self.url, "--user", "admin")
+        certificate = ssl.PEM_cert_to_DER_cert(ssl.get_server_certificate(("127.0.0.1", self.cloud.cloud_port)))
+        self.fingerprint = hashlib.sha256(certificate).digest().hex(":").upper()
+
+    def test_the_clusters_own_authority(self):
+        self.start("--tls")
+        shutil.copy(self.cloud.data / "ca.pem", self.home)
+        replacements = [("https://cloud.example:5000", self.url), ("ann", "admin")]
+        self.assertIn("revoked", self.follow("Documentation/login.md", replacements, self.password * 2))
+        self.assertIn(self.fingerprint, self.refuse(*self.login, typed=self.password))
+        self.assertIn("does not match", self.refuse(*self.login, "--fingerprint", "0" * 64, typed=self.password))
+        self.assertEqual(Terminal(self, *self.login).expect("[y/N]", "\n").finish(), 1)
+        self.assertEqual(list((self.home / ".config/ringfort").iterdir()), [])
+        self.assertIsNone(self.succeed(*self.login, "--json", typed=self.password, SSL_CERT_FILE="ca.pem")["ca_file"])
+
+        terminal = Terminal(self, "login", self.url).expect("[y/N]", "y\n").expect("User:", "admin\n")
+        self.assertEqual(terminal.expect("password of admin: ", self.password).expect("Logged in").finish(), 0)
+        self.assertNotIn(self.password.strip().encode(), terminal.screen)
+        terminal = Terminal(self, *self.login).expect("password of admin: ")
+        terminal.process.terminate()
+        self.assertEqual(terminal.finish(), -signal.SIGTERM)
+        self.succeed("server", "list")
+        # Each start makes a new certificate.
+        self.cloud.stop()
+        self.cloud.start()
+        self.succeed("server", "list")
+        self.succeed("ls")
+
+    def issue(self, is_new_authority):
+        new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc"
+        script = f"{new} -subj /CN=authority -keyout ca.key -out ca.pem; " if is_new_authority else ""
+        script += f"{new} -subj /CN=node -CA ca.pem -CAkey ca.key -addext subjectAltName=IP:127.0.0.1 -keyout node.key"
+        self.execute("sh", "-ec", f"{script} -out node.pem; cat ca.pem >>node.pem").check_returncode()
+
+    def test_a_login_outlasts_a_renewal_but_not_another_authority(self):
+        self.issue(is_new_authority=True)
+        self.start("--tls-cert", self.home / "node.pem", "--tls-key", self.home / "node.key")
+        self.succeed(*self.login, "--fingerprint", f"sha256 Fingerprint={self.fingerprint}", typed=self.password)
+        for is_new_authority, check in ((False, self.succeed), (True, self.refuse)):
+            self.cloud.stop()
+            self.issue(is_new_authority)
+            self.cloud.start()
+            check("server", "list")
+        self.assertIn("has changed", self.refuse(*self.login, typed=self.password))

@@ -1,0 +1,288 @@
+"""`ringfort ls`, `cp`, `sync`, `rm`, `cat`, `du`, `share` and `bucket`, against Ringfort and MinIO."""
+# run.py: level=ci part=s3
+
+import datetime
+import json
+import os
+import pathlib
+import tempfile
+import time
+import unittest
+import urllib.parse
+
+from harness import minio
+from harness.object_commands import IN_PARTS, LARGE, PART, CommandTestCase
+from harness.ringfort import call
+from harness.waiting import eventually
+
+TREE = {"a.txt": b"one", "empty": b"", "sub/b": b"two", "sub/deep/c": b"three"}
+
+
+def fetch(url):
+    parts = urllib.parse.urlsplit(url)
+    return call(parts.port, "GET", f"{parts.path}?{parts.query}")
+
+
+class AnyEndpoint:
+    def keys(self, *arguments):
+        return [row["key"] for row in self.json("ls", *arguments)]
+
+    def checkpoint(self):
+        """Returns a time after every write so far, and before any later one."""
+        latest = max(row["modified"] for row in self.json("ls", "-r", "--versions", self.url))
+        eventually(lambda: time.time() > datetime.datetime.fromisoformat(latest).timestamp() + 0.05, "a new second")
+        return latest
+
+    def test_list_and_add_up(self):
+        self.put(TREE | {"sub-old": b"x"})
+        self.assertIn(f"{self.url}/\n", self.text("ls"))
+        self.assertEqual(self.keys(self.url), ["a.txt", "empty", "sub-old", "sub/"])
+        self.assertEqual(self.keys(f"{self.url}/sub", "-r"), ["sub/b", "sub/deep/c"])
+        self.assertEqual(self.keys(f"{self.url}/nothing"), [])
+        self.assertRegex(self.text("ls", f"{self.url}/a"), r"^\S+Z +3 B  a.txt\n$")
+        self.assertEqual([(row["objects"], row["bytes"]) for row in self.json("du", "-r", self.url)], [(2, 8), (5, 12)])
+        self.refused("NoSuchBucket", "ls", "s3://no-such-bucket")
+
+    def test_copy_single_files(self):
+        self.write(TREE)
+        self.command("cp", "a.txt", "sub/b", f"{self.url}/in/")
+        self.command("cp", f"{self.url}/in/b", f"{self.url}/copy")
+        self.command("cp", "-", f"{self.url}/piped", stdin=b"pipe")
+        self.command("cp", "empty", self.url, "--dry-run")
+        self.assertEqual(self.objects(), {"in/a.txt": b"one", "in/b": b"two", "copy": b"two", "piped": b"pipe"})
+        self.assertEqual(self.json("cat", f"{self.url}/in/a.txt")["metadata"]["content-type"], "text/plain")
+        self.assertEqual(self.text("cat", f"{self.url}/copy", f"{self.url}/piped"), "twopipe")
+        (self.home / "a.txt").chmod(0o640)
+        self.command("cp", f"{self.url}/piped", "a.txt")
+        self.assertEqual((self.files(".")["a.txt"], (self.home / "a.txt").stat().st_mode & 0o777), (b"pipe", 0o640))
+        self.refused("is a folder", "cp", f"{self.url}/in", "out")
+        self.refused("does not exist", "cp", "-r", f"{self.url}/i", "out")
+
+    def test_large_objects(self):
+        self.write({"file": LARGE}, "in")
+        self.command("sync", "in", self.url, *IN_PARTS, "--content-type", "video/mp4")
+        self.assertEqual(self.json("sync", "in", self.url)["unchanged"], 1)
+        self.command("cp", "-", f"{self.url}/piped", *IN_PARTS, stdin=LARGE[: 2 * PART])
+        tags = [{"Key": "a b", "Value": "c+d"}]
+        self.bucket.put_object_tagging(Key="file", Tagging={"TagSet": tags})
+        self.command("cp", f"{self.url}/file", f"{self.url}/copy", *IN_PARTS)
+        self.command("cp", f"{self.url}/file", f"{self.url}/whole")
+        self.assertEqual(self.bucket.head_object(Key="copy")["ContentType"], "video/mp4")
+        self.assertEqual(self.bucket.get_object_tagging(Key="copy")["TagSet"], tags)
+        self.bucket.upload_file(Filename=str(self.home / "in/file"), Key="boto")
+        self.command("cp", "-r", self.url, "out", *IN_PARTS)
+        expected = dict.fromkeys(["file", "copy", "whole", "boto"], LARGE) | {"piped": LARGE[: 2 * PART]}
+        self.assert_same(self.files("out"), expected)
+        self.assertEqual(self.json("sync", self.url, "out")["copied"], [])
+        self.assertTrue(self.command("cat", f"{self.url}/boto").stdout == LARGE)
+
+    def test_sync_in_every_direction(self):
+        self.write(TREE, "in")
+        steps = [("in", f"{self.url}/one"), (f"{self.url}/one", f"{self.url}/two"), (f"{self.url}/two", "out")]
+        for step in steps:
+            self.assertEqual(len(self.json("sync", *step)["copied"]), 4)
+            self.assertEqual(self.text("sync", *step), "4 unchanged.\n")
+        # The same size, and a time that says that it is old.
+        self.write({"a.txt": b"ONE"}, "in")
+        os.utime(self.home / "in/a.txt", (1000, 1000))
+        (self.home / "in/sub/b").unlink()
+        for step in steps:
+            planned = self.json("sync", *step, "--delete", "--dry-run")
+            self.assertEqual((len(planned["copied"]), planned["removed"]), (1, [{"target": f"{step[1]}/sub/b"}]))
+            self.assertEqual(self.json("sync", *step, "--delete"), planned | {"dry_run": False})
+        self.assertEqual(self.files("out"), self.files("in"))
+
+    def test_sync_finds_changes_that_times_do_not_show(self):
+        self.write({"current/f": b"old", "next/f": b"new"}, "in")
+        # Longer than the margin for clocks.
+        time.sleep(4)
+        self.command("sync", "in", self.url)
+        (self.home / "in/current").rename(self.home / "previous")
+        (self.home / "in/next").rename(self.home / "in/current")
+        self.assertEqual(self.json("sync", "in", self.url, "--trust-times")["unchanged"], 1)
+        self.command("sync", "in", self.url, "--delete")
+        self.assertEqual(self.objects(), {"current/f": b"new"})
+
+    def test_sources_that_only_seem_to_be_empty_or_not(self):
+        self.refused("content but no size", "cp", "/proc/version", f"{self.url}/version")
+        self.put({"e/sub/": b""})
+        self.write({"only": b"kept"}, "out")
+        self.refused("is empty", "sync", f"{self.url}/e", "out", "--delete")
+        self.assertEqual(self.files("out"), {"only": b"kept"})
+
+    def test_a_rewind_restores_tags(self):
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        self.bucket.put_object(Key="key", Body=b"same", Tagging="a=b")
+        before = self.checkpoint()
+        self.put({"key": b"same"})
+        self.command("bucket", "rewind", self.name, "--to", before)
+        self.assertEqual(self.bucket.get_object_tagging(Key="key")["TagSet"], [{"Key": "a", "Value": "b"}])
+
+    def test_unusual_names_survive_and_cannot_drive_the_terminal(self):
+        names = [
+            "a b",
+            " edge ",
+            "caf\u00e9",
+            "cafe\u0301",
+            "d/\u0301",
+            "a+b%20&<>?#='\"",
+            "\x1b[2J",
+            "x\ny",
+            "\x9b\u202e",
+        ]
+        files = {name: name.encode() for name in names}
+        self.write(files, "in")
+        printed = self.text("sync", "in", f"{self.url}/a +")
+        self.assertEqual(self.objects(), {f"a +/{name}": content for name, content in files.items()})
+        printed += self.text("cp", "-r", f"{self.url}/a +", f"{self.url}/b") + self.text("sync", f"{self.url}/b", "out")
+        self.assertEqual(self.files("out"), files)
+        for name in names:
+            self.assertEqual(fetch(self.json("share", f"{self.url}/b/{name}")["url"]).body, files[name])
+        printed += self.text("ls", "-r", self.url) + self.text("rm", "-r", self.url)
+        self.assertNotRegex(printed, "[\x1b\x9b\u202e]|x\ny")
+        self.assertEqual(self.objects(), {})
+
+    def test_remove(self):
+        self.put(TREE | {"sub-old": b"x"})
+        self.refused("is a folder", "rm", f"{self.url}/sub")
+        self.refused("is a bucket", "rm", self.url)
+        self.refused("does not exist", "rm", f"{self.url}/a.txt", f"{self.url}/missing")
+        self.assertIn(f"would remove {self.url}/sub/b\n", self.text("rm", "-r", self.url, "--dry-run"))
+        self.assertIn(f"remove {self.url}/sub/b\n", self.text("rm", "-r", f"{self.url}/sub"))
+        self.command("rm", f"{self.url}/empty")
+        self.assertEqual(list(self.objects()), ["a.txt", "sub-old"])
+
+    def test_listings_of_several_pages(self):
+        names = [f"+ {number:04}" for number in range(1002)]
+        self.write(dict.fromkeys(names, b""), "in")
+        self.command("sync", "in", self.url)
+        self.assertEqual(self.keys(self.url), names)
+        self.assertEqual(self.keys(self.url, "--versions"), names)
+        self.assertEqual(len(self.json("rm", "-r", self.url)["removed"]), 1002)
+        self.assertEqual(self.objects(), {})
+
+    def test_the_past_and_rewinding(self):
+        self.put(TREE)
+        self.refused("has no versioning", "ls", self.url, "--at", "1m ago")
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        self.put({"gone": b"x"})
+        self.command("rm", f"{self.url}/gone")
+        before = self.checkpoint()
+        self.put({"a.txt": b"changed", "new/file": b"new", "gone": b"back"})
+        self.command("rm", "-r", f"{self.url}/sub")
+        after, changed = self.checkpoint(), self.objects()
+
+        self.assertEqual(self.keys(self.url, "--at", before), ["a.txt", "empty", "sub/"])
+        self.assertEqual(self.json("du", self.url, "--at", before)[0]["bytes"], 11)
+        self.assertEqual(self.text("cat", f"{self.url}/a.txt", "--at", before), "one")
+        self.assertEqual(self.text("cat", f"{self.url}/a.txt", "--version-id", "null"), "one")
+        self.assertEqual(fetch(self.json("share", f"{self.url}/sub/b", "--at", before)["url"]).body, b"two")
+        self.refused("did not exist", "cat", f"{self.url}/gone", "--at", before)
+        self.command("cp", "-r", self.url, "out", "--at", before)
+        self.assertEqual(self.files("out"), TREE)
+
+        def versions():
+            return {(row["key"], row["version_id"]) for row in self.json("ls", "-r", "--versions", self.url)}
+
+        kept, rewind = versions(), ("bucket", "rewind", self.name, "--to")
+        self.assertIn("would restore", self.text(*rewind, before, "--dry-run"))
+        self.assertEqual(versions(), kept)
+        self.command(*rewind, before)
+        self.assertEqual(self.objects(), TREE)
+        self.assertEqual(self.text(*rewind, before), "4 unchanged.\n")
+        self.command(*rewind, after)
+        self.assertEqual(self.objects(), changed)
+        self.assertLess(kept, versions())
+
+        self.assertEqual(self.json("bucket", "set", self.name, "--versioning", "off")["versioning"], "suspended")
+        self.refused("cannot be rewound", *rewind, before)
+        self.refused("whose versioning is on", "sync", self.url, "out", "--at", before, "--delete")
+        self.refused("is not empty", "bucket", "delete", self.name)
+        self.command("rm", "-r", "--versions", self.url)
+        self.command("bucket", "delete", self.name)
+
+    def test_create_and_delete_buckets(self):
+        name = self.name + "-2"
+        self.command("bucket", "create", f"s3://{name}", "--versioning", "on")
+        self.assertEqual(self.json("bucket", "show", name), {"name": name, "versioning": "on", "public": False})
+        self.refused("already exists", "bucket", "create", name)
+        self.refused("InvalidBucketName", "bucket", "create", "No Good")
+        self.command("bucket", "delete", name)
+        self.refused("NoSuchBucket", "bucket", "show", name)
+
+    def test_public_reading_keeps_other_statements(self):
+        self.put({"open": b"x", "secret": b"y"})
+        deny = {
+            "Effect": "Deny",
+            "Principal": "*",
+            "Action": "s3:GetObject",
+            "Resource": f"arn:aws:s3:::{self.name}/s*",
+        }
+        self.bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": [deny]}))
+        base = f"{self.credentials['AWS_ENDPOINT_URL']}/{self.name}/"
+        for state, status in (("on", 200), ("off", 403)):
+            self.assertEqual(self.json("bucket", "set", self.name, "--public", state)["public"], state == "on")
+            self.assertEqual([fetch(base + key).status for key in ("open", "secret", "")], [status, 403, 403])
+        self.assertIn("Deny", self.bucket.get_bucket_policy()["Policy"])
+
+
+class RingfortTests(AnyEndpoint, CommandTestCase):
+    def test_quotas(self):
+        change = ("bucket", "set", self.name, "--data", self.store.data)
+        self.refused("S3 has no quotas", "bucket", "set", self.name, "--quota", "1KiB", "--versioning", "on")
+        self.refused("no such bucket", "bucket", "set", "nope", "--data", self.store.data, "--quota", "1KiB")
+        shown = self.json(*change, "--quota", "1KiB", "--max-objects", "5")
+        self.assertEqual((shown["quota"], shown["max_objects"], shown["versioning"]), (1024, 5, "off"))
+        self.write({"file": bytes(2000)})
+        self.refused("quota", "cp", "file", self.url)
+        self.assertIsNone(self.json(*change, "--quota", "none")["quota"])
+        self.command("cp", "file", self.url)
+
+    def test_an_acl_keeps_a_bucket_public(self):
+        own = (self.name, "--data", self.store.data)
+        self.store.client()("POST", f"/{self.name}", None, {"X-Container-Read": ".r:*,.rlistings"})
+        self.assertTrue(self.json("bucket", "show", *own)["public"])
+        self.refused("still public, by its Swift ACL", "bucket", "set", *own, "--public", "off")
+        self.bucket.put_bucket_acl(ACL="public-read")
+        self.refused("still public, by its S3 ACL", "bucket", "set", self.name, "--public", "off")
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_a_replaced_file_keeps_its_owner(self):
+        self.put({"a": b"new"})
+        self.write({"a": b"old"})
+        os.chown(self.home / "a", 123, 456)
+        self.command("cp", f"{self.url}/a", "a")
+        facts = (self.home / "a").stat()
+        self.assertEqual((facts.st_uid, facts.st_gid, (self.home / "a").read_bytes()), (123, 456, b"new"))
+
+    def test_a_restored_version_stays_encrypted(self):
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        version = self.bucket.put_object(Key="a", Body=b"old", ServerSideEncryption="AES256")["VersionId"]
+        self.put({"a": b"new"})
+        self.command("cp", f"{self.url}/a", f"{self.url}/a", "--version-id", version)
+        self.assertEqual(self.bucket.head_object(Key="a")["ServerSideEncryption"], "AES256")
+        self.assertEqual(self.text("cat", f"{self.url}/a"), "old")
+
+    def test_large_objects_and_links_of_the_swift_api(self):
+        swift, base = self.store.client(), f"/{self.name}"
+        parts = {"part/1": b"one", "part/2": b"two"}
+        self.put(parts)
+        swift("PUT", f"{base}/static?multipart-manifest=put", json.dumps([{"path": f"{base}/{key}"} for key in parts]))
+        swift("PUT", f"{base}/dynamic", b"", {"X-Object-Manifest": f"{self.name}/part/"})
+        swift("PUT", f"{base}/link", b"", {"X-Symlink-Target": f"{self.name}/part/1"})
+        self.command("sync", self.url, "out")
+        self.assertEqual(self.files("out"), parts | {"static": b"onetwo", "dynamic": b"onetwo", "link": b"one"})
+
+
+@unittest.skipUnless(minio.PROGRAM, "MinIO is not installed")
+class MinIOTests(AnyEndpoint, CommandTestCase):
+    @classmethod
+    def start_endpoint(cls):
+        scratch = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        port = minio.start_minio(scratch, cls.addClassCleanup, "tester", "minio-password")
+        keys = {"AWS_ACCESS_KEY_ID": "tester", "AWS_SECRET_ACCESS_KEY": "minio-password"}
+        return {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{port}", "AWS_DEFAULT_REGION": "us-east-1", **keys}
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,1 @@
+"""Real guests on libvirt and QEMU."""

@@ -1,0 +1,1 @@
+"""Starts nodes, servers and guests for the tests, and talks to them."""

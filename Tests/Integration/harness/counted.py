@@ -1,0 +1,47 @@
+"""Runs tests like `python -m unittest NAME`, within a time limit, and counts them."""
+
+import faulthandler
+import os
+import signal
+import unittest
+
+CLEANUP_SECONDS = 120
+
+
+class OutOfTime(BaseException):
+    """No `except Exception` in a test takes it for a reason to try again."""
+
+
+class CountingResult(unittest.TextTestResult):
+    """Counts a test once, however many of its subtests fail."""
+
+    passed = 0
+
+    def startTestRun(self):
+        super().startTestRun()
+        signal.signal(signal.SIGALRM, self.give_up)
+        # Forked clients set an alarm of their own, which must end them.
+        os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGALRM, signal.SIG_DFL))
+
+    def give_up(self, *_):
+        """Fails the running test where it is, so that its cleanups run, and starts no other."""
+        self.stop()
+        raise OutOfTime
+
+    def addSuccess(self, test):
+        super().addSuccess(test)
+        self.passed += 1
+
+    def counts(self):
+        failed = [test for test, _ in self.failures + self.errors] + self.unexpectedSuccesses
+        names = {getattr(test, "test_case", test).id() for test in failed}
+        return self.passed, len(names), len(self.skipped) + len(self.expectedFailures)
+
+
+def run(name, max_seconds):
+    """How many tests passed, failed and were skipped. With 0 seconds there is no limit."""
+    if max_seconds:
+        signal.alarm(max_seconds)
+        faulthandler.dump_traceback_later(max_seconds + CLEANUP_SECONDS, exit=True)
+    runner = unittest.TextTestRunner(resultclass=CountingResult, warnings="ignore")
+    return unittest.main(module=None, argv=["unittest", name], testRunner=runner, exit=False).result.counts()

@@ -1,0 +1,63 @@
+"""Reads the pages of the manual."""
+
+import re
+import textwrap
+
+from harness.ringfort import ROOT
+
+BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.M | re.S)
+# A fenced block, or an indented one.
+EXAMPLE = re.compile(r"^```(\w*)\n((?s:.*?))^```$|(?<=\n\n)((?: {4}.*\n)+)", re.M)
+
+
+def shell_blocks(page):
+    """The `sh` code blocks of a page, which tests have to run. `page` is relative to the repository."""
+    return [code for language, code in BLOCK.findall((ROOT / page).read_text()) if language == "sh"]
+
+
+def first_example(page):
+    """The kind of a page's first block of commands (`sh`, `console` or `indented`) and its text; None without one."""
+    for language, fenced, indented in EXAMPLE.findall((ROOT / page).read_text()):
+        if indented:
+            return "indented", textwrap.dedent(indented)
+        if language in ("sh", "console"):
+            return language, fenced
+    return None
+
+
+def install_command():
+    """The README's command that installs the packages, without their files."""
+    return re.search(r"^(apt .*?) \./ringfort_", first_example("README.md")[1], re.M)[1]
+
+
+def names_its_machine(block):
+    """Such a block is for the cluster of `test_operations.py`."""
+    return block.startswith("# on ")
+
+
+def pages():
+    """All Markdown files of the repository."""
+    folders = ("Documentation", "Sources", "Tests", "benchmarks")
+    return [*sorted(ROOT.glob("*.md")), *(page for folder in folders for page in sorted((ROOT / folder).rglob("*.md")))]
+
+
+def prose(page):
+    return BLOCK.sub("", page.read_text())
+
+
+def anchors(page):
+    """The link targets of a page's headings, as GitHub makes them."""
+    headings = re.findall(r"^#+ (.*)", prose(page), re.M)
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def broken_links(pages, root):
+    """The links of these pages that lead to no file below `root`, or to no heading."""
+    broken = []
+    for page in pages:
+        for path, anchor in re.findall(r"\]\((?!\w+:)([^)#]*)#?([^)]*)\)", prose(page)):
+            target = (page.parent / path if path else page).resolve()
+            exists = target.exists() and target.is_relative_to(root.resolve())
+            if not exists or (anchor and anchor not in anchors(target)):
+                broken.append(f"{page.relative_to(root)}: {path}#{anchor}")
+    return broken

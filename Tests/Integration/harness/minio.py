@@ -1,0 +1,43 @@
+"""A real MinIO, from PATH or from `scripts/install-dependencies ci`."""
+
+import contextlib
+import pathlib
+import shutil
+import subprocess
+
+from harness.ringfort import call, free_port
+from harness.waiting import eventually
+
+PROGRAM = shutil.which("minio") or shutil.which("minio", path=pathlib.Path(__file__).parents[3] / ".build/minio/bin")
+
+
+class Server:
+    """It can be killed, and started again on the same port."""
+
+    def __init__(self, scratch, add_cleanup, user, password):
+        self.port = free_port()
+        self.variables = {"MINIO_ROOT_USER": user, "MINIO_ROOT_PASSWORD": password, "HOME": scratch}
+        self.variables |= {"MINIO_UPDATE": "off", "MINIO_BROWSER": "off", "MINIO_CI_CD": "1"}
+        self.command = [PROGRAM, "server", "--quiet", "--address", f"127.0.0.1:{self.port}", scratch / "minio"]
+        add_cleanup(self.kill)
+        self.start()
+
+    def start(self):
+        self.process = subprocess.Popen(
+            self.command, env=self.variables, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+        )
+
+        def is_ready():
+            with contextlib.suppress(OSError):
+                return call(self.port, "GET", "/minio/health/cluster").status == 200
+
+        eventually(is_ready, "MinIO has started")
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
+
+
+def start_minio(scratch, add_cleanup, user, password):
+    """Returns its port."""
+    return Server(scratch, add_cleanup, user, password).port

@@ -1,0 +1,1 @@
+"""Clouds of several machines in namespaces."""

@@ -1,0 +1,1 @@
+"""One node: its options, disks, crashes, backups and monitoring."""

@@ -1,0 +1,218 @@
+"""`ringfort backup create` and `restore`."""
+# run.py: level=ci part=store
+
+import contextlib
+import io
+import json
+import shutil
+import sqlite3
+import subprocess
+import tarfile
+import threading
+import unittest
+
+from harness.nodes import Node
+from harness.operating import Server, catalog, cloud_sign_in, run, s3_client, scratch_directory, use_small_rings
+from harness.postgresql import PostgreSQL
+from harness.ringfort import BINARY, Client, call, free_port, ringfort, ringfort_json, sign_in
+from harness.waiting import eventually
+
+PASSWORD, IMAGE = "the-password", b"image data" * 1000
+
+
+class BackupTestCase(unittest.TestCase):
+    def setUp(self):
+        self.scratch = scratch_directory(self.addCleanup)
+        self.backup = self.scratch / "backup.tar"
+
+    def cloud(self, port, method, path, body=None, token=None):
+        kind = "application/octet-stream" if isinstance(body, bytes) else "application/json"
+        headers = {"X-Auth-Token": token or self.token, "Content-Type": kind}
+        response = call(port, method, path, json.dumps(body) if isinstance(body, dict) else body, headers)
+        self.assertLess(response.status, 300, response.body)
+        return response.body
+
+    def fill_cloud(self, port):
+        """Creates a user, an EC2 key pair (which is encrypted in the database) and an image."""
+        response = cloud_sign_in(port, PASSWORD)
+        self.token, admin = response.headers["X-Subject-Token"], json.loads(response.body)["token"]
+        self.cloud(port, "POST", "/v3/users", {"user": {"name": "ann", "password": "ann's password"}})
+        path = f"/v3/users/{admin['user']['id']}/credentials/OS-EC2"
+        self.pair = json.loads(self.cloud(port, "POST", path, {"tenant_id": admin["project"]["id"]}))["credential"]
+        image = {"name": "disk", "disk_format": "raw", "container_format": "bare"}
+        self.image = json.loads(self.cloud(port, "POST", "/image/v2/images", image))["id"]
+        self.cloud(port, "PUT", f"/image/v2/images/{self.image}/file", IMAGE)
+
+    def assert_cloud_is_back(self, port, store_port):
+        self.assertEqual(cloud_sign_in(port, "ann's password", user="ann").status, 201)
+        self.assertIn(f":{store_port}/v1/", catalog(cloud_sign_in(port, PASSWORD))["object-store"])
+        # With the token from before the backup.
+        self.assertEqual(self.cloud(port, "GET", f"/image/v2/images/{self.image}/file"), IMAGE)
+        self.assertIn("Buckets", s3_client(store_port, self.pair["access"], self.pair["secret"]).list_buckets())
+
+    def assert_refused(self, message, file, data, *options):
+        done = run("backup", "restore", file, "--data", data, *options)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn(message, done.stderr)
+
+
+class ClusterBackupTests(BackupTestCase):
+    def test_the_cloud_comes_back_on_another_node(self):
+        one, cloud_port, quick = Node(self.scratch, "one"), free_port(), ["--replicate-every", "1"]
+        two, three = Node(self.scratch, "two", one), Node(self.scratch, "three", one)
+        for node in (one, two, three):
+            self.addCleanup(node.kill)
+        use_small_rings(one.data)
+        one.up("--cloud-port", cloud_port, "--admin-password", PASSWORD, *quick)
+        for node in (two, three):
+            # With two devices each, the survivors can hold three replicas.
+            for name in ("a", "b"):
+                (node.data / "devices" / name).mkdir(parents=True)
+            node.join(one.token(), *quick)
+        self.fill_cloud(cloud_port)
+        ringfort("user", "add", "--data", one.data, "old:gone", "--key", "key")
+        ringfort("backup", "create", self.backup, "--data", one.data)
+        ringfort("user", "remove", "--data", one.data, "old:gone")
+        ringfort("user", "add", "--data", two.data, "new:kept", "--key", "key")
+        ringfort("rebalance", "status", "--data", one.data, "--watch", "--timeout", "2m", timeout=150)
+        eventually(lambda: sign_in(two.port, "old:gone", "key").status == 401, "the removal has spread")
+        one.kill()
+        shutil.rmtree(one.data)
+
+        self.assert_refused("several nodes", self.backup, self.scratch / "empty")
+        self.assert_refused("stop the node", self.backup, two.data)
+        ringfort("node", "remove", "--data", two.data, "one", "--force")
+        two.stop()
+        self.assertFalse(ringfort_json("backup", "restore", self.backup, "--data", two.data)["whole_node"])
+        two.again("up", *quick)
+        self.assert_cloud_is_back(cloud_port, two.port)
+        self.assertEqual([sign_in(two.port, user, "key").status for user in ("old:gone", "new:kept")], [401, 200])
+        client = s3_client(three.port, self.pair["access"], self.pair["secret"])
+
+        def accepts_the_pair():
+            with contextlib.suppress(client.exceptions.ClientError):
+                return client.list_buckets()
+
+        eventually(accepts_the_pair, "the third node finds the identity service")
+
+
+class SingleNodeBackupTests(BackupTestCase):
+    def start(self, *options):
+        store = Server(self.addCleanup, self.scratch, "--admin-password", PASSWORD, *options)
+        self.fill_cloud(store.with_cloud().start().cloud_port)
+        return store
+
+    def lose_data_directory(self, store):
+        """Everything but the disks."""
+        store.kill()
+        (store.data / "devices").rename(self.scratch / "disks")
+        shutil.rmtree(store.data)
+        store.data.mkdir()
+        (self.scratch / "disks").rename(store.data / "devices")
+
+    def test_a_lost_data_directory_is_recreated(self):
+        store = self.start()
+        s3 = s3_client(store.port, "admin:admin", PASSWORD)
+        s3.create_bucket(Bucket="photos")
+        ringfort("settings", "set", "--data", store.data, "read-only.accounts", "archive")
+        command = [BINARY, "backup", "create", "-", "--data", store.data]
+        archive = subprocess.run(command, capture_output=True, check=True).stdout
+        s3.put_object(Bucket="photos", Key="after the backup", Body=b"cat")
+        self.lose_data_directory(store)
+        command = [BINARY, "backup", "restore", "-", "--data", store.data]
+        subprocess.run(command, input=archive, capture_output=True, check=True)
+        store.restart()
+        self.assert_cloud_is_back(store.cloud_port, store.port)
+        self.assertEqual(s3.get_object(Bucket="photos", Key="after the backup")["Body"].read(), b"cat")
+        self.assertIn("archive  (set)", ringfort("settings", "--data", store.data).stdout)
+
+    def test_a_node_that_lost_its_disks_too_works_again(self):
+        store = self.start("--replicate-every", 1)
+        ringfort("backup", "create", self.backup, "--data", store.data)
+        store.kill()
+        shutil.rmtree(store.data)
+        ringfort("backup", "restore", self.backup, "--data", store.data)
+        store.restart("--replicate-every", 1)
+        self.assertEqual(cloud_sign_in(store.cloud_port, "ann's password", user="ann").status, 201)
+        client = Client(store.port, "admin:admin", PASSWORD)
+        self.addCleanup(client.close)
+        eventually(lambda: client("PUT", "/c").status < 300 and client("PUT", "/c/o", b"x").status == 201, "a write")
+        eventually(lambda: client("GET", "/c/o").body == b"x" and client("GET", "/c/none").status == 404, "reads")
+
+    def test_any_database_is_copied_as_of_one_moment(self):
+        store, is_done = self.start(), threading.Event()
+        database = sqlite3.connect(store.data / "cloud/future.db", isolation_level=None, check_same_thread=False)
+        self.addCleanup(database.close)
+        database.executescript("PRAGMA journal_mode = WAL; CREATE TABLE a (n); CREATE TABLE b (n)")
+        transaction = "BEGIN; INSERT INTO a VALUES (zeroblob(9000)); INSERT INTO b VALUES (1); COMMIT"
+        database.executescript(transaction)
+
+        def write():
+            while not is_done.wait(0.002):
+                database.executescript(transaction)
+
+        writer = threading.Thread(target=write)
+        writer.start()
+        try:
+            ringfort("backup", "create", self.backup, "--data", store.data)
+        finally:
+            is_done.set()
+            writer.join()
+        self.assertEqual(self.backup.stat().st_mode & 0o777, 0o600)
+        unpack = "mkdir out && tar -xf backup.tar -C out && cd out && sha256sum --quiet -c SHA256SUMS"
+        subprocess.run(unpack, shell=True, cwd=self.scratch, check=True)
+        with contextlib.closing(sqlite3.connect(self.scratch / "out/cloud/future.db")) as copy:
+            self.assertEqual(copy.execute("PRAGMA integrity_check").fetchall(), [("ok",)])
+            a, b = copy.execute("SELECT (SELECT count(*) FROM a), (SELECT count(*) FROM b)").fetchone()
+        self.assertEqual(a, b)
+        self.assertGreater(a, 0)
+
+    def test_refusals_change_nothing(self):
+        store = self.start()
+        store.stop()
+        ringfort("backup", "create", self.backup, "--data", store.data)
+        self.assertIn("--force", run("backup", "create", self.backup, "--data", store.data).stderr)
+        whole, bad, target = self.backup.read_bytes(), self.scratch / "bad.tar", self.scratch / "target"
+        outside = io.BytesIO()
+        with tarfile.open(fileobj=outside, mode="w", format=tarfile.USTAR_FORMAT) as archive:
+            archive.addfile(tarfile.TarInfo("../../../outside"))
+        for content, message in [
+            (whole[: len(whole) // 2], "truncated"),
+            (whole.replace(b'"hash_prefix"', b'"hash_prefiy"'), "checksums do not match"),
+            (b"text" * 1000, "not a Ringfort backup"),
+            (outside.getvalue(), "not a Ringfort backup"),
+        ]:
+            bad.write_bytes(content)
+            self.assert_refused(message, bad, target)
+            self.assertEqual({path.name for path in target.rglob("*")}, {".backup", "ringfort.lock"})
+        self.assertFalse((self.scratch / "outside").exists())
+        ringfort("user", "add", "--data", target, "other:cluster")
+        self.assert_refused("another cluster", self.backup, target, "--force")
+        self.assert_refused("already has service data", self.backup, store.data)
+        self.assert_refused("no PostgreSQL dump", self.backup, store.data, "--force", "--keep-database")
+        volume = store.data / "cloud/volumes/kept.qcow2"
+        volume.parent.mkdir(exist_ok=True)
+        volume.write_text("not in the backup")
+        previous = ringfort_json("backup", "restore", self.backup, "--data", store.data, "--force")["previous_cloud"]
+        self.assertEqual(volume.read_text(), "not in the backup")
+        self.assertTrue((self.scratch / previous / "identity.db").exists())
+        self.assert_cloud_is_back(store.restart().cloud_port, store.port)
+
+    def test_postgresql(self):
+        server = PostgreSQL()
+        self.addCleanup(server.remove)
+        first, second = server.start().make_database(), server.make_database()
+        store = self.start("--cloud-database", server.url(first))
+        ringfort("backup", "create", self.backup, "--data", store.data)
+        self.lose_data_directory(store)
+        self.assert_refused("--keep-database", self.backup, store.data)
+        ringfort("backup", "restore", self.backup, "--data", store.data, "--keep-database")
+        self.assert_cloud_is_back(store.restart().cloud_port, store.port)
+
+        store.kill()
+        server.sql(f"DROP DATABASE {first} WITH (FORCE)", "postgres")
+        options = ["--force", "--cloud-database", server.url(second)]
+        self.assert_refused("no service data", self.backup, store.data, *options, "--keep-database")
+        ringfort("backup", "restore", self.backup, "--data", store.data, *options)
+        self.assert_cloud_is_back(store.restart().cloud_port, store.port)
+        self.cloud(store.cloud_port, "POST", "/v3/users", {"user": {"name": "bob"}})

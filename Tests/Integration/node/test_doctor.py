@@ -1,0 +1,103 @@
+"""`ringfort doctor`, and the capacity and health check of `ringfort status`."""
+# run.py: level=test part=store
+
+import json
+import os
+import re
+import shlex
+import shutil
+import unittest
+
+from harness.nodes import Node
+from harness.operating import Server, give_away, make_certificate, run, scratch_directory, use_small_rings
+from harness.ringfort import ringfort, ringfort_json
+from harness.waiting import eventually
+
+
+class DoctorTests(unittest.TestCase):
+    def setUp(self):
+        self.scratch = scratch_directory(self.addCleanup)
+
+    def problems(self, node):
+        """The findings that fail the check, by name."""
+        done = run("doctor", "--data", node.data, "--json")
+        found = {f["check"]: f for f in json.loads(done.stdout)["findings"] if f["severity"] == "problem"}
+        self.assertEqual(done.returncode, 1 if found else 0)
+        return found
+
+    def check(self, node):
+        return run("status", "--check", "--data", node.data).returncode
+
+    def test_a_healthy_store_and_its_capacity(self):
+        store = Server(self.addCleanup, self.scratch).start()
+        self.assertEqual((self.problems(store), self.check(store)), ({}, 0))
+        self.assertIn("No problems found.", ringfort("doctor", "--data", store.data).stdout)
+        # Four devices on one file system hold three replicas.
+        capacity = ringfort_json("status", "--data", store.data)["capacity"]
+        self.assertEqual(capacity["raw_total_bytes"], shutil.disk_usage(store.data).total)
+        self.assertAlmostEqual(capacity["usable_total_bytes"], capacity["raw_total_bytes"] / 3, delta=2)
+        self.assertAlmostEqual(capacity["usable_free_bytes"], capacity["raw_free_bytes"] / 3, delta=2)
+
+        (store.data / "devices/sde").mkdir()
+        command = re.search("`ringfort (.*)`", self.problems(store)["unused-disk"]["fix"]).group(1)
+        ringfort(*shlex.split(command))
+        eventually(lambda: not self.problems(store), "the suggested command has fixed it")
+        store.stop()
+        self.assertEqual((list(self.problems(store)), self.check(store)), (["not-running"], 1))
+
+    def test_problems_of_the_machine(self):
+        store = Server(self.addCleanup, self.scratch, *make_certificate(self.scratch, 5)).start()
+        store.stop()
+        shutil.rmtree(store.data / "devices/d2")
+        (store.data / "devices/d2").write_text("not a directory")
+        store.prefix = ["prlimit", "--nofile=1024:1024"]
+        store.start()
+        found = self.problems(store)
+        self.assertEqual(set(found), {"certificate", "open-files", "device-missing", "too-few-replicas"})
+        # The certificate has five whole days left during the second in which it was made.
+        self.assertRegex(found["certificate"]["message"], r"expires in [45] d")
+        self.assertRegex(found["device-missing"]["fix"], r"ringfort device replace \S+/d2 --with")
+        self.assertEqual(self.check(store), 1)
+        self.assertFalse(ringfort_json("status", "--data", store.data)["healthy"])
+
+    def test_problems_of_other_nodes(self):
+        one = Node(self.scratch, "one")
+        two = Node(self.scratch, "two", one)
+        for node in (one, two):
+            self.addCleanup(node.kill)
+        use_small_rings(one.data)
+        one.up()
+        two.join(one.token(), "--clock-offset-ms", 60_000)
+        eventually(lambda: list(self.problems(one)) == ["clock-skew"], "the clock is reported")
+        two.kill()
+        found = self.problems(one)
+        self.assertEqual((set(found), self.check(one)), ({"node-unreachable", "too-few-replicas"}, 1))
+        self.assertIn("node remove two --force", found["node-unreachable"]["fix"])
+        self.assertFalse(ringfort_json("status", "--data", one.data)["capacity"]["complete"])
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_files_of_another_owner(self):
+        store = Server(self.addCleanup, self.scratch)
+        give_away(store.data)
+        store.start()
+        self.assertEqual(self.problems(store), {})
+        store.stop()
+        os.chown(store.data / "users.json", 0, 0)
+        found = self.problems(store)["ownership"]
+        self.assertIn(str(store.data / "users.json"), found["message"])
+        self.assertIn(f"chown -R nobody {store.data}", found["fix"])
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_a_full_disk(self):
+        disk = self.scratch / "small"
+        disk.mkdir()
+        store = Server(self.addCleanup, self.scratch, "--replicas", 1, "--device", disk, small_rings=False)
+        # The mount exists only for the server.
+        store.prefix = ["unshare", "-m", "sh", "-ec", f'mount -t tmpfs -o size=200m none {disk}; exec "$@"', "-"]
+        store.start()
+        self.assertEqual(ringfort_json("status", "--data", store.data)["capacity"]["usable_total_bytes"], 200 << 20)
+        inside = f"/proc/{store.process.pid}/root{disk}"
+        with open(f"{inside}/filler", "wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(inside).free - (4 << 20))
+        eventually(lambda: {"device-full", "device-nearly-full"} & set(self.problems(store)), "the disk is reported")
+        self.assertEqual(self.check(store), 1)

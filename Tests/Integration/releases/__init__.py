@@ -1,0 +1,1 @@
+"""Upgrades, and the data of earlier releases."""

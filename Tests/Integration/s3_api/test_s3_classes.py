@@ -1,0 +1,140 @@
+"""Objects whose clients name a storage class: their bytes go to that storage policy at once."""
+# run.py: level=ci part=s3
+
+import hashlib
+import os
+import pathlib
+import subprocess
+import sys
+import time
+
+import requests
+
+from harness.ringfort import ringfort
+from harness.s3 import Bucket, S3TestCase, environment
+from clusters.test_reaper import until
+from s3_api.test_s3_encryption import customer
+from harness.uploads import PART, Upload
+
+FROZEN = {"StorageClass": "FROZEN"}
+
+
+class StorageClassTests(S3TestCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        # With two replicas, where all else has three: the disks tell where the bytes are.
+        ringfort("policy", "add", "frozen", "--replicas", 2, "--alias", "standard-ia", "--data", cls.store.data)
+
+    def copies(self, body):
+        """How many files of the devices have the end of a body."""
+        found = subprocess.run(["grep", "-rlaF", "-e", body[-32:], self.store.data], capture_output=True)
+        return len(found.stdout.splitlines())
+
+    def text(self, size):
+        return os.urandom(size // 2).hex().encode()
+
+    def assertFrozen(self, key, body, **options):
+        found = self.bucket.get_object(Key=key, **options)
+        self.assertEqual((found["Body"].read(), found.get("StorageClass")), (body, "FROZEN"))
+        row = self.bucket.list_objects_v2(Prefix=key)["Contents"][0]
+        self.assertEqual((row["Size"], row["ETag"], row["StorageClass"]), (len(body), found["ETag"], "FROZEN"))
+        self.assertEqual(self.bucket.list_multipart_uploads().get("Uploads", []), [])
+        return found
+
+    def used(self):
+        return int(self.client("HEAD", self.container).headers["X-Container-Bytes-Used"])
+
+    def test_put(self):
+        for size in (0, 1000, 3 << 20):
+            body = self.text(size)
+            put = self.put("o", body, ContentType="text/plain", Metadata={"k": "v"}, Tagging="a=b", **FROZEN)
+            found = self.assertFrozen("o", body, ChecksumMode="ENABLED")
+            self.assertEqual({put["ETag"], found["ETag"]}, {f'"{hashlib.md5(body).hexdigest()}"'})
+            self.assertEqual((found["ContentType"], found["Metadata"], found["TagCount"]), ("text/plain", {"k": "v"}, 1))
+            self.assertEqual(found["ChecksumCRC32"], put["ChecksumCRC32"])
+            self.assertEqual(self.client("GET", self.container + "/o").body, body)
+        self.assertEqual(self.get("o", Range="bytes=5-9"), body[5:10])
+        self.assertEqual(self.copies(body), 2)
+        self.put("plain", body := self.text(1000))
+        until(self, lambda: self.copies(body) == 3, "not on three devices")
+        self.assertRefused("InvalidStorageClass", self.put, key="o", StorageClass="GLACIER")
+
+    def test_a_deprecated_policy_takes_nothing_new(self):
+        ringfort("policy", "add", "former", "--data", self.store.data)
+        self.put("o", StorageClass="FORMER")
+        ringfort("policy", "set", "former", "--deprecated", "--data", self.store.data)
+        self.assertRefused("InvalidStorageClass", self.put, key="o", StorageClass="FORMER")
+
+    def test_what_is_refused_leaves_nothing(self):
+        self.put("o", b"first")
+        self.assertRefused("PreconditionFailed", self.put, key="o", IfNoneMatch="*", **FROZEN)
+        self.assertRefused("PreconditionFailed", self.bucket.copy_object, Key="o", CopySource=f"{self.name}/o", IfNoneMatch="*", **FROZEN)
+        self.assertRefused("BadDigest", self.put, key="o", ContentMD5="A" * 22 + "==", **FROZEN)
+        self.assertEqual((self.get("o"), self.used()), (b"first", 5))
+        self.assertEqual(self.bucket.list_multipart_uploads().get("Uploads", []), [])
+
+    def test_the_bytes_go_with_the_object(self):
+        self.put("o", bytes(1000), **FROZEN)
+        self.put("o", b"new")
+        deadline = time.monotonic() + 90
+        while self.used() != 3 and time.monotonic() < deadline:
+            time.sleep(0.5)
+        self.assertEqual(self.used(), 3)
+
+    def test_copies_and_forms(self):
+        self.put("o", b"text", Metadata={"k": "v"})
+        self.bucket.copy_object(Key="o", CopySource=f"{self.name}/o", **FROZEN)
+        self.assertEqual(self.assertFrozen("o", b"text")["Metadata"], {"k": "v"})
+        self.bucket.copy_object(Key="back", CopySource=f"{self.name}/o")
+        self.assertNotIn("StorageClass", self.bucket.head_object(Key="back"))
+        field = {"x-amz-storage-class": "FROZEN"}
+        form = self.s3.generate_presigned_post(self.name, "form", dict(field), [field])
+        requests.post(form["url"], data=form["fields"], files={"file": b"sent"}, timeout=30).raise_for_status()
+        self.assertFrozen("form", b"sent")
+
+    def test_uploads_in_parts(self):
+        self.put("end", b"end")
+        upload = Upload(self.bucket, "o", **FROZEN)
+        upload.send(1, body := self.text(PART))
+        copied = self.bucket.upload_part_copy(PartNumber=2, CopySource=f"{self.name}/end", **upload.named)
+        upload.parts[2] = copied["CopyPartResult"]["ETag"]
+        self.assertEqual(self.bucket.list_parts(**upload.named)["StorageClass"], "FROZEN")
+        self.assertEqual(self.bucket.list_multipart_uploads()["Uploads"][0]["StorageClass"], "FROZEN")
+        upload.complete()
+        self.assertFrozen("o", body + b"end")
+        self.assertEqual(self.copies(body), 2)
+
+    def test_the_command_line_names_an_alias(self):
+        command = [pathlib.Path(sys.executable).with_name("aws"), "s3", "cp", "--storage-class", "STANDARD_IA", "-"]
+        for body in (b"small", os.urandom(9 << 20)):
+            subprocess.run([*command, f"s3://{self.name}/o"], input=body, env=environment(self.store), check=True)
+            self.assertFrozen("o", body)
+
+    def test_encrypted(self):
+        keys = customer()
+        for asked, shown in (({"ServerSideEncryption": "AES256"}, {}), (keys, keys)):
+            self.put("o", body := self.text(400_000), **asked, **FROZEN)
+            self.assertFrozen("o", body, **shown)
+            self.assertEqual(self.copies(body), 0)
+        self.assertRefused("InvalidRequest", self.bucket.get_object, Key="o")
+
+    def test_a_replica_is_where_its_bucket_is(self):
+        other = Bucket(self.s3, "replicas")
+        other.create_bucket()
+        for bucket in (self.bucket, other):
+            bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        rule = {"Status": "Enabled", "Prefix": "", "Destination": {"Bucket": "arn:aws:s3:::replicas"}}
+        self.bucket.put_bucket_replication(ReplicationConfiguration={"Role": "arn:aws:iam::1:role/r", "Rules": [rule]})
+        self.put("o", b"text", **FROZEN)
+        until(self, lambda: other.list_objects_v2()["KeyCount"], "not copied")
+        self.assertEqual(other.list_objects_v2()["Contents"][0]["StorageClass"], "STANDARD")
+        self.assertEqual(other.get_object(Key="o")["Body"].read(), b"text")
+
+    def test_versions(self):
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        old = self.put("o", b"old", **FROZEN)["VersionId"]
+        self.assertFrozen("o", b"old")
+        self.put("o", b"new")
+        self.assertEqual([row["StorageClass"] for row in self.bucket.list_object_versions()["Versions"]], ["STANDARD", "FROZEN"])
+        self.assertEqual(self.get("o", VersionId=old), b"old")

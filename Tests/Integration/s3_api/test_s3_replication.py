@@ -1,0 +1,118 @@
+"""Objects of one bucket that go to another one by themselves, with all their versions."""
+# run.py: level=test part=s3
+
+import json
+import os
+
+from harness.s3 import Bucket, S3TestCase
+from harness.waiting import eventually
+
+
+class ReplicationTests(S3TestCase):
+    def setUp(self):
+        super().setUp()
+        self.copies = Bucket(self.s3, f"{self.name}-copies")
+        self.copies.create_bucket()
+
+    def rule(self, marks="Enabled", **more):
+        destination = {"Bucket": f"arn:aws:s3:::{self.copies.name}"}
+        rule = {"ID": "all", "Status": "Enabled", "Priority": 1, "Destination": destination, "Filter": {"Prefix": "a"}}
+        return {"Role": "arn:aws:iam::1:role/r", "Rules": [rule | {"DeleteMarkerReplication": {"Status": marks}} | more]}
+
+    def replicate(self):
+        for bucket in (self.bucket, self.copies):
+            bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        self.bucket.put_bucket_replication(ReplicationConfiguration=self.rule())
+
+    def versions(self, bucket):
+        found = bucket.list_object_versions()
+        return sorted(
+            [(row["Key"], row["VersionId"], row["ETag"]) for row in found.get("Versions", [])]
+            + [(row["Key"], row["VersionId"], None) for row in found.get("DeleteMarkers", [])]
+        )
+
+    def keys(self):
+        return [row["Key"] for row in self.copies.list_objects_v2().get("Contents", [])]
+
+    def assertCopied(self, *keys):
+        wanted = [row for row in self.versions(self.bucket) if row[0] in keys]
+        eventually(lambda: self.versions(self.copies) == wanted, f"{wanted} and not {self.versions(self.copies)}")
+
+    def test_versions_go_to_the_other_bucket(self):
+        self.assertRefused("ReplicationConfigurationNotFoundError", self.bucket.get_bucket_replication)
+        self.assertRefused("InvalidRequest", self.bucket.put_bucket_replication, ReplicationConfiguration=self.rule())
+        self.replicate()
+        self.assertEqual(self.bucket.get_bucket_replication()["ReplicationConfiguration"]["Rules"], self.rule()["Rules"])
+        bodies = {"a1": b"first", "a-large": os.urandom(3 << 20)}
+        for key, body in bodies.items():
+            self.put(key, body, Metadata={"k": "v"}, Tagging="t=1", ContentType="text/plain")
+        self.put("other")
+        part = os.urandom(5 << 20)
+        upload = self.bucket.create_multipart_upload(Key="a-parts")["UploadId"]
+        sent = [
+            {"PartNumber": n, "ETag": self.bucket.upload_part(Key="a-parts", UploadId=upload, PartNumber=n, Body=body)["ETag"]}
+            for n, body in ((1, part), (2, b"end"))
+        ]
+        self.bucket.complete_multipart_upload(Key="a-parts", UploadId=upload, MultipartUpload={"Parts": sent})
+        bodies["a-parts"] = part + b"end"
+        self.put("a1", b"second")
+        bodies["a1"] = b"second"
+        self.assertCopied(*bodies)
+        eventually(lambda: self.keys() == sorted(bodies), "all names lead to them")
+        for key, body in bodies.items():
+            # A version is there a moment before the name leads to it.
+            eventually(lambda: self.copies.get_object(Key=key)["Body"].read() == body, f"{key} is the newest version")
+            self.assertEqual(self.copies.head_object(Key=key)["ReplicationStatus"], "REPLICA")
+            eventually(lambda: self.bucket.head_object(Key=key)["ReplicationStatus"] == "COMPLETED", "it is noted")
+        self.assertEqual(self.copies.get_object(Key="a-parts", PartNumber=2)["Body"].read(), b"end")
+        self.assertEqual(self.copies.get_object_tagging(Key="a-large")["TagSet"], [{"Key": "t", "Value": "1"}])
+        # The copy stands for itself.
+        self.bucket.delete_object(Key="a-parts", VersionId=self.bucket.head_object(Key="a-parts")["VersionId"])
+        self.assertEqual(self.copies.get_object(Key="a-parts")["Body"].read(), bodies["a-parts"])
+
+    def test_marks_of_deletion_go_too_if_they_are_wanted(self):
+        self.replicate()
+        self.put("a1")
+        self.bucket.delete_object(Key="a1")
+        self.assertCopied("a1")
+        eventually(lambda: self.keys() == [], "the name leads nowhere")
+        self.assertRefused("NoSuchKey", self.copies.get_object, Key="a1")
+        self.put("a1", b"again")
+        self.assertCopied("a1")
+        eventually(lambda: self.keys() == ["a1"], "the name leads to the new version")
+        self.assertEqual(self.copies.get_object(Key="a1")["Body"].read(), b"again")
+        self.bucket.put_bucket_replication(ReplicationConfiguration=self.rule(marks="Disabled"))
+        self.bucket.delete_object(Key="a1")
+        self.put("a2")
+        eventually(lambda: "a2" in self.keys(), "the next object is there")
+        self.assertEqual(self.copies.get_object(Key="a1")["Body"].read(), b"again")
+        self.bucket.delete_bucket_replication()
+        self.put("a3")
+        self.assertNotIn("ReplicationStatus", self.bucket.head_object(Key="a3"))
+
+    def test_locks_of_the_copy_are_its_own(self):
+        self.copies.delete_bucket()
+        self.copies.create_bucket(ObjectLockEnabledForBucket=True)
+        default = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "COMPLIANCE", "Days": 1}}}
+        self.copies.put_object_lock_configuration(ObjectLockConfiguration=default)
+        self.replicate()
+        version = self.put("a1", b"kept")["VersionId"]
+        eventually(lambda: self.keys() == ["a1"], "the copy is there")
+        self.assertEqual(self.copies.get_object_retention(Key="a1")["Retention"]["Mode"], "COMPLIANCE")
+        # New tags go after it, and the lock stays.
+        tags = [{"Key": "new", "Value": "1"}]
+        self.bucket.put_object_tagging(Key="a1", Tagging={"TagSet": tags})
+        eventually(lambda: self.copies.get_object_tagging(Key="a1")["TagSet"] == tags, "the tags have come")
+        self.assertRefused("AccessDenied", self.copies.delete_object, Key="a1", VersionId=version)
+        self.assertEqual(self.copies.get_object(Key="a1")["Body"].read(), b"kept")
+
+    def test_segments_of_the_swift_api_stay_where_they_are(self):
+        self.replicate()
+        segments = []
+        for number in range(3):
+            self.assertEqual(self.client("PUT", f"{self.container}/segment{number}", b"%d" % number * 100).status, 201)
+            segments.append({"path": f"{self.container}/segment{number}", "size_bytes": 100})
+        manifest = json.dumps(segments).encode()
+        self.assertEqual(self.client("PUT", f"{self.container}/a-large?multipart-manifest=put", manifest).status, 201)
+        eventually(lambda: self.keys() == ["a-large"], "the copy is there")
+        self.assertEqual(self.copies.get_object(Key="a-large")["Body"].read(), b"0" * 100 + b"1" * 100 + b"2" * 100)

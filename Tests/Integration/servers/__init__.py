@@ -1,0 +1,1 @@
+"""The compute and placement services, with simulated guests."""

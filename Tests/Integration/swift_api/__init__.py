@@ -1,0 +1,1 @@
+"""The Swift API and its clients."""

@@ -1,0 +1,69 @@
+"""What an account or a container may hold, as its owner or a reseller says."""
+# run.py: level=test part=store
+
+import json
+import unittest
+
+from harness.ringfort import StoreTestCase, call
+from clusters.test_reaper import add_user, until
+
+
+class QuotaTests(StoreTestCase):
+    def put(self, name, size, path=None):
+        return self.client("PUT", f"{path or self.container}/{name}", bytes(size)).status
+
+    def count(self):
+        return self.client("HEAD", self.container).headers["X-Container-Object-Count"]
+
+    def test_container(self):
+        quota = {"X-Container-Meta-Quota-Bytes": "100", "X-Container-Meta-Quota-Count": "2"}
+        self.assertEqual(self.client("POST", self.container, headers=quota).status, 204)
+        self.assertEqual(self.put("a", 101), 413)
+        self.assertEqual(self.put("a", 60), 201)
+        self.assertEqual(self.put("b", 41), 413)
+        self.assertEqual(self.put("b", 40), 201)
+        # As long as each replica has missed another row, it is the count of one of them.
+        until(self, lambda: self.count() == "2", "the replicas don't agree")
+        self.assertEqual(self.put("c", 0), 413)
+        copy = self.client("COPY", f"{self.container}/a", headers={"Destination": f"{self.container[1:]}/c"})
+        self.assertEqual(copy.status, 413)
+        self.assertEqual(self.client("DELETE", f"{self.container}/a").status, 204)
+        self.assertEqual(self.put("c", 60), 201)
+        self.assertEqual(self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "x"}).status, 400)
+
+    def test_copies_count_with_what_they_get(self):
+        for number in range(3):
+            self.assertEqual(self.put(f"part/{number}", 400), 201)
+        self.client("PUT", f"{self.container}/dynamic", b"", {"X-Object-Manifest": f"{self.container[1:]}/part/"})
+        parts = json.dumps([{"path": f"{self.container}/part/{number}"} for number in range(3)])
+        self.assertEqual(self.client("PUT", f"{self.container}/static?multipart-manifest=put", parts).status, 201)
+        small = f"{self.container}-small"
+        self.assertEqual(self.client("PUT", small, headers={"X-Container-Meta-Quota-Bytes": "1150"}).status, 201)
+        for name, status in [("dynamic", 413), ("static", 413), ("static?multipart-manifest=get", 201), ("part/0", 201)]:
+            headers = {"Destination": f"{small[1:]}/{name.split('?')[0]}"}
+            self.assertEqual(self.client("COPY", f"{self.container}/{name}", headers=headers).status, status, name)
+
+    def test_account(self):
+        root = add_user(self, self.store.data, self.store.port, "root:root", ".reseller_admin")
+        bob = add_user(self, self.store.data, self.store.port, "acme:bob", ".admin")
+        path = "/v1/AUTH_acme"
+
+        def set_quota(client, value):
+            headers = {"X-Auth-Token": client.token, "X-Account-Quota-Bytes": value}
+            return call(self.store.port, "POST", path, headers=headers).status
+
+        self.assertEqual(bob("PUT", "/c").status, 201)
+        self.assertEqual(bob("PUT", "/c/a", bytes(60)).status, 201)
+        self.assertEqual(set_quota(bob, "100"), 403)
+        self.assertEqual(set_quota(root, "100"), 204)
+        # The account hears of its containers' objects a little later.
+        until(self, lambda: bob("HEAD", "").headers["X-Account-Bytes-Used"] == "60", "the account doesn't know")
+        until(self, lambda: bob("PUT", "/c/b", bytes(41)).status == 413, "the quota isn't in force")
+        self.assertEqual(bob("HEAD", "").headers["X-Account-Quota-Bytes"], "100")
+        self.assertEqual(bob("PUT", "/c/b", bytes(40)).status, 201)
+        self.assertEqual(set_quota(root, ""), 204)
+        until(self, lambda: bob("PUT", "/c/c", bytes(1000)).status == 201, "the quota doesn't end")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,1 @@
+"""Metrics, alarms and usage reports."""

@@ -1,0 +1,1 @@
+"""The scripts that build, check and test the project."""

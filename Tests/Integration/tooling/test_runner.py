@@ -1,0 +1,114 @@
+"""run.py: which files it selects, in which order they run, and what counts as a failure."""
+# run.py: level=test part=store
+
+import os
+import pathlib
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+
+from harness import job_queue, selection
+from harness.job_queue import Job, next_job
+from harness.ringfort import ROOT
+
+HANGING = """import time, unittest
+class Tests(unittest.TestCase):
+    def test_first(self):
+        self.addCleanup(print, "cleaned")
+        time.sleep(1000)
+    test_second = test_first
+"""
+
+
+class SelectionTests(unittest.TestCase):
+    def setUp(self):
+        self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.write("one/test_a.py", "level=test part=store")
+        self.write("one/test_b.py", "level=ci part=s3 alone=always")
+        self.write("two/test_c.py", "level=test-all part=guests")
+
+    def write(self, name, marker):
+        (self.top / name).parent.mkdir(exist_ok=True)
+        (self.top / name).write_text(f"# run.py: {marker}\n")
+
+    def names(self, level, *names):
+        return [file.name for file in selection.select(names, level, self.top)]
+
+    def test_a_level_includes_the_lower_ones(self):
+        self.assertEqual([len(self.names(level)) for level in selection.LEVELS], [1, 2, 3])
+        self.assertEqual(self.names("test-all", "one"), ["test_a", "test_b"])
+
+    def test_a_named_file_runs_at_any_level(self):
+        self.assertEqual(self.names("test", "test_c", "Tests/Integration/two/test_c.py"), ["test_c"])
+        self.assertEqual(self.names("test", "test_c.T.test_x", "two.test_c.T"), ["test_c.T.test_x", "test_c.T"])
+        self.assertRaisesRegex(ValueError, "test_d", self.names, "test", "test_d")
+
+    def test_no_file_is_left_out_by_mistake(self):
+        for name, marker in (
+            ("two/test_d.py", "level=cl part=s3"),
+            ("two/test_d.py", "level=ci part=s3 alon=always"),
+            ("two/test_a.py", "level=ci part=s3"),
+            ("test_d.py", "level=ci part=s3"),
+        ):
+            self.write(name, marker)
+            self.assertRaisesRegex(ValueError, name, self.names, "test")
+            (self.top / name).unlink()
+
+    def test_new_and_long_files_come_first(self):
+        files = selection.longest_first(selection.select([], "test-all", self.top), {"test_a": 1, "test_b": 9})
+        self.assertEqual([file.name for file in files], ["test_c", "test_b", "test_a"])
+
+    def test_every_file_belongs_to_a_part_that_runs_integration_tests(self):
+        cases = re.findall(r"^ +([\w |-]+)\) .*integration tests: ", (ROOT / "scripts/test-all").read_text(), re.M)
+        self.assertEqual({file.part for file in selection.select([], "test-all")}, set(" | ".join(cases).split(" | ")))
+
+    def test_the_harness_imports_no_test(self):
+        files = (selection.TOP / "harness").glob("*.py")
+        self.assertEqual([path for path in files if re.search(r"^from .*\btest_", path.read_text(), re.M)], [])
+
+
+def reporting(counts, status=0):
+    def work(report):
+        report.write_text(counts)
+        print(os.environ["RINGFORT_TEST_PORTS"])
+        return status
+
+    return work
+
+
+class QueueTests(unittest.TestCase):
+    def test_jobs_wait_for_what_they_need_and_for_an_empty_machine(self):
+        build, plain, alone = Job("build", None), Job("plain", None), Job("alone", None, is_alone=True)
+        later = Job("later", None, after=build)
+        self.assertIs(next_job([alone, later, build], []), build)
+        self.assertIs(next_job([alone, later, plain], [build]), plain)
+        self.assertIs(next_job([alone, later], [plain]), later)
+        self.assertIsNone(next_job([alone, later], [build]))
+        self.assertIs(next_job([alone], []), alone)
+        self.assertIsNone(next_job([plain], [alone]))
+
+    def test_only_a_job_that_ends_well_and_reports_passes(self):
+        bad = [
+            Job("empty", reporting("")),
+            Job("status", reporting("0 0 0", 3)),
+            Job("raises", lambda _: sys.exit(0)),
+            Job("killed", lambda _: os.kill(os.getpid(), signal.SIGKILL)),
+        ]
+        bad.append(Job("dependent", reporting("1 0 0"), after=bad[0]))
+        jobs = [Job("good", reporting("2 0 1")), Job("late", reporting("2 0 0", 3)), *bad]
+        results = {result.name: result for result in job_queue.run(jobs, 2, 2)}
+        expected = {"good": (2, 0, 1), "late": (2, 1, 0)} | {job.name: (0, 1, 0) for job in bad}
+        self.assertEqual({name: result.counts for name, result in results.items()}, expected)
+        self.assertNotIn(results["good"].output.strip(), ("", os.environ.get("RINGFORT_TEST_PORTS")))
+
+    def test_a_file_that_hangs_fails_and_cleans_up(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "hanging.py").write_text(HANGING)
+        command = [sys.executable, "-c", "from harness import counted; print(*counted.run('hanging', 1))"]
+        variables = {"PYTHONPATH": f"{folder}:{selection.TOP}"}
+        done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=100)
+        self.assertEqual(done.stdout, "cleaned\n0 1 0\n")
+        self.assertIn("time.sleep(1000)", done.stderr)
