@@ -20,13 +20,14 @@ DEVELOPMENT_PROGRAM := .build/dev/release/ringfort
 DEBUG_TESTS := --scratch-path .build/tests $(FAST) --disable-xctest -Xswiftc -use-ld=lld $(CHECKS)
 
 run: build-program ## Build, and start a node in ./data (DATA=DIR); Ctrl-C stops it
-	@scripts/run $(DEVELOPMENT_PROGRAM) "$(DATA)"
+	@exec scripts/run $(DEVELOPMENT_PROGRAM) "$(DATA)"
 
 demo: build-program ## Boot a guest with a volume and a floating IP; uses sudo
 	scripts/install-dependencies demo
 	scripts/demo $(DEVELOPMENT_PROGRAM) demo-data
 
 test: ## Lint, unit tests and the quick integration tests
+	@scripts/install-dependencies --announce $(or $(RINGFORT_TEST_LEVEL),test)
 	@scripts/test
 
 # A debug build of only what the tests need, because SwiftPM would link all tests after every change.
@@ -57,11 +58,11 @@ simulate: ## Simulated clusters under faults: [SECONDS=60], or SEED=7 [TRACE=1]
 	$(if $(SEED)$(ARGS),,.build/release/ringfort-simulate --membership --seconds $$(($(SECONDS) / 4 + 1)))
 
 format: ## Format the code
-	scripts/install-dependencies test
+	scripts/install-dependencies lint
 	scripts/lint --fix
 
 lint: ## Check the format, the types and the project's own rules
-	scripts/install-dependencies test
+	scripts/install-dependencies lint
 	scripts/lint
 	scripts/tidy
 

@@ -106,8 +106,10 @@ class ImageTests(unittest.TestCase):
         disk = self.scratch / "system.raw"
         with open(disk, "wb") as file:
             file.truncate(48 * MIB)
-        tree = ROOT / ".build/boot"
-        self.assertTrue(list(tree.glob("vmlinuz-*")), "no kernel: run scripts/install-dependencies test")
+        tree = self.scratch / "boot"
+        tree.mkdir()
+        for name in ("vmlinuz", "initrd.img"):
+            (tree / name).write_bytes((ROOT / ".build/guest" / name).read_bytes())
         subprocess.run(["/usr/sbin/mkfs.ext4", "-q", "-d", tree, disk], check=True)
         return disk
 
