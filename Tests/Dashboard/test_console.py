@@ -27,6 +27,10 @@ class ConsoleTests(test_browser.BrowserTestCase):
         cls.addClassCleanup(clean_host, cloud)
         cls.open_browser(cloud.start())
 
+    def tearDown(self):
+        # noVNC 1.6 does not close the frame with which it probes for H.264.
+        self.assertEqual([error for error in self.browser.errors() if "A VideoFrame was garbage" not in error], [])
+
     def type_line(self, line):
         self.browser.type("#screen textarea", line + ENTER)
 

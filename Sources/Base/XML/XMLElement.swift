@@ -90,8 +90,8 @@ package struct XMLElement: Equatable, Sendable {
             let code = XML_GetErrorCode(parser)
             return XMLError.Problem(
                 cause: refusal ?? XML_ErrorString(code).map { String(cString: $0) } ?? "unknown error",
-                line: Int(clamping: XML_GetCurrentLineNumber(parser)),
-                column: Int(clamping: XML_GetCurrentColumnNumber(parser) + 1), element: open.last?.name,
+                line: Int(clamping: expat_line(parser)),
+                column: Int(clamping: expat_column(parser) + 1), element: open.last?.name,
                 isInvalidText: code == XML_ERROR_INVALID_TOKEN || code == XML_ERROR_UNDEFINED_ENTITY)
         }
 
@@ -101,7 +101,7 @@ package struct XMLElement: Equatable, Sendable {
                 return refuse("more than \(XMLElement.maximumDepth) levels or \(maxElements) elements")
             }
             var element = XMLElement(Self.local(name))
-            element.line = Int(clamping: XML_GetCurrentLineNumber(parser))
+            element.line = Int(clamping: expat_line(parser))
             var index = 0
             while let attributes, let name = attributes[index] {
                 element.attributes.append(Attribute(name: Self.local(name), value: Self.bytes(attributes[index + 1])))

@@ -1,9 +1,16 @@
 #ifndef RINGFORT_CRABBITMQ_SHIM_H
 #define RINGFORT_CRABBITMQ_SHIM_H
 
+// Since rabbitmq-c 0.12, the headers outside this folder are deprecated.
+#if __has_include(<rabbitmq-c/amqp.h>)
+#include <rabbitmq-c/amqp.h>
+#include <rabbitmq-c/ssl_socket.h>
+#include <rabbitmq-c/tcp_socket.h>
+#else
 #include <amqp.h>
 #include <amqp_ssl_socket.h>
 #include <amqp_tcp_socket.h>
+#endif
 
 // What librabbitmq has in forms that Swift does not see: arguments of any number, and macros with types.
 

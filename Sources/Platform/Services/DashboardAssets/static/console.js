@@ -10,6 +10,26 @@ function showState(text, tone) {
   Object.assign(consolePart("state"), { textContent: text, className: `badge ${tone}` });
 }
 
+// Debian 13's xterm.js. Its default renderer needs inline styles, which the content security policy forbids.
+const xterm5 = (require) => (options) => {
+  const terminal = new (require("/xterm").Terminal)(options);
+  terminal.loadAddon(new (require("/canvas").CanvasAddon)());
+  return terminal;
+};
+
+// Debian 12's xterm.js, with the members of version 5 that SerialConsole uses.
+const xterm3 = (require) => (options) => {
+  const terminal = new (require("/xterm"))(options);
+  return Object.assign(terminal, {
+    onData: (listener) => terminal.on("data", listener),
+    options: { set fontSize(size) { terminal.setOption("fontSize", size); } },
+    modes: {
+      get bracketedPasteMode() { return terminal._core.bracketedPasteMode; },
+      get applicationCursorKeysMode() { return terminal._core.applicationCursor; },
+    },
+  });
+};
+
 // A serial port does not tell the guest the size of the window, and guests assume this one.
 class SerialConsole {
   static COLUMNS = 80;
@@ -17,7 +37,7 @@ class SerialConsole {
   static KEYS = { Escape: "\x1b", Tab: "\t", Backspace: "\x7f" };
   static ARROWS = { ArrowUp: "A", ArrowDown: "B", ArrowRight: "C", ArrowLeft: "D" };
 
-  // The package's files are CommonJS modules, which install-dependencies has joined into one object.
+  // The package's files are CommonJS modules, which scripts/dependencies/pack-consoles has joined into one object.
   static async load() {
     const { default: modules } = await import("/dashboard/xterm/modules.js").catch(() => {
       throw new Error("This program was built without xterm.js.");
@@ -31,16 +51,16 @@ class SerialConsole {
       return loaded[path].exports;
     }
     await new Promise((onload) => document.head.append(element("link", { rel: "stylesheet", href: "/dashboard/xterm/xterm.css", onload })));
-    return new SerialConsole(require("/xterm"));
+    return new SerialConsole(modules["/canvas"] ? xterm5(require) : xterm3(require));
   }
 
-  constructor(Terminal) {
+  constructor(makeTerminal) {
     const fontFamily = getComputedStyle(screenNode).getPropertyValue("--mono");
     const theme = { background: "#0b1013", foreground: "#d3dde3", cursor: "#3ecfae" };
     const size = { cols: SerialConsole.COLUMNS, rows: SerialConsole.ROWS };
-    this.terminal = new Terminal({ ...size, fontFamily, theme, scrollback: 5000, screenReaderMode: true });
+    this.terminal = makeTerminal({ ...size, fontFamily, theme, scrollback: 5000, screenReaderMode: true });
     this.terminal.open(screenNode);
-    this.terminal.on("data", (text) => this.send(text));
+    this.terminal.onData((text) => this.send(text));
     // A phone's keyboard needs the field below, which also notices deletions.
     if (isTouch) this.terminal.textarea.inputMode = "none";
     // The browser copies with Ctrl+Shift+C only if the terminal leaves the keys alone.
@@ -56,7 +76,7 @@ class SerialConsole {
   // A character is about 0.61 of the font's size wide, and 1.25 high.
   fit() {
     const [width, height] = [(screenNode.offsetWidth - 36) / SerialConsole.COLUMNS, (screenNode.offsetHeight - 16) / SerialConsole.ROWS];
-    this.terminal.setOption("fontSize", Math.max(10, Math.floor(Math.min(width / 0.61, height / 1.25))));
+    this.terminal.options.fontSize = Math.max(10, Math.floor(Math.min(width / 0.61, height / 1.25)));
   }
 
   // Resolves when the connection has ended.
@@ -83,12 +103,12 @@ class SerialConsole {
 
   // A shell that asks for it gets the text marked as pasted, and so does not run it at once.
   paste(text) {
-    this.type(this.terminal._core.bracketedPasteMode ? `\x1b[200~${text.replaceAll("\x1b", "")}\x1b[201~` : text);
+    this.type(this.terminal.modes.bracketedPasteMode ? `\x1b[200~${text.replaceAll("\x1b", "")}\x1b[201~` : text);
   }
 
   press(key, withControl) {
     const arrow = SerialConsole.ARROWS[key];
-    if (arrow) return this.send((this.terminal._core.applicationCursor ? "\x1bO" : "\x1b[") + arrow);
+    if (arrow) return this.send((this.terminal.modes.applicationCursorKeysMode ? "\x1bO" : "\x1b[") + arrow);
     this.type(SerialConsole.KEYS[key] ?? (withControl ? String.fromCharCode(key.charCodeAt(0) & 31) : key));
   }
 }
