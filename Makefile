@@ -6,6 +6,8 @@ DATA ?= ./data
 PREFIX ?= /usr/local
 # Passed to the program behind a benchmark, a suite or a simulation.
 ARGS ?=
+# The tests run mkfs.ext4, slapd and others, which Debian puts only on root's PATH.
+export PATH := $(PATH)$(if $(findstring :/usr/sbin:,:$(PATH):),,:/usr/sbin)
 
 # Every target may import only what Package.swift says, which keeps the floors apart.
 CHECKS := --explicit-target-dependency-import-check error
