@@ -3,6 +3,7 @@
 dir MODE PATH
 file MODE SIZE PATH
 OFFSET BYTES          (percent-encoded; as many lines as the file needs)
+link EARLIER PATH     (a hard link)
 """
 
 import re
@@ -15,11 +16,13 @@ PIECE = re.compile(rb"[^\0](?:\0{0,3}[^\0]){0,95}")
 
 
 def dump(root):
-    lines = []
+    lines, first_names = [], {}
     for path in sorted(root.rglob("*")):
         name, mode = quote(str(path.relative_to(root))), path.stat().st_mode & 0o777
         if path.is_dir():
             lines.append(f"dir {mode:o} {name}")
+        elif (first := first_names.setdefault(path.stat().st_ino, name)) != name:
+            lines.append(f"link {first} {name}")
         elif path.is_file():
             content = path.read_bytes()
             lines.append(f"file {mode:o} {len(content)} {name}")
@@ -39,6 +42,8 @@ def restore(text, root):
                 path = root / unquote(name)
                 path.touch(mode=int(mode, 8))
                 content = contents[path] = bytearray(int(size))
+            case ["link", first, name]:
+                (root / unquote(name)).hardlink_to(root / unquote(first))
             case _:
                 offset, _, encoded = line.partition(" ")
                 piece = unquote_to_bytes(encoded)
