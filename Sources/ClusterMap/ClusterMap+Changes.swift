@@ -1,3 +1,4 @@
+import Daemon
 package import Ring
 
 extension ClusterMap {
@@ -84,14 +85,15 @@ extension ClusterMap {
             try removePolicy(name, now: now)
             return false
         case .setClass(let id, let deviceClass):
-            try requireUpgrade(for: "device classes")
+            try formats.requireUpgrade(for: "device classes")
             devices[try indexOfDevice(id)].disk.deviceClass = deviceClass
         case .describeNode(let id, let wireVersion, let classes):
             nodes[try indexOfNode(named: id)].wireVersion = wireVersion
             for index in devices.indices where devices[index].node == id && devices[index].deviceClass == nil {
                 devices[index].disk.deviceClass = classes[devices[index].id]
             }
-            return isUpgraded && Set(devices.compactMap(\.deviceClass)).count > 1
+            return isUpgraded && hasMixedClasses
+        case .finishUpgrade(let level, let checked): return try finishUpgrade(to: level, checked: checked)
         case .setCloudDatabase(let node, let database, let force):
             try setCloudDatabase(database, of: node, force: force)
             return false
@@ -135,10 +137,10 @@ extension ClusterMap {
         guard usedTokens.count < Limit.usedTokens else {
             throw MapRefusal("\(Limit.usedTokens) tokens were used lately: wait until a day after some have expired")
         }
-        // An upgraded cluster may have shards and shared bodies, which an older node would misread.
-        guard node.isUpgraded || !isUpgraded else { throw MapRefusal("\(node.name) runs an older version: upgrade it first") }
+        try formats.admit(node)
         if nodes.count == 1 { try gather(nodes[0]) }
         var node = node
+        node.joinsWith = nil
         // A node that does not say where it is, is somewhere else than the others.
         if node.zone == 0 { node.zone = (nodes.filter { $0.region == node.region }.map(\.zone).max() ?? 0) + 1 }
         let numbers = Set(nodes.map(\.number))

@@ -1,5 +1,4 @@
 import Ring
-import StorageWire
 
 /// The kind of disk that a device is on.
 package enum DeviceClass: String, CaseIterable, Sendable {
@@ -9,15 +8,7 @@ package enum DeviceClass: String, CaseIterable, Sendable {
 
 /// Which devices each ring uses, and how many partitions it has.
 extension ClusterMap {
-    /// Whether every node can read shards, device classes, large maps and rings that have grown.
-    package var isUpgraded: Bool { nodes.allSatisfy(\.isUpgraded) }
-
-    /// The nodes that hold that back, for a refusal.
-    func requireUpgrade(for subject: String) throws(MapRefusal) {
-        guard !isUpgraded else { return }
-        let names = nodes.filter { !$0.isUpgraded }.map(\.name).joined(separator: ", ")
-        throw MapRefusal("these nodes do not support \(subject): \(names). Upgrade and start them first")
-    }
+    var hasMixedClasses: Bool { Set(devices.compactMap(\.deviceClass)).count > 1 }
 
     /// The devices that take new data, of one class or of all.
     func usableDevices(_ deviceClass: DeviceClass? = nil) -> [MapDevice] {
@@ -115,10 +106,6 @@ extension ClusterMap {
         let perByte = known.reduce(0) { $0 + $1.weight } / known.reduce(0) { $0 + Double($1.size ?? 0) }
         return max(0.01, (perByte * Double(size) * 100).rounded() / 100)
     }
-}
-
-extension MapNode {
-    package var isUpgraded: Bool { wireVersion >= Int(WireVersion.version11.rawValue) }
 }
 
 /// What a node finds out about the disk under a directory.

@@ -1,3 +1,4 @@
+import Daemon
 package import Ring
 import StorageWire
 
@@ -33,7 +34,7 @@ extension ClusterMap {
     package func encoded() -> [UInt8] {
         let oldest = policies.count == 1 ? Self.firstFormat : Self.secondFormat
         let hasErasureCoding = policies.contains { $0.erasure != nil }
-        let uncompressed = hasErasureCoding ? Self.fourthFormat : settings.isEmpty ? oldest : Self.thirdFormat
+        let uncompressed = hasErasureCoding ? Self.fourthFormat : storedSettings.isEmpty ? oldest : Self.thirdFormat
         let classless = policies.contains { $0.compression != nil } ? Self.fifthFormat : uncompressed
         var bytes = Self.magic + [policies.contains { $0.deviceClass != nil || $0.isRemoved } ? Self.format : classless]
         bytes.append(block: metadata.encoded)
@@ -48,7 +49,7 @@ extension ClusterMap {
     ///
     /// - Parameter bytes: of `encoded`.
     package func checkSize(_ bytes: Int, isAddition: Bool) throws(MapRefusal) {
-        if bytes > DecidedMap.maximumInline { try requireUpgrade(for: "a cluster map of more than 1 MiB") }
+        if bytes > DecidedMap.maximumInline { try formats.requireUpgrade(for: "a cluster map of more than 1 MiB") }
         // Rings and previous rings with two bytes for each replica, which no longer compress after many changes.
         let worst = builders.all.reduce(0) { $0 + Int(Double($1.partitionCount) * (5 * $1.replicas + 2)) + 40 * devices.count }
         let needed = isAddition ? max(bytes, worst + metadata.encoded.count) : bytes
@@ -71,7 +72,7 @@ extension ClusterMap {
         do { json = try JSONValue(parsing: text) } catch {
             throw ClusterMapError("the cluster map is damaged: \(error)")
         }
-        let policies = try Self.policies(json)
+        let policies = try MapPolicy.all(in: json)
         let rings = policies.count + 2
         let builders = try reader.blocks(rings) { bytes throws(BuilderFileError) in try BuilderFile.decode(bytes) }
         let previous =
@@ -80,16 +81,6 @@ extension ClusterMap {
         guard reader.isAtEnd else { throw ClusterMapError("the cluster map is damaged: bytes are left over") }
         guard let builders = PerRing(all: builders) else { throw ClusterMapError("the cluster map lacks rings") }
         try self.init(json, policies: policies, builders: builders, previous: PerRing(all: previous))
-    }
-
-    /// Maps of before have none: they have the first one.
-    private static func policies(_ json: JSONValue) throws(ClusterMapError) -> [MapPolicy] {
-        guard let values = json["policies"]?.array else { return [.first] }
-        let policies = values.compactMap { MapPolicy(json: $0) }
-        guard policies.count == values.count, (1...Limit.policies).contains(policies.count),
-            policies.count(where: \.isDefault) == 1
-        else { throw ClusterMapError("the cluster map has a broken storage policy") }
-        return policies
     }
 
     private init(
@@ -117,25 +108,23 @@ extension ClusterMap {
             Set(devices.map(\.id)).count == devices.count
         else { throw ClusterMapError("the cluster map has too many nodes, or one twice") }
         var used: [UsedToken] = []
-        for value in json["used_tokens"]?.array ?? [] {
-            guard let id = value["id"]?.string, let expiry = value["expiry"]?.integer, let node = value["node"]?.string
-            else { throw ClusterMapError("the cluster map has a broken token") }
-            used.append(UsedToken(id: id, expiry: expiry, node: node))
-        }
+        for value in json["used_tokens"]?.array ?? [] { used.append(try UsedToken(json: value)) }
         self.init(
             version: UInt64(version), clusterID: clusterID, nodes: nodes, devices: devices, nextDevice: nextDevice,
             policies: policies, builders: builders, previous: previous, usedTokens: used,
             recentChanges: (json["recent_changes"]?.array ?? []).compactMap(\.string),
-            encryptsLinks: json["encryption"] == .bool(true), settings: try Self.settings(json))
+            encryptsLinks: json["encryption"] == .bool(true), settings: try [String: String].settings(in: json))
         listingsAreOnSSDs = json["listings_on_ssds"] == .bool(true)
+        if let text = settings.removeValue(forKey: Self.formatsSetting) {
+            guard let level = Int(text) else { throw ClusterMapError("the cluster map has a broken format level") }
+            finishedFormats = FormatLevel(rawValue: level)
+        }
     }
 
-    private static func settings(_ json: JSONValue) throws(ClusterMapError) -> [String: String] {
-        guard let value = json["settings"] else { return [:] }
-        guard let settings = [String: String](settings: value) else {
-            throw ClusterMapError("the cluster map has a broken setting")
-        }
-        return settings
+    private var storedSettings: [String: String] {
+        var stored = settings
+        stored[Self.formatsSetting] = finishedFormats.map { "\($0.rawValue)" }
+        return stored
     }
 
     private var metadata: JSONValue {
@@ -144,24 +133,48 @@ extension ClusterMap {
                 JSONMember("version", .integer(Int(version))), JSONMember("cluster_id", .string(clusterID)),
                 JSONMember("nodes", .array(nodes.map(\.json))), JSONMember("devices", .array(devices.map(\.json))),
                 JSONMember("next_device", .integer(nextDevice)),
-                JSONMember(
-                    "used_tokens",
-                    .array(
-                        usedTokens.map {
-                            .object([
-                                JSONMember("id", .string($0.id)), JSONMember("expiry", .integer($0.expiry)),
-                                JSONMember("node", .string($0.node)),
-                            ])
-                        })),
+                JSONMember("used_tokens", .array(usedTokens.map(\.json))),
                 JSONMember("recent_changes", .array(recentChanges.map { .string($0) })),
                 JSONMember("encryption", .bool(encryptsLinks)),
                 JSONMember("policies", .array(policies.map(\.json))),
-            ] + (settings.isEmpty ? [] : [JSONMember("settings", settings.json)])
+            ] + (storedSettings.isEmpty ? [] : [JSONMember("settings", storedSettings.json)])
                 + (listingsAreOnSSDs ? [JSONMember("listings_on_ssds", .bool(true))] : []))
     }
 }
 
+extension MapPolicy {
+    /// Maps of before have none: they have the first one.
+    fileprivate static func all(in json: JSONValue) throws(ClusterMapError) -> [MapPolicy] {
+        guard let values = json["policies"]?.array else { return [.first] }
+        let policies = values.compactMap { MapPolicy(json: $0) }
+        guard policies.count == values.count, (1...ClusterMap.Limit.policies).contains(policies.count),
+            policies.count(where: \.isDefault) == 1
+        else { throw ClusterMapError("the cluster map has a broken storage policy") }
+        return policies
+    }
+}
+
+extension UsedToken {
+    fileprivate var json: JSONValue {
+        .object([JSONMember("id", .string(id)), JSONMember("expiry", .integer(expiry)), JSONMember("node", .string(node))])
+    }
+
+    fileprivate init(json: JSONValue) throws(ClusterMapError) {
+        guard let id = json["id"]?.string, let expiry = json["expiry"]?.integer, let node = json["node"]?.string
+        else { throw ClusterMapError("the cluster map has a broken token") }
+        self.init(id: id, expiry: expiry, node: node)
+    }
+}
+
 extension [String: String] {
+    fileprivate static func settings(in json: JSONValue) throws(ClusterMapError) -> [String: String] {
+        guard let value = json["settings"] else { return [:] }
+        guard let settings = [String: String](settings: value) else {
+            throw ClusterMapError("the cluster map has a broken setting")
+        }
+        return settings
+    }
+
     /// Settings by their names, in order: the same ones are the same bytes.
     package var json: JSONValue { .object(sorted { $0.key < $1.key }.map { JSONMember($0.key, .string($0.value)) }) }
 
@@ -193,6 +206,7 @@ extension MapNode {
             controlRole.map { JSONMember("control_role", .string($0.rawValue)) },
             isInMaintenance ? JSONMember("maintenance", .bool(true)) : nil,
             wireVersion > 0 ? JSONMember("wire", .integer(wireVersion)) : nil,
+            joinsWith.map { JSONMember("format_level", .integer($0.rawValue)) },
         ].compactMap { $0 }
     }
 
@@ -215,6 +229,7 @@ extension MapNode {
         controlRole = json["control_role"]?.string.flatMap { ControlRole(rawValue: $0) }
         isInMaintenance = json["maintenance"] == .bool(true)
         wireVersion = json["wire"]?.integer ?? 0
+        joinsWith = json["format_level"]?.integer.map { FormatLevel(rawValue: $0) }
     }
 
     /// Whether a text can name a node or a device: 1 to 64 letters, digits, `.`, `-` and `_`.

@@ -1,3 +1,4 @@
+package import Daemon
 package import Ring
 
 /// The nodes of a cluster, their devices and the rings: what every node has the same idea of. A new version replaces the whole.
@@ -26,6 +27,8 @@ package struct ClusterMap: Sendable {
     package var settings: [String: String]
     /// Whether the rings of accounts and containers leave out the hard disks.
     package var listingsAreOnSSDs = false
+    /// The release that created the cluster or whose upgrade was last finished; `nil` before 0.12. Ask `formats`.
+    package var finishedFormats: FormatLevel?
 
     package init(
         version: UInt64, clusterID: String, nodes: [MapNode], devices: [MapDevice], nextDevice: Int,
@@ -114,8 +117,10 @@ package struct MapNode: Equatable, Sendable {
     /// Set if those services use the PostgreSQL that the cluster runs itself.
     package var controlRole: ControlRole?
     package var isInMaintenance = false
-    /// The newest version of the storage protocol that it speaks; 0 before version 11.
+    /// The newest version of the storage protocol that it speaks; 0 until the cluster may use version 11.
     package var wireVersion = 0
+    /// The newest formats that it knows. Only its request to join has this, from 0.12 on.
+    package var joinsWith: FormatLevel?
 
     package init(
         id: String, name: String, host: String, storagePort: Int, apiPort: Int, role: NodeRole, region: Int, zone: Int,

@@ -53,7 +53,7 @@ extension ClusterMap {
     package static func zoneCount(_ nodes: [MapNode]) -> Int { Set(nodes.map { [$0.region, $0.zone] }).count }
 
     mutating func moveControlRole(from: String, to: String) throws(MapRefusal) {
-        try requireUpgrade(for: "moving a control node's role")
+        try formats.requireUpgrade(for: "moving a control node's role")
         let members = controlMembers
         guard let old = nodes.firstIndex(where: { $0.id == from && $0.controlRole == .member }),
             members.count == ControlRole.maxMembers

@@ -1,3 +1,4 @@
+import Daemon
 package import Ring
 
 extension MapChange {
@@ -65,6 +66,10 @@ extension MapChange {
         case .setClass(let id, let deviceClass):
             return object("set-class", [JSONMember("id", .integer(id)), JSONMember("class", .string(deviceClass.rawValue))])
         case .removePolicy(let name): return object("remove-policy", [JSONMember("name", .string(name))])
+        case .finishUpgrade(let level, let checked):
+            return object(
+                "finish-upgrade",
+                [JSONMember("level", .integer(level.rawValue)), JSONMember("nodes", .array(checked.map { .string($0) }))])
         case .changeSettings(let settings): return object("change-settings", [JSONMember("settings", settings.json)])
         }
     }
@@ -156,6 +161,9 @@ extension MapChange {
         case ("remove-policy", _):
             guard let name = text("name") else { return nil }
             self = .removePolicy(name: name)
+        case ("finish-upgrade", _):
+            guard let level = number("level"), let checked = json["nodes"]?.array else { return nil }
+            self = .finishUpgrade(FormatLevel(rawValue: level), checked: checked.compactMap(\.string))
         case ("change-settings", _):
             guard let settings = json["settings"].flatMap({ [String: String](settings: $0) }) else { return nil }
             self = .changeSettings(settings)

@@ -1,3 +1,4 @@
+package import Daemon
 package import Ring
 
 /// Something to be changed in a cluster, as a command asks for it.
@@ -45,6 +46,8 @@ package enum MapChange: Equatable, Sendable {
     case setClass(id: Int, DeviceClass)
     /// Drops the policy's ring. The caller has made sure that nothing uses it.
     case removePolicy(name: String)
+    /// Allows the formats of a release. The caller has seen that the nodes with these ids run it.
+    case finishUpgrade(FormatLevel, checked: [String])
 }
 
 extension MapChange {

@@ -142,7 +142,7 @@ extension ClusterMap {
     private func checkClass(of policy: MapPolicy, replicas: Double) throws(MapRefusal) {
         guard !policy.isRemoved else { throw MapRefusal("\(policy.name) cannot be removed this way") }
         guard let deviceClass = policy.deviceClass else { return }
-        try requireUpgrade(for: "device classes")
+        try formats.requireUpgrade(for: "device classes")
         if let shortage = shortage(of: deviceClass, for: policy, replicas) { throw MapRefusal("\(policy.name) needs \(shortage)") }
     }
 
@@ -151,7 +151,7 @@ extension ClusterMap {
         guard !policies[index].isDefault else {
             throw MapRefusal("\(policies[index].name) is the default: make another one that first")
         }
-        try requireUpgrade(for: "the removal of a policy")
+        try formats.requireUpgrade(for: "the removal of a policy")
     }
 
     mutating func removePolicy(_ name: String, now: Int) throws(MapRefusal) {

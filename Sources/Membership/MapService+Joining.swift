@@ -1,5 +1,6 @@
 package import Access
 package import ClusterMap
+import Daemon
 import NIOCore
 import Ring
 package import StorageWire
@@ -33,7 +34,8 @@ extension MapService {
             for index in weighted.indices {
                 weighted[index].weight = map.weight(ofSize: devices[index].disk.size) ?? weight
             }
-            node.wireVersion = Int(WireVersion.spoken.upperBound.rawValue)
+            node.wireVersion = map.formats.wireVersion(toAnnounceFor: node)
+            node.joinsWith = .current
             let change = MapChange.addNode(node, devices: node.role.hasDevices ? weighted : [], token: used)
             switch try ask(.changeMap(ByteBuffer(bytes: change.json.encoded)), known.host, known.port) {
             case .mapChanged:

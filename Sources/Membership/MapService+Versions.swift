@@ -1,8 +1,12 @@
 import ClusterMap
+package import Daemon
 package import NIOCore
 package import StorageWire
 
 extension MapService {
+    /// The formats that this node may write now.
+    package var formats: FormatLevel { map?.formats ?? .original }
+
     /// Returns the names of the other nodes that are unreachable, or do not support this version of the storage protocol.
     ///
     /// Must be called on `eventLoop`. The future never fails.

@@ -194,7 +194,7 @@ package final class MapService: Sendable {
             return .moveNode(id: nodeID, host: address.host, storagePort: address.storagePort, apiPort: address.apiPort)
         }
         let unknown = Set(map.devices(of: nodeID).filter { $0.deviceClass == nil }.map(\.id))
-        let (found, wire) = (classes().filter { unknown.contains($0.key) }, Int(WireVersion.spoken.upperBound.rawValue))
+        let (found, wire) = (classes().filter { unknown.contains($0.key) }, map.formats.wireVersion(toAnnounceFor: node))
         return node.wireVersion == wire && found.isEmpty ? nil : .describeNode(id: nodeID, wireVersion: wire, classes: found)
     }
 

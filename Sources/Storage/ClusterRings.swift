@@ -1,4 +1,5 @@
 package import ClusterMap
+package import Daemon
 internal import ErasureCoding
 package import ObjectServer
 package import Proxy
@@ -22,8 +23,8 @@ package struct ClusterRings: Sendable {
     package let policies: [MapPolicy]
     /// Whether clients may come by other nodes too. Files don't tell.
     package var hasOtherProxies: Bool
-    /// Whether every node can read copies that share their bodies.
-    package var mayShareBodies = false
+    /// The formats that may be written. Ring files allow no newer ones.
+    package var formats = FormatLevel.original
 
     package init(
         version: UInt64 = 0, hasher: PathHasher, account: Ring, container: Ring, objects: [Ring],
@@ -58,7 +59,7 @@ package struct ClusterRings: Sendable {
             version: map.version, hasher: hasher, account: rings.account, container: rings.container,
             objects: rings.objects, previous: map.previous, policies: map.policies, devices: Set(map.devices.map(\.id)),
             hasOtherProxies: map.nodes.count(where: \.role.hasAPI) > 1)
-        mayShareBodies = map.isUpgraded
+        formats = map.formats
     }
 
     /// The rings before the last change.
@@ -95,7 +96,7 @@ package struct ClusterRings: Sendable {
         Cluster(
             hasher: hasher, accounts: account, containers: container, objects: objectRings,
             policies: policies.enumerated().filter { !$1.isRemoved }.map { StoragePolicy($1, index: UInt8($0)) }, fragments: fragments,
-            nodes: nodes, hasOtherProxies: hasOtherProxies, mayShareBodies: mayShareBodies)
+            nodes: nodes, hasOtherProxies: hasOtherProxies, formats: formats)
     }
 
     /// The container replica that the object replica on a device tells of its writes.

@@ -1,4 +1,5 @@
 import ClusterMap
+import Daemon
 import DeviceLog
 import Logging
 import NIOCore
@@ -172,7 +173,7 @@ package final class Simulation {
                 MapPolicy(name: "first", isDefault: true, erasure: shape.erasure, compression: compression),
                 MapPolicy(name: "eventual", isEventual: true, compression: compression),
             ])
-        rings.mayShareBodies = shape.sharesBodies
+        rings.formats = shape.sharesBodies ? .current : .original
         return rings
     }
 

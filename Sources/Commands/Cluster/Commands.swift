@@ -7,7 +7,7 @@ package var clusterCommands: [any ParsableCommand.Type] {
         NodeCommand.self, DeviceCommand.self, StatusCommand.self, AlertCommand.self, EncryptionCommand.self,
         PolicyCommand.self,
         RebalanceCommand.self, WorkersCommand.self, ClockCommand.self, BenchCommand.self, BackupCommand.self,
-        UserCommand.self,
+        UpgradeCommand.self, UserCommand.self,
         KeyCommand.self, RingCommand.self,
     ]
 }

@@ -1,11 +1,12 @@
 import Access
 import CKernel
+import Daemon
 package import StorageWire
 
 extension ProgramReport {
-    /// This program. The version is raised when operators have something to know before they upgrade, such as a new
-    /// version of the wire protocol or of a format on disk.
-    package static let own = ProgramReport(version: "0.11.0", build: ownBuild, wire: WireVersion.spoken)
+    /// This program. A new protocol or stored format needs a new `FormatLevel.current`, as `FormatRecordTests` checks.
+    package static let own = ProgramReport(
+        version: "\(FormatLevel.current).0", build: ownBuild, wire: WireVersion.spoken)
 
     /// As much of the linker's mark as tells builds apart.
     private static var ownBuild: String {

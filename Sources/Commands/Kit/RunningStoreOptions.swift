@@ -32,8 +32,8 @@ package struct RunningStoreOptions: ParsableArguments {
     private static let pause: useconds_t = 50_000
 
     /// Has the map changed, and waits until all nodes that can be reached go by it: who has the answer may count on it with any of them.
-    package func change(_ change: MapChange, _ done: String) throws {
-        let (result, unaware) = try ask { client in
+    package func apply(_ change: MapChange) throws -> (result: ChangeResult, unaware: [String]) {
+        try ask { client -> (result: ChangeResult, unaware: [String]) in
             let result = try client.change(change)
             let map = try client.map()
             let end = MonotonicClock.system.nanoseconds + Self.patience
@@ -47,6 +47,11 @@ package struct RunningStoreOptions: ParsableArguments {
                 usleep(Self.pause)
             }
         }
+    }
+
+    /// The same, and prints the result.
+    package func change(_ change: MapChange, _ done: String) throws {
+        let (result, unaware) = try apply(change)
         if json { return print(result.json.text) }
         print("\(done) (map version \(result.version)).")
         guard !unaware.isEmpty else { return }

@@ -155,6 +155,7 @@ final class Member: Sendable {
         try process.clock.start(map: map)
         let node = try node()
         guard let map = map.map else { return }
+        try directory.adoptFormats(of: map, logger: logger)
         try checkBuilders(map)
         let rings = CurrentRings(ClusterRings(map: map, hasher: identity.hasher))
         // A node that has just joined has none of a last run.
@@ -270,6 +271,11 @@ final class Member: Sendable {
     }
 
     private func follow(_ map: ClusterMap, _ running: Running, local: LocalNode) {
+        do { try directory.adoptFormats(of: map, logger: logger) } catch {
+            logger.critical("Stopping the node", metadata: ["error": "\(error)"])
+            kill(getpid(), SIGTERM)
+            return
+        }
         listener.require(encryption: map.encryptsLinks)
         certificates?.renew()
         let rings = ClusterRings(map: map, hasher: identity.hasher)

@@ -2,6 +2,7 @@ import Access
 import ClusterMap
 import Daemon
 import Glibc
+import Logging
 import Membership
 import Proxy
 
@@ -28,6 +29,18 @@ extension ChangeChecks {
 }
 
 extension ClusterDirectory {
+    /// Keeps the releases out of this directory that do not know the cluster's formats. Throws if this is one of them.
+    func adoptFormats(of map: ClusterMap, logger: Logger) throws {
+        guard let level = map.finishedFormats else { return }
+        guard level <= .current else {
+            throw CommandError("the cluster has finished its upgrade to \(level): install that version on this node")
+        }
+        // A full disk must not stop the node. The next map or start tries again.
+        do { try lockOutReleases(before: level) } catch {
+            logger.error("Failed to record the finished upgrade in cluster.json", metadata: ["error": "\(error)"])
+        }
+    }
+
     /// What this node gives to one that joins.
     func joinSecrets(_ identity: ClusterIdentity, peerKey: ClusterKey?) -> JoinService.Secrets {
         JoinService.Secrets(

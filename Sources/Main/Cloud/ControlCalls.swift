@@ -51,7 +51,7 @@ enum ControlCalls {
         }
         calls.serve(upgrade) { _ in
             guard let map = member.map.map, map.isUpgraded else {
-                throw Fault.conflict("upgrade Ringfort on all nodes first")
+                throw Fault.conflict("first upgrade Ringfort on all nodes, and run `ringfort upgrade finish`")
             }
             let installed = try map.controlMembers.map { Set(try member.calls.ask($0.id, versions, Nothing())) }
             guard let version = try supervisor().report.postgresql, let newest = installed.flatMap({ $0 }).max(),

@@ -176,9 +176,11 @@ struct UpCommand: ServingCommand {
             for (index, device) in map.devices.enumerated() {
                 map.devices[index].path = new?.first { $0.name == device.name }?.path ?? device.path
             }
+            map.finishedFormats = member.identity.finishedFormats
             // The users of a store that ran from ring files keep the access that they had.
             if member.localDevices(map).allSatisfy(\.isEmpty) {
                 map.settings[Setting.swiftEnforcesPolicies.rawValue] = "yes"
+                map.finishedFormats = .current
             }
             try member.map.found(map)
         } catch { throw CommandError("cannot convert the rings in \(data) to a cluster map: \(error)") }

@@ -1,5 +1,5 @@
 package import Access
-import Daemon
+package import Daemon
 import Glibc
 package import Ring
 
@@ -9,6 +9,8 @@ package struct ClusterIdentity: Sendable {
     package var key: [UInt8]
     package var hashPrefix: [UInt8]
     package var hashSuffix: [UInt8]
+    /// The last finished upgrade that the node had seen when this was read.
+    package fileprivate(set) var finishedFormats: FormatLevel?
 
     package init(clusterID: String, key: [UInt8], hashPrefix: [UInt8], hashSuffix: [UInt8]) {
         self.clusterID = clusterID
@@ -23,9 +25,11 @@ package struct ClusterIdentity: Sendable {
 
 extension ClusterIdentity {
     /// With the key: a secret.
-    package var json: JSONValue {
+    package var json: JSONValue { encode(version: Self.version) }
+
+    fileprivate func encode(version: Int) -> JSONValue {
         .object([
-            JSONMember("version", .integer(Self.version)),
+            JSONMember("version", .integer(version)),
             JSONMember("cluster_id", .string(clusterID)),
             JSONMember("key", .string(String(decoding: ByteText.hex(key), as: UTF8.self))),
             JSONMember("hash_prefix", .string(String(decoding: hashPrefix, as: UTF8.self))),
@@ -35,13 +39,18 @@ extension ClusterIdentity {
 
     static let version = 1
 
-    /// `nil` when it is not of this version.
+    /// `nil` when it is not of a known version.
     package init?(json: JSONValue) {
-        guard json["version"]?.integer == Self.version, let id = json["cluster_id"]?.string,
+        guard let version = json["version"]?.integer, Self.knows(version), let id = json["cluster_id"]?.string,
             let key = json["key"]?.string.flatMap({ ByteText.bytes(hex: $0.utf8) }),
             let prefix = json["hash_prefix"]?.string, let suffix = json["hash_suffix"]?.string
         else { return nil }
         self.init(clusterID: id, key: key, hashPrefix: Array(prefix.utf8), hashSuffix: Array(suffix.utf8))
+        if version != Self.version { finishedFormats = FormatLevel(rawValue: version) }
+    }
+
+    fileprivate static func knows(_ found: Int) -> Bool {
+        found == version || (FormatLevel.release12...FormatLevel.current).contains(FormatLevel(rawValue: found))
     }
 }
 
@@ -101,6 +110,13 @@ package struct ClusterDirectory: Sendable {
         try AtomicFile.write(identity.json.encoded, to: file("cluster.json"), mode: 0o600)
     }
 
+    /// Makes the level the version of `cluster.json`. Every release reads that file first, and refuses a newer one.
+    package func lockOutReleases(before level: FormatLevel) throws {
+        let identity = try open()
+        guard identity.finishedFormats ?? .original < level else { return }
+        try AtomicFile.write(identity.encode(version: level.rawValue).encoded, to: file("cluster.json"), mode: 0o600)
+    }
+
     /// The identity of a cluster that must be there.
     package func open() throws -> ClusterIdentity {
         guard let identity = try load() else {
@@ -116,7 +132,9 @@ package struct ClusterDirectory: Sendable {
         guard let bytes = try AtomicFile.read(file("cluster.json"), limit: Self.maximumFile) else { return nil }
         let json: JSONValue
         do { json = try JSONValue(parsing: bytes) } catch { throw CommandError("\(file("cluster.json")): \(error)") }
-        try json.requireVersion(ClusterIdentity.version, of: file("cluster.json"))
+        if !ClusterIdentity.knows(json["version"]?.integer ?? 0) {
+            try json.requireVersion(FormatLevel.current.rawValue, of: file("cluster.json"))
+        }
         guard let identity = ClusterIdentity(json: json) else {
             throw CommandError("\(file("cluster.json")) is damaged")
         }

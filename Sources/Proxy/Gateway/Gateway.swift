@@ -36,7 +36,7 @@ package final class Gateway: Sendable {
     let version: String
     /// `nil` without a cluster map.
     let nodesLacking: VersionCheck?
-    /// Whether the cluster map has a node of 0.11 or earlier. Once it has none, no such node can join.
+    /// Whether a node from before protocol 11 may run, now or after a rollback. Once false, it stays so.
     let hasOlderNodes: @Sendable () -> Bool
     private let transactionIDs: Mutex<TransactionIDGenerator>
 

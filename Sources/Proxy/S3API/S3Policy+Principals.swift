@@ -26,7 +26,7 @@ extension GatewayRequest {
         }
         // They would ignore such a policy, or a part of it, and with that its denials.
         if let first = wanted.first, gateway.hasOlderNodes() {
-            let hint = ", or is of the identity service while some nodes run 0.11 or earlier"
+            let hint = ", or is of the identity service while the upgrade to 0.12 is not finished"
             return then(Self.missing(first.shown, hint: hint))
         }
         find(wanted[...], then: then)

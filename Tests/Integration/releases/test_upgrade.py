@@ -16,7 +16,7 @@ import tempfile
 import time
 import unittest
 
-from harness.ringfort import BINARY, ROOT, Client, Process, free_port, ringfort_json
+from harness.ringfort import BINARY, ROOT, Client, Process, free_port, ringfort, ringfort_json
 from harness.waiting import eventually
 from harness.torture_cluster import TortureCluster
 from harness.torture_load import CONTAINERS, TIMEOUT_SECONDS, Answer, Tally, Worker
@@ -112,7 +112,31 @@ class RollingUpgradeTests(unittest.TestCase):
 
         # Thinking better of it: what today's program wrote, the earlier one reads.
         self.replace(members[1], pathlib.Path(PREVIOUS))
+        self.assertIn("n2 runs 0.", ringfort("upgrade", "finish", "--data", members[0].data, check=False).stderr)
+        self.replace(members[1], BINARY)
+        self.assertTrue(ringfort_json("upgrade", "status", "--data", members[0].data)["rollback_possible"])
+        unfinished = {name: (members[2].data / name).read_bytes() for name in ("cluster.json", "cluster.map")}
+        self.assertTrue(ringfort_json("upgrade", "finish", "--data", members[0].data)["finished"])
+        time.sleep(BETWEEN_SECONDS)
         self.end(reader)
+        self.check_that_the_earlier_program_is_locked_out(members[2], unfinished)
+
+    def check_that_the_earlier_program_is_locked_out(self, member, unfinished):
+        newcomer = self.cluster.new_member()
+        newcomer.binary = pathlib.Path(PREVIOUS)
+        with self.assertRaisesRegex(AssertionError, "n4 runs an older version"):
+            newcomer.join(member)
+        self.assertEqual(member.stop(), 0)
+        member.binary = pathlib.Path(PREVIOUS)
+        with self.assertRaisesRegex(AssertionError, "cluster.json has format .* a newer ringfort"):
+            member.again()
+        # As if the node had missed the finish.
+        for name, contents in unfinished.items():
+            (member.data / name).write_bytes(contents)
+        with self.assertRaisesRegex(AssertionError, "format-level"):
+            member.again()
+        member.binary = BINARY
+        member.again()
 
     def newer_than_previous(self, upgraded):
         """How many nodes say which program they run."""

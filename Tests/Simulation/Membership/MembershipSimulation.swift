@@ -123,6 +123,7 @@ package final class MembershipSimulation: SeededRun, @unchecked Sendable {
         _ = try builder.rebalance(now: 0, seed: 1)
         var node = members[0].entry
         node.zone = 1
+        node.wireVersion = 11
         start(members[0])
         try members[0].process?.map.found(
             ClusterMap.first(

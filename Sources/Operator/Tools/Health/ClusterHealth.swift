@@ -153,13 +153,13 @@ package struct ClusterHealth {
     }
 
     private var layoutFindings: [Finding] {
-        var findings: [Finding] = []
+        var findings = UpgradeStatus(formats: map.formats, nodes: nodes).findings(finish: command("upgrade finish"))
         let versions = Set(nodes.filter { $0.standing != nil }.map(\.programText)).sorted()
         if versions.count > 1 {
             findings.append(
                 .note(
                     "mixed-versions", "The nodes run different versions: \(versions.joined(separator: ", ")).",
-                    fix: "Finish the upgrade; \(command("status")) shows the version of each node."))
+                    fix: "Upgrade the others; \(command("upgrade status")) shows the version of each node."))
         }
         for (policy, builder) in zip(map.policies, map.builders.objects)
         where builder.replicas < 2 && !policy.isDeprecated {

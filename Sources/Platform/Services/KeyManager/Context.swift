@@ -12,7 +12,7 @@ struct Context: Sendable {
 
     /// An older node would delete a key at once, and cannot read what it encrypts.
     func requireUpgrade() throws {
-        guard !world.hasOlderNodes() else { throw Fault.conflict("Upgrade all nodes before you use encryption keys.") }
+        guard !world.hasOlderNodes() else { throw Fault.conflict("Encryption keys need `ringfort upgrade finish`.") }
     }
 
     /// Changes a secret's encrypted values. If it is a key, its copy in the store changes first.

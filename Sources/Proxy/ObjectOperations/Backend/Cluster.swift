@@ -1,3 +1,4 @@
+package import Daemon
 package import Ring
 package import StorageWire
 
@@ -18,13 +19,13 @@ package final class Cluster: Sendable {
     package let nodes: any NodeDirectory
     /// Whether others may remember for a while what is changed here.
     let hasOtherProxies: Bool
-    /// Whether every node can read copies that share their bodies.
-    let mayShareBodies: Bool
+    /// The formats that may be written.
+    let formats: FormatLevel
 
     package init(
         hasher: PathHasher, accounts: Ring, containers: Ring, objects: [UInt8: Ring], policies: [StoragePolicy],
         fragments: [UInt8: FragmentPlacement] = [:], nodes: any NodeDirectory, hasOtherProxies: Bool = true,
-        mayShareBodies: Bool = false
+        formats: FormatLevel = .original
     ) {
         self.hasher = hasher
         self.accounts = accounts
@@ -34,8 +35,10 @@ package final class Cluster: Sendable {
         self.policies = policies
         self.nodes = nodes
         self.hasOtherProxies = hasOtherProxies
-        self.mayShareBodies = mayShareBodies
+        self.formats = formats
     }
+
+    var mayShareBodies: Bool { formats >= .protocol11 }
 
     package var defaultPolicy: StoragePolicy { policies.first { $0.isDefault } ?? policies[0] }
 

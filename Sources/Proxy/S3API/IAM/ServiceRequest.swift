@@ -39,7 +39,7 @@ struct ServiceError: Error {
             self.init("LimitExceeded", 409, message)
         case .inUse: self.init("DeleteConflict", 409, message)
         case .olderNodes:
-            self.init("InvalidInput", 400, "This needs all nodes to run a version after 0.11. Ask an operator.")
+            self.init("InvalidInput", 400, "This needs the upgrade to 0.12 to be finished. Ask an operator.")
         case .badName, .badKey, .badPolicy: self.init("ValidationError", 400, message)
         case .notAUserFile, .unknownVersion, .damagedLine, .wrongClusterKey, .cryptography:
             self.init("ServiceFailure", 500, "The users can't be read or written.")

@@ -42,7 +42,7 @@ extension StoredBackup {
     /// cannot return once the tables are migrated.
     func requireEffectiveProtection(_ world: World) throws {
         guard isProtected, world.hasOlderNodes() else { return }
-        throw Fault.conflict("Backups can be protected once all nodes are upgraded. Older ones would delete them.")
+        throw Fault.conflict("Backups can be protected once all nodes are upgraded, after `ringfort upgrade finish`.")
     }
 
     private func requireUnprotected() throws {

@@ -1,0 +1,96 @@
+import ArgumentParser
+import ClusterMap
+import Daemon
+import JSON
+import OperatorTools
+import StorageWire
+
+/// `ringfort upgrade`: the step between running a new version and writing its formats.
+struct UpgradeCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "upgrade",
+        abstract: "Show how far an upgrade has come, or finish it.",
+        discussion: """
+            An upgraded cluster keeps to the formats of the version that it came from, so that you can roll back. \
+            Features that need newer formats wait until you finish the upgrade. A new cluster starts finished.
+
+            Examples:
+              ringfort upgrade status --data ./data
+              ringfort upgrade finish --data ./data
+            """,
+        subcommands: [Status.self, Finish.self])
+
+    struct Status: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "status",
+            abstract: "Show each node's version, and whether a rollback is still possible.",
+            discussion: "Example: ringfort upgrade status --json")
+        @OptionGroup var options: RunningStoreOptions
+
+        func run() throws {
+            let status = try UpgradeCommand.status(options)
+            if options.json { return print(status.json.text) }
+            print("NODE".padded(20), "PROTOCOL", "VERSION")
+            for view in status.nodes {
+                let wire = view.program.map { "\($0.wire.upperBound)" } ?? "-"
+                let version = view.standing == nil ? "unreachable" : view.programText
+                print(view.node.name.padded(20), wire.padded(8), version)
+            }
+            print("")
+            if status.isFinished { return print(UpgradeCommand.finished) }
+            print("The upgrade to \(FormatLevel.current) is not finished. You can roll back to \(status.formats).")
+            if status.formats == .original, status.nodes.contains(where: \.node.hasCloudPort) {
+                print("For that, the OpenStack services need the backup of their tables from before the upgrade.")
+            }
+            print(
+                status.obstacles.isEmpty
+                    ? "To finish it, run `ringfort upgrade finish`."
+                    : "It cannot be finished yet: \(status.obstacles.joined(separator: ", ")).")
+        }
+    }
+
+    struct Finish: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "finish",
+            abstract: "Allow this version's formats. Afterwards you cannot roll back.",
+            discussion: """
+                Every node must be reachable and run this version. None has to restart. Afterwards, older versions \
+                neither start nor join. Running it again changes nothing.
+
+                Example: ringfort upgrade finish --data ./data
+                """)
+        @OptionGroup var options: RunningStoreOptions
+
+        func run() throws {
+            var status = try UpgradeCommand.status(options)
+            if !status.isFinished {
+                guard status.obstacles.isEmpty else {
+                    throw CommandError(
+                        "cannot finish the upgrade: \(status.obstacles.joined(separator: ", ")). Every node must run "
+                            + "\(FormatLevel.current): upgrade and restart it, or remove it if it is lost")
+                }
+                let unaware = try options.apply(.finishUpgrade(.current, checked: status.nodes.map(\.node.id))).unaware
+                if !unaware.isEmpty {
+                    Terminal.say("These nodes have not received the change yet: \(unaware.joined(separator: ", ")).")
+                }
+                status = try UpgradeCommand.status(options)
+            }
+            print(options.json ? status.json.text : UpgradeCommand.finished)
+        }
+    }
+
+    private static let finished = "The upgrade to \(FormatLevel.current) is finished. A rollback is not possible."
+
+    private static func status(_ options: RunningStoreOptions) throws -> UpgradeStatus {
+        let directory = ClusterDirectory(options.data)
+        if directory.hasRing("object"), try directory.storedMap() == nil {
+            throw CommandError(
+                "\(options.data) has no cluster map. Processes of `ringfort storage` and `ringfort proxy` have no "
+                    + "upgrade to finish")
+        }
+        return try options.ask { client in
+            let map = try client.newestMap()
+            return UpgradeStatus(formats: map.formats, nodes: try NodeView.all(map, client))
+        }
+    }
+}

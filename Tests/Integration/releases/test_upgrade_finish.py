@@ -1,0 +1,125 @@
+"""`ringfort upgrade status` and `finish`, on new clusters and on the recorded data of the first release."""
+# run.py: level=ci part=cluster
+
+import json
+import pathlib
+import shutil
+import tempfile
+import unittest
+
+from harness import directory_dump
+from harness.nodes import Node
+from harness.ringfort import ROOT, free_port, ringfort, ringfort_json
+from harness.waiting import eventually
+
+SHARED_BODIES = 3
+
+
+def upgrade(node, verb):
+    return ringfort_json("upgrade", verb, "--data", node.data)
+
+
+def directory_format(node):
+    """Releases before 0.12 start only if it is 1."""
+    return json.loads((node.data / "cluster.json").read_text())["version"]
+
+
+def checks(node):
+    """Fails unless `doctor` exits with 0."""
+    return [finding["check"] for finding in ringfort_json("doctor", "--data", node.data)["findings"]]
+
+
+class FinishTests(unittest.TestCase):
+    def setUp(self):
+        self.scratch = pathlib.Path(tempfile.mkdtemp(prefix="ringfort-finish-"))
+        self.addCleanup(shutil.rmtree, self.scratch, ignore_errors=True)
+
+    def node(self, name, first=None):
+        node = Node(self.scratch, name, first)
+        self.addCleanup(node.kill)
+        return node
+
+    def upgraded(self):
+        """The recorded store, without its OpenStack services."""
+        node = self.node("released")
+        directory_dump.restore((ROOT / "Tests/Fixtures/data-948b7b5.txt").read_text(), node.data)
+        shutil.rmtree(node.data / "cloud")
+        member = json.loads((node.data / "member.json").read_text())
+        del member["cloud_port"]
+        (node.data / "member.json").write_text(json.dumps(member | {"storage_port": free_port()}))
+        return node.up()
+
+    def device_format_after_a_copy(self, node):
+        client = node.client()
+        self.addCleanup(client.close)
+        self.assertEqual(client("PUT", "/plain/copy", b"", {"X-Copy-From": "/plain/large"}).status, 201)
+        self.assertEqual(client("GET", "/plain/copy").body, client("GET", "/plain/large").body)
+        return max(json.loads(path.read_text())["format"] for path in node.data.glob("devices/*/device.json"))
+
+    def restored(self, node, name):
+        """Stops the node, and starts one that is recreated from its backup."""
+        copy, archive = self.node(name), self.scratch / f"{name}.tar"
+        ringfort("backup", "create", archive, "--data", node.data)
+        self.assertEqual(node.stop(), 0)
+        ringfort("backup", "restore", archive, "--data", copy.data)
+        self.assertEqual(directory_format(copy), directory_format(node))
+        shutil.move(node.data / "devices", copy.data)
+        return copy.up()
+
+    def test_a_new_cluster_starts_finished_and_refuses_newer_data(self):
+        node = self.node("new").up()
+        status = upgrade(node, "status")
+        self.assertEqual((status["finished"], status["rollback_possible"]), (True, False))
+        self.assertEqual(directory_format(node), status["format_level"])
+        self.assertNotIn("upgrade-unfinished", checks(node))
+        self.assertNotIn("format-level", ringfort("settings", "list", "--data", node.data).stdout)
+        node.stop()
+        path = node.data / "cluster.json"
+        path.write_text(json.dumps(json.loads(path.read_text()) | {"version": status["format_level"] + 1}))
+        with self.assertRaisesRegex(AssertionError, "a newer ringfort wrote it"):
+            node.up()
+
+    def test_new_formats_wait_for_the_finish(self):
+        node = self.upgraded()
+        eventually(lambda: b'"class"' in (node.data / "cluster.map").read_bytes(), "the node has described itself")
+        self.assertIn(
+            "You can roll back to 0.11 (protocol 9)", ringfort("upgrade", "status", "--data", node.data).stdout
+        )
+        self.assertIn("upgrade-unfinished", checks(node))
+        self.assertEqual((self.device_format_after_a_copy(node), directory_format(node)), (1, 1))
+        set_class = ("device", "set-class", "released/d1", "ssd", "--data", node.data)
+        self.assertIn("ringfort upgrade finish", ringfort(*set_class, check=False).stderr)
+
+        self.assertFalse(upgrade(node, "finish")["rollback_possible"])
+        eventually(lambda: self.device_format_after_a_copy(node) == SHARED_BODIES, "copies share their bytes")
+        self.assertNotIn("upgrade-unfinished", checks(node))
+        ringfort(*set_class)
+
+    def test_the_finish_needs_every_node_and_reaches_all(self):
+        first = self.upgraded()
+        second, third = (self.node(name, first).join(first.token("--role", "proxy")) for name in ("two", "three"))
+        third.kill()
+        refused = ringfort("upgrade", "finish", "--data", first.data, check=False)
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("three is unreachable", refused.stderr)
+        status = upgrade(second, "status")
+        self.assertEqual((status["format_level"], status["obstacles"]), (0, ["three is unreachable"]))
+
+        third.again("up")
+        eventually(lambda: not upgrade(second, "status")["obstacles"], "all nodes respond")
+        level = upgrade(second, "finish")["format_level"]
+        self.assertEqual([directory_format(node) for node in (first, second, third)], [level] * 3)
+        # A repetition changes nothing, so it needs no majority.
+        second.kill()
+        third.kill()
+        self.assertTrue(upgrade(first, "finish")["finished"])
+
+    def test_a_backup_keeps_either_state(self):
+        node = self.restored(self.upgraded(), "before")
+        self.assertFalse(upgrade(node, "status")["finished"])
+        upgrade(node, "finish")
+        self.assertTrue(upgrade(self.restored(node, "after"), "status")["finished"])
+
+    def test_ring_files_have_nothing_to_finish(self):
+        (self.scratch / "object.ring.gz").touch()
+        self.assertIn("has no cluster map", ringfort("upgrade", "finish", "--data", self.scratch, check=False).stderr)
