@@ -121,7 +121,7 @@ private struct VolumeRestore {
     private func adoptUnknownDisks() throws {
         let named = try merge.rows.rows("SELECT disk FROM volume WHERE disk IS NOT NULL UNION SELECT disk FROM garbage")
         let known = Set(try named.map { try $0.value("disk", as: Disk.self).id })
-        let operations = try merge.texts("SELECT input FROM workflow")
+        let operations = try merge.rows.rows("SELECT input FROM workflow").compactMap { $0.strings(in: "input") }
         let type = try VolumeType.find(VolumeType.defaultID, in: merge.rows) ?? VolumeType.all(in: merge.rows).first
         var adopted: [String] = []
         for (policy, library) in libraries.sorted(by: { $0.key < $1.key }) {

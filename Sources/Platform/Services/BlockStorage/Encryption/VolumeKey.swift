@@ -12,10 +12,6 @@ struct VolumeKey: Record {
     /// Set by a transfer, until the key manager has the key in `projectID` too.
     var isMoving = false
 
-    /// The columns that name keys: those that follow a volume to another project, and those that do not.
-    private static let transferred = [("volume", "disk"), ("snapshot", "disk"), ("workflow", "input")]
-    private static let leftBehind = [("backup", "archive"), ("restore_point", "archive"), ("restore_point", "parts")]
-
     init(id: String, for volume: Volume) {
         self.id = id
         projectID = volume.owner
@@ -25,14 +21,27 @@ struct VolumeKey: Record {
 
     /// The keys that nothing names. A new use is always copied from an older one, so they stay unused.
     static func unused(in rows: SQLConnection) throws -> Set<String> {
-        let all = Set(try rows.rows("SELECT id FROM volume_key").compactMap { $0.text("id") })
-        return try all.subtracting(find(all, in: transferred + leftBehind, rows))
+        let condition = "NOT EXISTS (SELECT 1 FROM key_reference WHERE key_id = volume_key.id)"
+        var keys = Set(try all(where: condition, in: rows).map(\.id))
+        // A release ends in the key's destruction, so the rows must agree, whatever their fields are called.
+        for source in KeyReferences.sources where !keys.isEmpty {
+            let (table, column) = (source.table, source.column)
+            for row in try rows.rows("SELECT id, \(column) FROM \(table) WHERE \(column) IS NOT NULL") {
+                guard let strings = row.strings(in: column) else {
+                    let id: String = try row.value("id")
+                    throw Fault(500, "No volume key is released while \(table) \(id) has a malformed \(column).")
+                }
+                keys.subtract(strings)
+            }
+        }
+        return keys
     }
 
     /// The keys of a volume and its snapshots. Throws if their new owner could destroy what the old one keeps.
     static func transferable(with volume: Volume, in rows: SQLConnection) throws -> Set<String> {
         let keys = Set(try ([volume.disk?.keyID] + volume.snapshots(in: rows).map(\.disk.keyID)).compactMap { $0 })
-        guard try find(keys, in: leftBehind, rows).isEmpty else {
+        let sources = try keys.flatMap { try KeyReferences.sourceNames(of: $0, in: rows) }
+        guard !KeyReferences.leftBehind.contains(where: { sources.contains($0.name) }) else {
             throw Fault.invalid(
                 "Invalid volume: Its key also encrypts backups or server snapshots in this store. "
                     + "Delete them, or transfer a clone.")
@@ -47,30 +56,16 @@ struct VolumeKey: Record {
             guard let key, owner != project else { return nil }
             return ProjectHoldings.Use(kind: kind, id: id, project: owner, used: key)
         }
-        let volumes = try Volume.all(where: "disk LIKE '%key_id%'", in: rows).compactMap {
+        let volumes = try Volume.all(where: KeyReferences.volumes.hasKey, in: rows).compactMap {
             use($0.disk?.keyID, by: "volume", $0.id.text, of: $0.owner)
         }
-        let snapshots = try Snapshot.all(where: "disk LIKE '%key_id%'", in: rows).compactMap {
+        let snapshots = try Snapshot.all(where: KeyReferences.snapshots.hasKey, in: rows).compactMap {
             use($0.disk.keyID, by: "volume snapshot", $0.id.text, of: $0.projectID)
         }
-        let backups = try Backup.all(where: "archive LIKE '%key_id%'", in: rows).compactMap {
+        let backups = try Backup.all(where: KeyReferences.backups.hasKey, in: rows).compactMap {
             use($0.archive.keyID, by: "volume backup", $0.id.text, of: $0.projectID)
         }
         return volumes + snapshots + backups
-    }
-
-    private static func find(_ keys: Set<String>, in columns: [(String, String)], _ rows: SQLConnection) throws
-        -> Set<String>
-    {
-        guard !keys.isEmpty else { return [] }
-        var found: Set<String> = []
-        for (table, column) in columns {
-            for row in try rows.rows("SELECT \(column) FROM \(table) WHERE \(column) LIKE '%key_id%'") {
-                let strings = row.text(column)?.utf8.split(separator: UInt8(ascii: "\"")) ?? []
-                found.formUnion(strings.map { String(decoding: $0, as: UTF8.self) }.filter(keys.contains))
-            }
-        }
-        return found
     }
 }
 

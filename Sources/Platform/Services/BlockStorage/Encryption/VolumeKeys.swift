@@ -57,14 +57,28 @@ struct VolumeKeys: DiskKeys {
 
     /// Releases the keys that nothing needs, and moves those of transferred volumes.
     func reconcile(under leases: Leases, goesOn: () -> Bool) throws {
-        func moving() throws -> [VolumeKey] { try database.read { try VolumeKey.all(where: "is_moving = 1", in: $0) } }
+        // A restore creates lost tables again, without their triggers.
+        try KeyReferences.install(in: database)
+        // A release that fails holds up no transfer.
+        let release = Result { try releaseUnused(under: leases, goesOn: goesOn) }
+        try moveTransferred(under: leases)
+        try release.get()
+    }
+
+    private func releaseUnused(under leases: Leases, goesOn: () -> Bool) throws {
         let unused = try database.read(VolumeKey.unused)
-        guard try !unused.isEmpty || !moving().isEmpty, let lease = try leases.acquire("keys") else { return }
+        guard !unused.isEmpty, let lease = try leases.acquire("keys") else { return }
         defer { lease.release() }
         for id in unused.sorted() where goesOn() {
             try service().releaseKey(id)
             try run("DELETE FROM volume_key WHERE id = ?", id)
         }
+    }
+
+    private func moveTransferred(under leases: Leases) throws {
+        func moving() throws -> [VolumeKey] { try database.read { try VolumeKey.all(where: "is_moving = 1", in: $0) } }
+        guard try !moving().isEmpty, let lease = try leases.acquire("keys") else { return }
+        defer { lease.release() }
         for key in try moving() where lease.isHeld {
             do { try service().moveKey(key.id, to: key.projectID) } catch let fault as Fault where fault.status == 404 {
             }
@@ -79,9 +93,8 @@ struct VolumeKeys: DiskKeys {
     /// A guest whose key is disabled only seems to hang.
     var healthCheck: HealthCheck {
         HealthCheck("volume-keys", every: .seconds(15)) { outcome in
-            let attached = try database.read {
-                try Volume.all(where: "disk LIKE '%key_id%' AND id IN (SELECT volume_id FROM attachment)", in: $0)
-            }
+            let condition = "\(KeyReferences.volumes.hasKey) AND id IN (SELECT volume_id FROM attachment)"
+            let attached = try database.read { try Volume.all(where: condition, in: $0) }
             let ids = try attached.filter { try $0.disk?.keyID.flatMap(isEnabled) != true }.map(\.id.text).sorted()
             guard !ids.isEmpty else { return }
             let finding = Finding.problem(

@@ -55,7 +55,7 @@ struct DeleteRestorePoint: VolumeOperation {
         if let superseded, try Operations.isRunning(superseded, in: rows) { return superseded }
         let ids = point.parts.map { $0.snapshot?.id ?? $0.id.text }
         let user = try rows.rows("SELECT id, input FROM workflow").first { row in
-            ids.contains { row.text("input")?.contains($0) == true }
+            row.strings(in: "input")?.isDisjoint(with: ids) == false
         }
         return user?.text("id")
     }
