@@ -2,12 +2,13 @@
 // One package, several floors: a target imports lower floors only (see Sources/README.md).
 import PackageDescription
 
+// Only CI sets this, so that a newer compiler's or library's warning does not stop a user's build.
+let warnings: [SwiftSetting] = Context.environment["RINGFORT_WARNINGS_AS_ERRORS"] == "1" ? [.treatAllWarnings(as: .error)] : []
 let settings: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .enableUpcomingFeature("MemberImportVisibility"),
-    .treatAllWarnings(as: .error),
-]
+] + warnings
 
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
@@ -45,11 +46,14 @@ let package = Package(
         .executable(name: "ringfort-messaging-peer", targets: ["MessagingPeer"]),
     ],
     dependencies: [
-        .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-        .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-        .package(url: "https://github.com/hummingbird-project/swift-mustache", from: "2.1.1"),
-        .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
+        .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+        .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
+        .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
+        .package(url: "https://github.com/hummingbird-project/swift-mustache", exact: "2.1.1"),
+        .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
+        // swift-nio would take their newest versions.
+        .package(url: "https://github.com/apple/swift-atomics", exact: "1.3.0"),
+        .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
     ],
     targets: [
         // Libraries of the system
@@ -102,7 +106,7 @@ let package = Package(
             ["Ring", "Daemon", "TLS", "CCrypto", "CSSL", "CISAL", nioCore, nioPosix, logging]),
         target("DeviceLog", "DeviceLog", ["Ring", "Daemon", "CISAL", "CKernel", "CLZ4", nioCore, logging]),
         target("HTTPServer", "HTTPServer", ["Encoding", nioCore, nioPosix, logging]),
-        target("HTTPClient", "Base/HTTPClient", ["Access", "Daemon", "CCurl"]),
+        target("HTTPClient", "Base/HTTPClient", ["Access", "Daemon", "S3Protocol", "CCurl"]),
         target("Mail", "Base/Mail", ["Encoding", "CCurl"]),
         target("S3Protocol", "S3Protocol", ["Access", "CCrypto", "CDigest", "CISAL", "XML", "CZlib", nioCore]),
 
@@ -146,7 +150,12 @@ let package = Package(
         .target(
             name: "Proxy", dependencies: proxyDependencies, path: "Sources/Proxy", exclude: omittedProxyLayers,
             swiftSettings: settings),
-        target("ProxyPrerequisites", "ProxyPrerequisites", proxyDependencies),
+        target(
+            "ProxyPrerequisites", "ProxyPrerequisites",
+            proxyDependencies + [
+                .product(name: "Atomics", package: "swift-atomics"),
+                .product(name: "DequeModule", package: "swift-collections"),
+            ]),
 
         // Floor 3
         target(
@@ -329,7 +338,9 @@ let package = Package(
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],
-            path: "Sources/Main", swiftSettings: settings),
+            path: "Sources/Main", swiftSettings: settings,
+            // The dynamic loader would search over 100,000 exported symbols at each start, and nothing uses them.
+            linkerSettings: [.unsafeFlags(["-Xlinker", "--no-export-dynamic"])]),
 
         // A target and not a package of its own, because `package` access ends at the package. Neither `ringfort` nor a test needs it.
         .executableTarget(
@@ -470,13 +481,14 @@ let package = Package(
 )
 
 // The development build (scripts/build) is the release configuration with less to optimize, which takes most of a
-// build's time. It optimizes the code that handles data, and not the tests, the commands or the API services.
+// build's time. It optimizes the code that handles data and the services' kit, and not the tests, the commands or the
+// services themselves.
 if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
     let unoptimized = [
-        "Sources/Platform/", "Sources/Operator/", "Sources/Commands/", "Sources/Main", "Sources/Base/SQL",
+        "Sources/Platform/", "Sources/Operator/", "Sources/Commands/", "Sources/Main",
         "Sources/Base/Messaging", "Sources/Base/AMQP", "Sources/Base/Addressing", "Tests/", "benchmarks/",
     ]
-    let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups", "VolumeExport", "ObjectClient"]
+    let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups", "VolumeExport", "ObjectClient", "PlatformKit"]
     let inWork = Context.environment["RINGFORT_UNOPTIMIZED"]?.split(separator: " ").map { String($0) } ?? []
     for target in package.targets where target.swiftSettings != nil {
         let handlesData = dataPaths.contains(target.name) || !unoptimized.contains { target.path?.hasPrefix($0) == true }

@@ -92,16 +92,4 @@ extension Ring {
         }
         return nil
     }
-
-    /// The partitions of which some devices are primaries. A walk over the whole ring.
-    fileprivate func partitions(of devices: Set<UInt16>) -> [UInt16: Set<UInt32>] {
-        var partitions: [UInt16: Set<UInt32>] = [:]
-        guard !devices.isEmpty else { return partitions }
-        for partition in 0..<partitionCount {
-            for device in primaries(of: partition).deviceIDs where devices.contains(device) {
-                partitions[device, default: []].insert(UInt32(partition))
-            }
-        }
-        return partitions
-    }
 }

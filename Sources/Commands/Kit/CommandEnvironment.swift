@@ -92,7 +92,7 @@ package struct CommandEnvironment {
 
     /// The `RINGFORT_*` variables that name no option, probably because of a typing mistake.
     package static func unknownVariables(for commands: [any ParsableCommand.Type]) -> [String] {
-        let candidates = variables.filter { !$0.hasPrefix(prefix + "TEST_") }
+        let candidates = variables
         guard !candidates.isEmpty else { return [] }
         let known = commands.flatMap { definitions(of: $0) }.map(\.variable) + [joinURLVariable]
         return candidates.filter { name in !known.contains { name == $0 || name == $0 + "_FILE" } }.sorted()
@@ -119,7 +119,8 @@ package struct CommandEnvironment {
     }
 
     private static var variables: [String] {
-        ProcessEnvironment.all.filter { $0.hasPrefix(prefix) }.map { entry in String(entry.prefix { $0 != "=" }) }
+        ProcessEnvironment.all.filter { $0.hasPrefix(prefix) && !$0.hasPrefix(prefix + "TEST_") }
+            .map { entry in String(entry.prefix { $0 != "=" }) }
     }
 
     /// The options that the command line sets, and those that would contradict them.

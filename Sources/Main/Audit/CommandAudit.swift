@@ -38,13 +38,12 @@ struct CommandAudit {
         // The API has recorded the attachments that guests' exports serve.
         let isOperatorsExport = (command as? VolumeExportCommand).map { $0.attachment == nil } ?? false
         guard isOperatorsExport || !(command is any ServingCommand) else { return nil }
-        var audit = CommandAudit()
-        audit.read(command)
-        let isReader =
-            readers.contains(type(of: command)._commandName) && !audit.arguments.contains { $0.name == "repair" }
-        guard let data = audit.data, !isReader, let words = words(of: type(of: command), below: Ringfort.self) else {
+        guard !readers.contains(type(of: command)._commandName) || CommandLine.arguments.contains("--repair") else {
             return nil
         }
+        var audit = CommandAudit()
+        audit.read(command)
+        guard let data = audit.data, let words = words(of: type(of: command), below: Ringfort.self) else { return nil }
         var record = AuditRecord(service: "command", action: words.joined(separator: " "), result: .unknown)
         let (user, sudoUser) = (FileOwner.name(of: getuid()), variable("SUDO_USER"))
         record.isAuthenticated = true

@@ -20,10 +20,11 @@ struct GzipWriter: ~Copyable {
         header.initialize(to: gz_header())
         header.pointee.time = Self.modificationTime
         header.pointee.os = 255
-        // 31 = the largest window, with a gzip wrapper. Level 6 and the default memory level: a few MiB at most.
+        // 31 = the largest window, with a gzip wrapper. The default memory level: a few MiB at most.
+        // Assignments are nearly random, so level 4 packs them as well as level 6, in a quarter of the time.
         let size = Int32(MemoryLayout<z_stream>.size)
         let opened = deflateInit2_(
-            stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, 31, 8, Z_DEFAULT_STRATEGY, ZLIB_VERSION, size)
+            stream, 4, Z_DEFLATED, 31, 8, Z_DEFAULT_STRATEGY, ZLIB_VERSION, size)
         precondition(opened == Z_OK, "zlib has no memory for a compressor")
         deflateSetHeader(stream, header)
     }

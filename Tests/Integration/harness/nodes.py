@@ -1,5 +1,6 @@
 """The members of a cluster, each a process of its own."""
 
+import gzip
 import pathlib
 import re
 import shutil
@@ -51,7 +52,7 @@ class Node(Process):
         return Client(self.port, "admin:admin", re.search(r"ST_KEY=(\S+)", text).group(1))
 
     def ring(self, name):
-        return (self.data / f"{name}.ring.gz").read_bytes()
+        return gzip.decompress((self.data / f"{name}.ring.gz").read_bytes())
 
 
 class JoinTestCase(unittest.TestCase):

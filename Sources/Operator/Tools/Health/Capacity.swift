@@ -37,12 +37,7 @@ package struct Capacity {
         erasure = map.policies[index].erasure
         let share = 1 / Double(erasure?.data ?? 1)
         (policy, replicas) = (map.policies[index].name, ring.replicaCount * share)
-        var shares: [Int: Double] = [:]
-        for partition in 0..<ring.partitionCount {
-            for device in ring.primaries(of: partition) {
-                shares[device, default: 0] += share / Double(ring.partitionCount)
-            }
-        }
+        let shares = ring.partitionCounts().map { share * Double($0) / Double(ring.partitionCount) }
         var (disks, reported): ([Disk], Int) = ([], 0)
         for view in nodes {
             let local = view.node.id == localNode ? directory : nil
@@ -50,7 +45,7 @@ package struct Capacity {
             for device in map.devices(of: view.node.id) {
                 guard let report = view.status?.devices.first(where: { Int($0.device) == device.id }) else { continue }
                 reported += 1
-                let share = shares[device.id] ?? 0
+                let share = shares.indices.contains(device.id) ? shares[device.id] : 0
                 if let same = disks[firstOfNode...].firstIndex(where: { Self.isSame($0.first, (device, report), local) }
                 ) {
                     disks[same].share += share

@@ -127,7 +127,7 @@ package struct ClusterHealth {
         return map.rings.all.enumerated().filter { !isRemoved[$0.offset] }.compactMap { index, ring in
             let (name, scheme) = (names[index], schemes[index])
             func partitions(of ring: Ring, below needed: Int) -> Set<Int> {
-                Set((0..<ring.partitionCount).filter { ring.primaries(of: $0).count(where: working.contains) < needed })
+                ring.partitions(withFewerThan: needed, of: working)
             }
             let wanted = Int(ring.replicaCount)
             let short = partitions(of: ring, below: wanted).count

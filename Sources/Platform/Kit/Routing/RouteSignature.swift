@@ -13,6 +13,15 @@ package struct RouteSignature: Sendable {
     package var until = Coding.latest
     var requestEnvelope, responseEnvelope: Envelope?
     var isStreaming = false
+    var inputs: [any RouteInput.Type] = []
+
+    /// With `queries` and `request` filled in. Only descriptions need them, and they would slow a node's start.
+    package var withInputs: RouteSignature {
+        var signature = self
+        for input in inputs { input.describe(in: &signature, envelope: requestEnvelope) }
+        signature.inputs = []
+        return signature
+    }
 
     /// `nil`: the newest.
     func exists(in version: Microversion?) -> Bool {
@@ -26,8 +35,7 @@ package struct RouteSignature: Sendable {
     ) -> (RouteSignature, Route.Handler) {
         var signature = RouteSignature()
         options.apply(&signature)
-        First.describe(in: &signature, envelope: signature.requestEnvelope)
-        Second.describe(in: &signature, envelope: signature.requestEnvelope)
+        signature.inputs = [First.self, Second.self]
         signature.response = View.bodySchema(in: signature.responseEnvelope)
         if signature.statuses.isEmpty {
             signature.statuses = if case .none = signature.response { [204] } else { [200] }

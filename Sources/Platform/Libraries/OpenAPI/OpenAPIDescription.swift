@@ -84,7 +84,7 @@ package struct OpenAPIDescription {
     /// Several routes have one method and path if they serve different microversions. The newest comes first.
     private func operation(_ routes: [Route]) throws -> JSONValue {
         let route = routes[0]
-        let signatures = routes.compactMap(\.signature)
+        let signatures = routes.compactMap(\.signature?.withInputs)
         var members = access(route.rule, route) + range(of: signatures)
         guard !signatures.isEmpty else {
             guard service.faultSchema == nil else { throw Fault(500, "\(route.method) \(route.path) names no types.") }
@@ -97,7 +97,7 @@ package struct OpenAPIDescription {
         if !actions.isEmpty { members.append(JSONMember("x-actions", actions.stored)) }
         var variants = signatures
         for action in route.actions {
-            var signature = action.signature
+            var signature = action.signature.withInputs
             if case .none = signature.request { signature.request = .object(required: [action.name: .any]) }
             variants.append(signature)
         }
