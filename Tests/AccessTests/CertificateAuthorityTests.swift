@@ -2,7 +2,7 @@ import Testing
 
 @testable import Access
 
-/// What the certificates say is looked at by other programs: `Tests/Integration/test_tls.py`.
+/// What the certificates say is looked at by other programs: `Tests/Integration/access/test_tls.py`.
 struct CertificateAuthorityTests {
     private let authority = CertificateAuthority(clusterKey: ClusterKey(secret: [1, 2, 3]), clusterID: "0123456789")
     private let now = 1_800_000_000

@@ -6,6 +6,7 @@ A file's output is shown only if one of its tests fails.
 import argparse
 import functools
 import gc
+import importlib
 import os
 import pathlib
 import subprocess
@@ -23,19 +24,28 @@ PROGRAM = ROOT / (".build/release/ringfort" if IS_FULL else ".build/dev/release/
 # In `make test` and CI, a file that hangs must fail before CI is cut off without a verdict.
 MAX_FILE_SECONDS = 20 * 60
 MIN_FILES_TO_PRELOAD = 10
+MEMORY_FOLDER, MIN_FREE_BYTES = "/dev/shm", 6 << 30
 
 
 def preload():
     """Loads once what many of the forks would load."""
-    # Files import each other, and would all compile the same modules.
-    sys.dont_write_bytecode = False
     for service in ("s3", "iam", "sts"):
         boto3.client(service, "us-east-1", aws_access_key_id="none", aws_secret_access_key="none").close()
     cloud_client.load_openstack()
+    importlib.import_module("swiftclient.shell")
     for path in descriptions.FOLDER.glob("*.yaml"):
         descriptions.description(path.stem)
     # Otherwise a collection in a fork would copy all of these pages.
     gc.freeze()
+
+
+def has_memory_for_files():
+    """Files in memory save the time of syncs, which a test cannot observe by killing a process."""
+    if not os.access(MEMORY_FOLDER, os.W_OK):
+        return False
+    folder = os.statvfs(MEMORY_FOLDER)
+    available = int(pathlib.Path("/proc/meminfo").read_text().partition("MemAvailable:")[2].split()[0]) << 10
+    return not folder.f_flag & os.ST_NOEXEC and min(folder.f_bavail * folder.f_frsize, available) >= MIN_FREE_BYTES
 
 
 def run_file(file, max_seconds, report):
@@ -45,6 +55,8 @@ def run_file(file, max_seconds, report):
     # Tests count objects and bytes, which must not depend on whether a minute has passed.
     os.environ.setdefault("RINGFORT_TEST_AUDIT_SECONDS", "86400")
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+    if not IS_FULL and file.needs != "disk" and "TMPDIR" not in os.environ and has_memory_for_files():
+        os.environ["TMPDIR"] = tempfile.tempdir = MEMORY_FOLDER
     with tempfile.NamedTemporaryFile("r") as responses:
         os.environ["RINGFORT_TEST_RESPONSES"] = responses.name
         passed, failed, skipped = counted.run(f"{file.area}.{file.name}", max_seconds)
@@ -71,7 +83,7 @@ def make_jobs(files, with_units, max_seconds):
     for file in selection.longest_first(files, selection.durations()):
         is_alone = file.alone == "always" or (file.alone == "test-all" and IS_FULL)
         work = functools.partial(run_file, file, max_seconds)
-        jobs.append(Job(file.name, work, is_alone, after=build if file.needs else None))
+        jobs.append(Job(file.name, work, is_alone, after=build if file.needs == "test-programs" else None))
     return jobs
 
 
@@ -110,6 +122,8 @@ def parse_arguments():
 def main():
     options, files = parse_arguments()
     warnings.simplefilter("ignore")
+    # The forks would all compile the same modules.
+    sys.dont_write_bytecode = False
     if len(files) >= MIN_FILES_TO_PRELOAD:
         preload()
     jobs = make_jobs(files, options.units, 0 if IS_FULL or options.tests else MAX_FILE_SECONDS)

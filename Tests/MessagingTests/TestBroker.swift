@@ -28,7 +28,7 @@ final class TestBroker: Sendable {
         let process = Process()
         process.executableURL = URL(fileURLWithPath: "/usr/bin/python3")
         let tests = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        process.arguments = [tests.appendingPathComponent("Integration/broker.py").path]
+        process.arguments = [tests.appendingPathComponent("Integration/harness/broker.py").path]
         let (input, output) = (Pipe(), Pipe())
         process.standardInput = input
         process.standardOutput = output

@@ -1,5 +1,5 @@
 """Copies that share the files of their sources."""
-# run.py: level=ci part=store
+# run.py: level=ci part=store needs=disk
 
 import hashlib
 import itertools
