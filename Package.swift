@@ -3,7 +3,7 @@
 import PackageDescription
 
 // Only CI sets this, so that a newer compiler's or library's warning does not stop a user's build.
-let warnings: [SwiftSetting] = Context.environment["RINGFORT_WARNINGS_AS_ERRORS"] == "1" ? [.treatAllWarnings(as: .error)] : []
+let warnings: [SwiftSetting] = Context.environment["WARNINGS_AS_ERRORS"] == "1" ? [.treatAllWarnings(as: .error)] : []
 let settings: [SwiftSetting] = [
     .enableUpcomingFeature("ExistentialAny"),
     .enableUpcomingFeature("InternalImportsByDefault"),
