@@ -110,7 +110,8 @@ def main():
     scratch = tempfile.mkdtemp(prefix="ringfort-broker-")
     broker = None
     try:
-        broker = Broker(scratch, free_port())
+        # A test sends more than a node accepts, which RabbitMQ 4 would refuse by default.
+        broker = Broker(scratch, free_port(), f"max_message_size = {128 << 20}\n")
         print(broker.url, flush=True)
         for line in sys.stdin:
             {"stop": broker.stop, "start": broker.start}[line.strip()]()
