@@ -132,6 +132,19 @@ struct HTTPClientTests {
         #expect(head.contains("SignedHeaders=host;x-amz-content-sha256;x-amz-date,"))
     }
 
+    @Test func signedRequestsKeepTheirPathAndPayloadHash() throws {
+        let server = try ScriptedServer([ScriptedServer.ok()])
+        defer { server.stop() }
+        var request = try HTTPClientRequest("DELETE", url: server.url + "/b/a/../k?versionId=%2B")
+        request.headers = [HTTPField("x-amz-content-sha256", "abc"), HTTPField("x-amz-meta-empty", "")]
+        request.signing = .init(accessKey: "key", secretKey: "secret", region: "here")
+        _ = try client.send(request, body: .none)
+        let head = try #require(server.requests.first?.head)
+        #expect(head.hasPrefix("DELETE /b/a/../k?versionId=%2B "))
+        #expect(head.contains("x-amz-content-sha256: abc") && !head.contains("UNSIGNED-PAYLOAD"))
+        #expect(head.contains("SignedHeaders=host;x-amz-content-sha256;x-amz-date;x-amz-meta-empty,"))
+    }
+
     @Test func theDispatcherPausesAStreamedBody() throws {
         let server = try ScriptedServer([ScriptedServer.ok("stored")])
         defer { server.stop() }

@@ -77,7 +77,7 @@ package struct HTTPURL: Hashable, Sendable, CustomStringConvertible {
     /// Leaves out the query, which can hold secrets.
     package var description: String { "\(isTLS ? "https" : "http")://\(authority)\(path)" }
 
-    /// With the query in the order and form that Signature Version 4 signs. libcurl before 8.3 signs it as given.
+    /// With the query in the order and form that Signature Version 4 signs.
     var withCanonicalQuery: HTTPURL {
         var url = self
         url.query = query?.split(separator: "&")

@@ -50,29 +50,15 @@ extension Transfer {
         guard request.headers.allSatisfy(\.isValid) else {
             throw HTTPClientError(.invalidRequest, "a header has a character that is not allowed")
         }
-        var lines = request.headers
-            .filter { !$0.isNamed("Content-Length") && !$0.isNamed("Transfer-Encoding") }
-            .map { field in
-                // To libcurl "Name:" means that the header is left out, and "Name;" that it is empty.
-                let isEmpty = field.value.allSatisfy { $0 == 32 || $0 == 9 }
-                return field.name + (isEmpty ? [UInt8(ascii: ";")] : Array(": ".utf8) + field.value)
-            }
-        if let signing = request.signing {
-            let scope = signing.region + signing.service
-            guard !scope.contains(":"), (scope + signing.accessKey).utf8.allSatisfy({ 33..<127 ~= $0 }) else {
-                throw HTTPClientError(.invalidRequest, "the access key, region or service is not valid")
-            }
-            try set(CURLOPT_AWS_SIGV4, "aws:amz:\(signing.region):\(signing.service)")
-            try set(CURLOPT_USERNAME, signing.accessKey)
-            try set(CURLOPT_PASSWORD, signing.secretKey)
-            if !request.headers.contains(where: { $0.isNamed("x-amz-content-sha256") }) {
-                lines.append(Array("x-amz-content-sha256: UNSIGNED-PAYLOAD".utf8))
-            }
-        } else {
-            // Saves a round trip. Not for signed requests: older versions of libcurl would sign the omitted header.
-            lines.append(Array("Expect:".utf8))
+        var fields = request.headers.filter { !$0.isNamed("Content-Length") && !$0.isNamed("Transfer-Encoding") }
+        if let signing = request.signing { fields = try signing.sign(fields, of: request) }
+        let lines = fields.map { field in
+            // To libcurl "Name:" means that the header is left out, and "Name;" that it is empty.
+            let isEmpty = field.value.allSatisfy { $0 == 32 || $0 == 9 }
+            return field.name + (isEmpty ? [UInt8(ascii: ";")] : Array(": ".utf8) + field.value)
         }
-        try set(CURLOPT_HTTPHEADER, lines: lines)
+        // Leaving out Expect saves a round trip. A store may refuse a signature, and should say so before a large body.
+        try set(CURLOPT_HTTPHEADER, lines: request.signing == nil ? lines + [Array("Expect:".utf8)] : lines)
     }
 
     private func configureTrust(_ configuration: HTTPClientConfiguration) throws(HTTPClientError) {

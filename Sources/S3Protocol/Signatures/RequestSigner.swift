@@ -1,21 +1,22 @@
 internal import Access
 
-/// Signs requests to another S3 store with Signature Version 4, leaving the payload unsigned.
+/// Signs requests to another S3 store with Signature Version 4.
 ///
-/// libcurl 7.88 can sign too, but it is not reliable with the header names and values that users' metadata can have.
+/// libcurl can sign too, but 7.88 is not reliable with the headers that users' metadata can have, and 8.14 refuses to
+/// keep a path as it is and gets some queries wrong.
 package struct RequestSigner: Sendable {
     package typealias Header = (name: [UInt8], value: [UInt8])
 
     private let accessKey: [UInt8]
     private let secretKey: [UInt8]
     private let region: [UInt8]
+    private let service: SigningService
 
-    private static let payload = Array("UNSIGNED-PAYLOAD".utf8)
-
-    package init(accessKey: [UInt8], secretKey: [UInt8], region: String) {
+    package init(accessKey: [UInt8], secretKey: [UInt8], region: String, service: SigningService = .s3) {
         self.accessKey = accessKey
         self.secretKey = secretKey
         self.region = Array(region.utf8)
+        self.service = service
     }
 
     /// Returns the headers with `x-amz-date`, `x-amz-content-sha256` and `Authorization` added. All are signed.
@@ -24,10 +25,14 @@ package struct RequestSigner: Sendable {
     ///   - target: the percent-encoded path and query.
     ///   - headers: including `Host`, with no white space around their values.
     ///   - now: seconds since 1970.
-    package func sign(method: String, target: [UInt8], headers: [Header], now: Int64) -> [Header] {
+    ///   - payloadHash: the body's SHA-256 in hexadecimal. Without it the payload is unsigned.
+    package func sign(
+        method: String, target: [UInt8], headers: [Header], now: Int64, payloadHash: [UInt8]? = nil
+    ) -> [Header] {
+        let payload = payloadHash ?? Array("UNSIGNED-PAYLOAD".utf8)
         let time = SigningTime(seconds: now)
         let headers =
-            headers + [(Array("x-amz-date".utf8), time.text), (Array("x-amz-content-sha256".utf8), Self.payload)]
+            headers + [(Array("x-amz-date".utf8), time.text), (Array("x-amz-content-sha256".utf8), payload)]
         var request = Array(method.utf8).withUnsafeBytes { method in
             target.withUnsafeBytes { SignableRequest(method: method, target: $0) }
         }
@@ -37,11 +42,11 @@ package struct RequestSigner: Sendable {
         }
         let names = Set(request.fields.map { request.bytes[$0.name] }).sorted { $0.lexicographicallyPrecedes($1) }
         let canonical = CanonicalRequest(
-            request, QueryFields(request.bytes[request.query]), signedHeaders: names, payload: Self.payload[...])
-        let scope = join([Array(time.day), region, Array("s3/aws4_request".utf8)], "/")
+            request, QueryFields(request.bytes[request.query]), signedHeaders: names, payload: payload[...])
+        let scope = join([Array(time.day), region, Array("\(service.rawValue)/aws4_request".utf8)], "/")
         let digest = ByteText.hex(DigestAlgorithm.sha256.digest(of: canonical.text))
         let text = join([Array("AWS4-HMAC-SHA256".utf8), time.text, scope, digest], "\n")
-        let signature = SigningKey(secret: secretKey, day: time.day, region: region).code(text)
+        let signature = SigningKey(secret: secretKey, day: time.day, region: region, service: service).code(text)
         let credential = Array("AWS4-HMAC-SHA256 Credential=".utf8) + join([accessKey, scope], "/")
         let signed = Array("SignedHeaders=".utf8) + join(names.map { Array($0) }, ";")
         let authorization = join([credential, signed, Array("Signature=".utf8) + ByteText.hex(signature)], ", ")
