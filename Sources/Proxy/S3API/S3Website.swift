@@ -59,6 +59,13 @@ final class S3SiteGet: S3ObjectGet {
         guard problem == nil, let site else { return showPlain(problem ?? error) }
         problem = error
         if let redirect = site.redirect(wanted, error: error.status) { return send(to: redirect) }
+        // Callers end their reads once they have reported the error, which would end the page's read too.
+        loop.eventLoop.assumeIsolated().execute { [self] in
+            if !isGone { showPage(for: error, of: site) }
+        }
+    }
+
+    private func showPage(for error: S3Error, of site: WebsiteConfiguration) {
         findFolder(error) { [self] isFolder in
             if isFolder { return send(to: baseURL + [47] + PercentEncoding.encoded(wanted) + [47], 302) }
             guard let page = site.errorKey, 400..<500 ~= error.status, let account, let container else {

@@ -36,6 +36,13 @@ class WebsiteTests(S3TestCase):
         self.bucket.put_bucket_website(WebsiteConfiguration=configuration)
         self.assertEqual(self.bucket.get_bucket_website().keys() - {"ResponseMetadata"}, configuration.keys())
 
+    def test_an_error_page_that_takes_more_than_one_read(self):
+        self.set(IndexDocument={"Suffix": "index.html"}, ErrorDocument={"Key": "oops.html"})
+        page = b"<p>oops" * 500_000
+        self.put("oops.html", page)
+        for path in ("/none", "/none/"):
+            self.assertTrue(self.look(path) == (403, None, page), path)
+
     def test_folders_and_errors(self):
         self.assertEqual(self.look("/")[0], 404)
         self.set(IndexDocument={"Suffix": "index.html"}, ErrorDocument={"Key": "oops.html"})
