@@ -65,7 +65,8 @@ let package = Package(
         systemLibrary("CBzip2", nil, "libbz2-dev"),
         systemLibrary("CExpat", "expat", "libexpat1-dev"),
         systemLibrary("CRabbitMQ", "librabbitmq", "librabbitmq-dev"),
-        systemLibrary("CCurl", "libcurl", "libcurl4-openssl-dev"),
+        // SwiftPM warns about an option in Debian 13's description of it for pkg-config.
+        systemLibrary("CCurl", nil, "libcurl4-openssl-dev"),
         systemLibrary("CPCRE2", "libpcre2-8", "libpcre2-dev"),
         systemLibrary("CLZ4", "liblz4", "liblz4-dev"),
         // Only its headers: the library is loaded at run time.

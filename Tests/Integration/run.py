@@ -24,6 +24,8 @@ PROGRAM = ROOT / (".build/release/ringfort" if IS_FULL else ".build/dev/release/
 # In `make test` and CI, a file that hangs must fail before CI is cut off without a verdict.
 MAX_FILE_SECONDS = 20 * 60
 MIN_FILES_TO_PRELOAD = 10
+# The store's own tests stay on a disk: tmpfs has no non-blocking reads, so they would miss its usual read path.
+MEMORY_PARTS = ("cloud", "guests", "manual", "tools")
 MEMORY_FOLDER, MIN_FREE_BYTES = "/dev/shm", 6 << 30
 
 
@@ -55,7 +57,7 @@ def run_file(file, max_seconds, report):
     # Tests count objects and bytes, which must not depend on whether a minute has passed.
     os.environ.setdefault("RINGFORT_TEST_AUDIT_SECONDS", "86400")
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
-    if not IS_FULL and file.needs != "disk" and "TMPDIR" not in os.environ and has_memory_for_files():
+    if not IS_FULL and file.part in MEMORY_PARTS and "TMPDIR" not in os.environ and has_memory_for_files():
         os.environ["TMPDIR"] = tempfile.tempdir = MEMORY_FOLDER
     with tempfile.NamedTemporaryFile("r") as responses:
         os.environ["RINGFORT_TEST_RESPONSES"] = responses.name
@@ -83,7 +85,7 @@ def make_jobs(files, with_units, max_seconds):
     for file in selection.longest_first(files, selection.durations()):
         is_alone = file.alone == "always" or (file.alone == "test-all" and IS_FULL)
         work = functools.partial(run_file, file, max_seconds)
-        jobs.append(Job(file.name, work, is_alone, after=build if file.needs == "test-programs" else None))
+        jobs.append(Job(file.name, work, is_alone, after=build if file.needs else None))
     return jobs
 
 

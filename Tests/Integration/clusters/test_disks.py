@@ -1,5 +1,5 @@
 """Disks that are away, come back, or are not what an operator takes them for."""
-# run.py: level=ci part=cluster needs=disk
+# run.py: level=ci part=cluster
 
 import shutil
 import subprocess

@@ -1,6 +1,6 @@
 """A short run of `torture.py` with all kinds of faults, and one that has to fail. `TORTURE_SECONDS` and `TORTURE_SEED` are
 those of the first."""
-# run.py: level=ci part=torture alone=always needs=disk
+# run.py: level=ci part=torture alone=always
 
 import os
 import unittest

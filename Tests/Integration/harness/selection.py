@@ -10,7 +10,7 @@ DURATIONS = TOP / "durations.txt"
 LEVELS = ("test", "ci", "test-all")
 MARKER = re.compile(
     rf"^# run\.py: level=(?P<level>{'|'.join(LEVELS)}) part=(?P<part>[a-z0-9-]+)"
-    r"(?: alone=(?P<alone>always|test-all))?(?: needs=(?P<needs>test-programs|disk))?$",
+    r"(?: alone=(?P<alone>always|test-all))?(?: needs=(?P<needs>test-programs))?$",
     re.M,
 )
 

@@ -1,5 +1,5 @@
 """Damage on a disk of a running store: the auditor finds it, `verify` tells, reads never show it."""
-# run.py: level=ci part=cluster needs=disk
+# run.py: level=ci part=cluster
 
 import json
 import os

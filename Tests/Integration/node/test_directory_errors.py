@@ -1,5 +1,5 @@
 """An error while a directory is read is never taken for the end of that directory."""
-# run.py: level=test part=store needs=disk
+# run.py: level=test part=store
 
 import contextlib
 import shutil

@@ -1,5 +1,5 @@
 """What was acknowledged is there after SIGKILL; one directory has one owner; a stop is polite."""
-# run.py: level=test part=cluster needs=disk
+# run.py: level=test part=cluster
 
 import random
 import shutil

@@ -1,5 +1,5 @@
 """Bodies that are sent from the page cache, and payloads that are hashed together."""
-# run.py: level=test part=store needs=disk
+# run.py: level=test part=store
 
 import concurrent.futures
 import hashlib

@@ -1,5 +1,5 @@
 """One node with six disks, of which one hangs, crawls, fails or is not mounted."""
-# run.py: level=ci part=cluster needs=disk
+# run.py: level=ci part=cluster
 
 import concurrent.futures
 import json

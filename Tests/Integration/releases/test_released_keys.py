@@ -12,7 +12,6 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from access.test_audit_log import search, verify
 from access.test_secrets_keys import DISABLED, outcome
-from harness.mode import full_only
 from harness.waiting import eventually
 from harness.compute_api import ComputeCloud
 from harness.ringfort import ringfort_json
@@ -189,6 +188,5 @@ class ReleasedKeysTests(unittest.TestCase):
         self.assertEqual((report["intact"], len(report["heads"])), (True, 1))
 
 
-@full_only
 class UnfinishedUpgradeTests(ReleasedKeysTests):
     finishes_upgrade = False

@@ -5,7 +5,6 @@ import json
 import unittest
 import uuid
 
-from harness.mode import full_only
 from harness.waiting import eventually
 from harness.remotes import add_remote, bodies, contents, current, listing
 from releases import released_sites as released
@@ -179,6 +178,5 @@ class ReleasedSitesTests(unittest.TestCase):
         self.assertEqual([swift("PUT", "/capped/more", bytes(size)).status for size in (600, 100)], [413, 201])
 
 
-@full_only
 class UnfinishedUpgradeTests(ReleasedSitesTests):
     finishes_upgrade = False

@@ -1,5 +1,5 @@
 """Copies that share the files of their sources."""
-# run.py: level=ci part=store needs=disk
+# run.py: level=ci part=store
 
 import hashlib
 import itertools

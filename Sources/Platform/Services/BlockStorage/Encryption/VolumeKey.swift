@@ -91,7 +91,7 @@ extension Change {
     /// Release 0.11 would overlook a key, and cannot return once the tables are migrated.
     func requireEncryptionSupport() throws {
         guard world.hasOlderNodes() else { return }
-        throw Fault.conflict("Volumes can be encrypted once all nodes are upgraded.")
+        throw Fault.conflict("Volumes can be encrypted once all nodes are upgraded, after `ringfort upgrade finish`.")
     }
 
     private func newKey(for volume: Volume) throws -> String {
