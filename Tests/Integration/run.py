@@ -23,6 +23,8 @@ ROOT = selection.TOP.parents[1]
 PROGRAM = ROOT / (".build/release/ringfort" if IS_FULL else ".build/dev/release/ringfort")
 # In `make test` and CI, a file that hangs must fail before CI is cut off without a verdict.
 MAX_FILE_SECONDS = 20 * 60
+# The unit tests have shorter timeouts, so everything beside them runs at a lower priority.
+NICENESS = 5
 MIN_FILES_TO_PRELOAD = 10
 # The store's own tests stay on a disk: tmpfs has no non-blocking reads, so they would miss its usual read path.
 MEMORY_PARTS = ("cloud", "guests", "manual", "tools")
@@ -51,6 +53,7 @@ def has_memory_for_files():
 
 
 def run_file(file, max_seconds, report):
+    os.nice(NICENESS)
     os.environ["RINGFORT"] = os.path.abspath(os.environ.get("RINGFORT", PROGRAM))
     os.chdir(selection.TOP)
     os.environ.update(RINGFORT_TEST_SEED=str(SEED), RINGFORT_TEST_CHEAP_PASSWORDS="1", RINGFORT_TEST_TRAP_BLOCKING="1")
@@ -80,7 +83,9 @@ def run_script(command, report):
 def make_jobs(files, with_units, max_seconds):
     build, jobs = None, []
     if with_units:
-        build = Job("compiling the tests", functools.partial(run_script, ["scripts/build", "tests"]))
+        build = Job(
+            "compiling the tests", functools.partial(run_script, ["nice", f"-n{NICENESS}", "scripts/build", "tests"])
+        )
         jobs = [build, Job("unit tests", functools.partial(run_script, ["scripts/test-units"]), after=build)]
     for file in selection.longest_first(files, selection.durations()):
         is_alone = file.alone == "always" or (file.alone == "test-all" and IS_FULL)
