@@ -66,6 +66,8 @@ package final class LifecycleWorker: @unchecked Sendable {
         /// Seconds since 1970.
         let now: Int64
         var isWhole = true
+        /// The settings have changed. The next pass starts again.
+        var isCancelled = false
         /// Of a transition that is due, if no policy has that name.
         private(set) var unknownClass: [UInt8]?
         var hasVersions: Bool { facts.hasVersions }
@@ -85,6 +87,14 @@ package final class LifecycleWorker: @unchecked Sendable {
             facts = ContainerFacts(of: bucket.hash, head: head)
             self.rules = rules
             self.now = now
+        }
+
+        /// Whether it is the same bucket, with the same settings that decide what may be removed.
+        func applies(to current: TableHead) -> Bool {
+            let items = [S3Item.lifecycle, S3Item.lock, S3Item.replication]
+            return current.created == head.created && Versioning(current) == facts.versioning
+                && current.value(of: "X-Versions-Enabled") == head.value(of: "X-Versions-Enabled")
+                && items.allSatisfy { current.storedItem($0) == head.storedItem($0) }
         }
 
         /// The storage policy that an object is to go to; `nil`: it stays where it is.
@@ -125,7 +135,7 @@ package final class LifecycleWorker: @unchecked Sendable {
                         control.note(error: "\(bucket.path): objects cannot move to \(name), which is no storage policy")
                     }
                     if done.count >= Self.maximumMemories { done.removeAll() }
-                    if turn.isWhole { done[bucket.shareHash] = (now / day, text) }
+                    if turn.isWhole, !turn.isCancelled { done[bucket.shareHash] = (now / day, text) }
                     promise.succeed()
                 }
             }
@@ -133,11 +143,26 @@ package final class LifecycleWorker: @unchecked Sendable {
         return promise.futureResult
     }
 
+    /// Makes a change only if the bucket's settings are still those of the turn, which can last for hours.
+    private func confirm(_ turn: Turn, else skip: @escaping () -> Void, _ change: @escaping () -> Void) {
+        guard !turn.isCancelled else { return skip() }
+        TableRead.run(loop, turn.bucket) { [self] outcome in
+            switch outcome {
+            case .unavailable(let failure): note(.unavailable(failure), turn)
+            case .state(let state):
+                if state.isLive, let head = state.head, turn.applies(to: head) { return change() }
+                turn.isCancelled = true
+            }
+            skip()
+        }
+    }
+
     /// Goes through rows page by page.
     private func forEachPage(
         _ turn: Turn, _ query: ListTable, _ work: @escaping (TablePage, @escaping () -> Void) -> Void,
         then: @escaping () -> Void
     ) {
+        guard !turn.isCancelled else { return then() }
         walk.list(turn.bucket, query.within(turn.range)) { [self] page in
             guard let page else {
                 turn.isWhole = false
@@ -217,14 +242,16 @@ package final class LifecycleWorker: @unchecked Sendable {
                 if case .unavailable(let failure) = found { note(.unavailable(failure), turn) }
                 return then()
             }
-            ObjectMove.run(loop, place, reply, object, to: policy) { [self] outcome in
-                switch outcome {
-                case .moved: _ = control.step(1)
-                // Looked at again tomorrow.
-                case .passed: break
-                case .unavailable(let failure): note(.unavailable(failure), turn)
+            confirm(turn, else: then) { [self] in
+                ObjectMove.run(loop, place, reply, object, to: policy) { [self] outcome in
+                    switch outcome {
+                    case .moved: _ = control.step(1)
+                    // Looked at again tomorrow.
+                    case .passed: break
+                    case .unavailable(let failure): note(.unavailable(failure), turn)
+                    }
+                    then()
                 }
-                then()
             }
         }
     }
@@ -246,7 +273,7 @@ package final class LifecycleWorker: @unchecked Sendable {
                     guard let tags, let end = turn.rules.expiration(of: item, tags: tags), end.date <= turn.now else {
                         return then()
                     }
-                    remove(target, reply, turn, then: then)
+                    confirm(turn, else: then) { [self] in remove(target, reply, turn, then: then) }
                 }
             }
         }
@@ -426,9 +453,11 @@ package final class LifecycleWorker: @unchecked Sendable {
                 }
                 ReplicationLink.isAwaited(loop, turn.facts, version.object, version.id, object) { [self] isAwaited in
                     guard !isAwaited else { return then() }
-                    ObjectRemoval.run(loop, target, version.id) { [self] outcome, _ in
-                        note(outcome, turn)
-                        then()
+                    confirm(turn, else: then) { [self] in
+                        ObjectRemoval.run(loop, target, version.id) { [self] outcome, _ in
+                            note(outcome, turn)
+                            then()
+                        }
                     }
                 }
             }
@@ -470,13 +499,15 @@ package final class LifecycleWorker: @unchecked Sendable {
 
     private func abort(_ key: [UInt8], _ id: [UInt8], _ turn: Turn, then: @escaping () -> Void) {
         guard let target = turn.target(key, in: loop.cluster) else { return then() }
-        UploadAbort.run(loop, target, id, now: UInt64(clamping: turn.now)) { [self] outcome in
-            switch outcome {
-            case .done: _ = control.step(1)
-            case .missing, .isCompleting: break
-            case .unavailable(let failure): note(.unavailable(failure), turn)
+        confirm(turn, else: then) { [self] in
+            UploadAbort.run(loop, target, id, now: UInt64(clamping: turn.now)) { [self] outcome in
+                switch outcome {
+                case .done: _ = control.step(1)
+                case .missing, .isCompleting: break
+                case .unavailable(let failure): note(.unavailable(failure), turn)
+                }
+                then()
             }
-            then()
         }
     }
 }
