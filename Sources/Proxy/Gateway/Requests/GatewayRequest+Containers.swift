@@ -184,13 +184,13 @@ extension GatewayRequest {
             case .stored: then(.success(()))
             case .missing, .deleted: then(.failure(OperationError(.notFound)))
             case .notEmpty where again:
-                removeUploads(of: target) { [self] result in
+                UploadRemains(request: self, table: target) { [self] result in
                     switch result {
                     case .failure(let error): then(.failure(error))
                     case .success(false): then(.failure(OperationError(.conflict)))
                     case .success(true): remove(target, again: false, unless: refusal, then: then)
                     }
-                }
+                }.remove()
             case .notEmpty, .policyConflict: then(.failure(OperationError(.conflict)))
             case .unavailable(let failure):
                 log(failure)
