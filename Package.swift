@@ -358,7 +358,7 @@ let package = Package(
             name: "Simulation",
             dependencies: [
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "Proxy", "ClusterMap", "Storage", nioCore,
-                "ErasureCoding", "Membership", logging,
+                "ErasureCoding", "Membership", "HTTPServer", "S3Protocol", logging,
             ],
             path: "Tests/Simulation", swiftSettings: settings),
         .executableTarget(

@@ -52,7 +52,7 @@ package final class HTTPListener: Sendable {
                     if let encryption = configuration.encryption {
                         try pipeline.addHandlers([ClearRefusal(), encryption()])
                     }
-                    try pipeline.addHandler(loops.makeConnection(channel))
+                    try loops.serve(channel)
                 }
             }
         return bootstrap.bind(host: host, port: port).flatMapThrowing { channel in

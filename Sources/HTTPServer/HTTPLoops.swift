@@ -1,15 +1,15 @@
-import Logging
-import NIOCore
+package import Logging
+package import NIOCore
 internal import Synchronization
 
 /// The event loops of a listener, each with its own table of connections.
-final class HTTPLoops: Sendable {
+package final class HTTPLoops: Sendable {
     private let loops: [ObjectIdentifier: HTTPLoop]
     private let openConnections = ConnectionCount()
     private let lastID = Atomic<UInt64>(0)
     private let limit: Int
 
-    init(
+    package init(
         group: any EventLoopGroup, application: any HTTPApplication, configuration: HTTPConfiguration, logger: Logger
     ) {
         var loops: [ObjectIdentifier: HTTPLoop] = [:]
@@ -23,6 +23,11 @@ final class HTTPLoops: Sendable {
 
     /// Connections that are open on all loops.
     var count: Int { openConnections.value }
+
+    /// Serves HTTP on a new channel. Call it on the channel's loop.
+    package func serve(_ channel: any Channel) throws {
+        try channel.pipeline.syncOperations.addHandler(makeConnection(channel))
+    }
 
     /// The handler of a new channel; on the channel's loop. Past the limit it only refuses.
     func makeConnection(_ channel: any Channel) throws -> HTTPConnection {

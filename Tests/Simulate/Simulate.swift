@@ -18,6 +18,7 @@ import Simulation
     @Option(help: "Processes that run seeds side by side (one for each core).") var jobs: Int?
     @Flag(help: "Print the timeline of the run.") var trace = false
     @Flag(help: "Simulate the membership protocol instead of the data path.") var membership = false
+    @Flag(help: "Simulate clients of the S3 and Swift APIs instead.") var buckets = false
     @Flag(help: "Go on after a broken promise.") var goOn = false
     @Option(help: "Seconds to look for a shorter run that breaks the same promise; 0: none.") var shorten = 60
     @Option(parsing: .upToNextOption, help: "What every run has, whatever its seed.") var with: [Emphasis] = []
@@ -26,6 +27,7 @@ import Simulation
     @Option(help: "With --only: other delays than those of the seed.") var delays: UInt64 = 0
 
     /// Of a process that began anew: when the first one did, seeds, steps, faults, histories undecided, virtual milliseconds.
+    /// Then the number of seeds with each known fault.
     @Option(parsing: .upToNextOption, help: .hidden) var soFar: [Int] = []
     @Option(parsing: .upToNextOption, help: .hidden) var broken: [UInt64] = []
     /// Who started this process: without it nobody waits for what it finds.
@@ -37,13 +39,14 @@ import Simulation
     private static let seedsAtOnce = 50
 
     func validate() throws {
-        guard membership, only != nil || !with.isEmpty else { return }
-        throw ValidationError("--only and --with do not apply to --membership")
+        if membership, buckets { throw ValidationError("choose either --membership or --buckets") }
+        guard membership || buckets, only != nil || !with.isEmpty else { return }
+        throw ValidationError("--only and --with do not apply to --membership or --buckets")
     }
 
     mutating func run() throws {
         try Self.hashAlike()
-        if membership { shorten = 0 }
+        if membership || buckets { shorten = 0 }
         if let seed, seeds == nil { return try runOne(seed) }
         let first = seed ?? UInt64(time(nil)) * Self.share
         let jobs = jobs ?? max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
@@ -71,6 +74,7 @@ import Simulation
         print(
             "seed \(seed): \(run.steps) steps (\(run.unknown) of unknown outcome), \(run.faults) faults, \(run.events) events"
         )
+        for (fault, violation) in run.knownFaults { print("known fault (\(fault.rawValue)): \(violation)") }
         print("trace \(String(run.trace, radix: 16))")
         guard let failure else { return }
         print("seed \(seed): \(failure)")
@@ -82,6 +86,7 @@ import Simulation
 
     private func makeRun(_ seed: UInt64, _ excerpt: Excerpt?, report: ((String) -> Void)?) throws -> any SeededRun {
         if membership { return MembershipSimulation(seed: seed, report: report) }
+        if buckets { return try BucketSimulation(seed: seed, report: report) }
         return try Simulation(seed: seed, excerpt, with: Set(with), report: report)
     }
 
@@ -94,7 +99,7 @@ import Simulation
     }
 
     private func runMany(from first: UInt64) throws {
-        var soFar = soFar.count == 6 ? soFar : [time(nil), 0, 0, 0, 0, 0]
+        var soFar = soFar.isEmpty ? [time(nil), 0, 0, 0, 0, 0] + KnownFault.allCases.map { _ in 0 } : soFar
         var broken = broken
         let end = first + (seeds ?? .max - first)
         var seed = first
@@ -106,6 +111,10 @@ import Simulation
                     .enumerated()
                 {
                     soFar[place + 2] += count
+                }
+                for (place, fault) in zip(6..., KnownFault.allCases) where run.knownFaults[fault] != nil {
+                    if soFar[place] == 0 { print("known fault, first with seed \(seed): \(fault.rawValue)") }
+                    soFar[place] += 1
                 }
             } catch let failure as Simulation.Failure {
                 print("seed \(seed): \(failure)")
@@ -119,6 +128,9 @@ import Simulation
         print(
             "\(soFar[1]) seeds in \(real) s, \(soFar[5] / 1000 / real) times as fast as time: \(soFar[2]) steps, \(soFar[3]) faults, \(soFar[4]) histories undecided, \(broken.count) broken promises"
         )
+        for (count, fault) in zip(soFar[6...], KnownFault.allCases) where count > 0 {
+            print("known fault in \(count) of \(soFar[1]) seeds: \(fault.rawValue)")
+        }
         guard let first = broken.first else { return }
         if !goOn, shorten > 0 { try ShortestRun(seed: first, emphases: Set(with), seconds: shorten).show() }
         // Last, where the end of a long output is all that is kept.
@@ -156,7 +168,7 @@ import Simulation
     }
 
     /// The options that decide what a seed means.
-    private var kinds: [String] { membership ? ["--membership"] : Set(with).words }
+    private var kinds: [String] { membership ? ["--membership"] : buckets ? ["--buckets"] : Set(with).words }
 
     /// The order of sets and dictionaries must not differ from run to run.
     private static func hashAlike() throws {

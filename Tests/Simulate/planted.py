@@ -261,12 +261,34 @@ BUGS += [
         "queue.refuseWrites(isAvoided)",
         "queue.refuseWrites(isAvoided || PLANTED)",
     ),
+    (
+        "buckets: DeleteBucket deletes every row that it lists",
+        "Proxy/Gateway/Requests/UploadRemains.swift",
+        "endMarker: UploadName.end",
+        "endMarker: PLANTED ? [] : UploadName.end",
+        "Proxy/Gateway/Requests/UploadRemains.swift",
+        "abortUploads(after: []) {",
+        "if PLANTED { return delete(page, then: removePages) }\nabortUploads(after: []) {",
+    ),
+    (
+        "buckets: DeleteBucket deletes the parts of an upload that is being completed",
+        "Proxy/Gateway/Requests/UploadRemains.swift",
+        "abortUploads(after: []) {",
+        "if PLANTED { return delete(page, then: removePages) }\nabortUploads(after: []) {",
+    ),
+    (
+        "buckets: the lifecycle worker reads rules and locks only once",
+        "Proxy/ContainerWorkers/Lifecycle/LifecycleWorker.swift",
+        "guard !turn.isCancelled else { return skip() }",
+        "if PLANTED { return change() }\nguard !turn.isCancelled else { return skip() }",
+    ),
 ]
 
 # Options for the bugs whose names begin so. Without them, the faults that these bugs need are too rare.
 ROT = ("--with", "small", "short", "rot")
 OPTIONS = {
     "erasure:": ("--with", "erasure"),
+    "buckets:": ("--buckets",),
     "membership:": ("--membership",),
     "shards:": ("--with", "small", "short", "shards"),
     "sharing: links are collected": ("--with", "delays", "contention", "hangs", "sharing"),

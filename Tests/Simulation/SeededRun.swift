@@ -1,4 +1,4 @@
-/// One simulation from one seed: of the data path, or of the membership protocol.
+/// One simulation from one seed: of the data path, of the membership protocol, or of a bucket.
 package protocol SeededRun {
     /// Throws `Simulation.Failure` at a violation.
     func run() throws -> Simulation.Figures

@@ -35,6 +35,8 @@ package final class Simulation {
         package var trace: UInt64 = 0
         /// Two for each split or merge of the listing.
         package var layoutVersion: UInt64 = 0
+        /// Each with its first violation.
+        package var knownFaults: [KnownFault: String] = [:]
     }
 
     let world: World
@@ -144,7 +146,7 @@ package final class Simulation {
     }
 
     /// For accounts, containers, and the objects of both storage policies.
-    private static func builders(devices: Int, withoutLast: Bool, erasure: ErasureScheme?) throws -> [RingBuilder] {
+    static func builders(devices: Int, withoutLast: Bool, erasure: ErasureScheme?) throws -> [RingBuilder] {
         try (1...4 as ClosedRange<UInt64>).map { seed in
             let replicas = Double(seed == 3 ? erasure?.fragments ?? 3 : 3)
             var builder = try RingBuilder(partPower: 3, replicas: replicas, minPartHours: 0)

@@ -81,7 +81,7 @@ final class S3UploadCreate: ObjectRequest {
             type.policy = metadata.policy
             guard !type.isMove else { throw S3Error(.invalidArgument, "Invalid Content-Type") }
             metadata.contentType = type.bytes
-            guard let id = try? ByteText.hex(RandomBytes.make(16)) else { throw S3Error(.internalError) }
+            guard let id = try? ByteText.hex(loop.makeUploadID()) else { throw S3Error(.internalError) }
             var place = target.beside(UploadName.upload(target.object, id))
             place.encryption = try givenEncryption(head) ?? target.encryption
             place.replica = target.replica

@@ -24,7 +24,7 @@ extension GatewayRequest {
         let details = call.accessDetails
         // Whoever reads the log must not get at what a signed URL opens.
         let target = details.hidesQuery ? head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") } : head.pathAndQuery
-        let elapsed = (NIODeadline.now() - began).nanoseconds / 1_000_000
+        let elapsed = (loop.eventLoop.now - began).nanoseconds / 1_000_000
         var object: [UInt8]?
         if case .object(_, _, let name) = endpoint { object = PercentEncoding.encoded(name) }
         let fields: [[UInt8]?] = [

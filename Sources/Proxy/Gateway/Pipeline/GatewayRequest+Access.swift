@@ -224,7 +224,7 @@ extension GatewayRequest {
 
     /// The same for who answers himself.
     func compareFacts(then: @escaping (StorageFailure?) -> Void) {
-        guard NIODeadline.now() - began > Self.quickBody else { return then(nil) }
+        guard loop.eventLoop.now - began > Self.quickBody else { return then(nil) }
         if call.hasStaleCredentials(gateway) {
             return then(StorageFailure(.busy, "the key or the rights of the user have changed during the request"))
         }
@@ -255,7 +255,7 @@ extension GatewayRequest {
         then: @escaping (Result<AccountStanding, StorageFailure>) -> Void
     ) {
         let target = TableTarget(cluster: loop.cluster, account: account)
-        if let head = gateway.facts.head(ofAccount: target.hash, now: .now()) {
+        if let head = gateway.facts.head(ofAccount: target.hash, now: loop.eventLoop.now) {
             return then(.success(AccountStanding(isUsable: true, head: head)))
         }
         let generation = gateway.facts.generation
@@ -271,7 +271,8 @@ extension GatewayRequest {
             case .state(let state):
                 let isUsable = !state.isRefusedAccount(at: timestampNow)
                 if isUsable, isCertain {
-                    gateway.facts.insert(account: target.hash, head: state.head, generation: generation, now: .now())
+                    gateway.facts.insert(
+                        account: target.hash, head: state.head, generation: generation, now: loop.eventLoop.now)
                 }
                 then(.success(AccountStanding(isUsable: isUsable, isCertain: isCertain, head: state.head)))
             }
@@ -294,7 +295,7 @@ extension GatewayRequest {
 
     /// A container that was looked up a moment ago.
     func knownContainer(account: [UInt8], container: [UInt8]) -> ContainerFacts? {
-        gateway.facts.facts(of: loop.hash(account: account, container: container), now: .now())
+        gateway.facts.facts(of: loop.hash(account: account, container: container), now: loop.eventLoop.now)
     }
 
     /// Finds a container, from the cache or from a majority of its replicas; `nil` when there is none, or no account for it.
@@ -321,7 +322,7 @@ extension GatewayRequest {
                     let facts = ContainerFacts(
                         of: hash, head: head, account: standing.head, quotas: quotas.isEmpty ? nil : quotas)
                     gateway.storedDocuments.check(head)
-                    gateway.facts.insert(facts, generation: generation, now: .now())
+                    gateway.facts.insert(facts, generation: generation, now: loop.eventLoop.now)
                     then(.success(facts))
                 }
             }

@@ -17,7 +17,7 @@ class GatewayRequest: HTTPRequestHandler {
     let transactionID: [UInt8]
     /// What the path names; of a request of the S3 API only known once its bucket is found.
     var endpoint: GatewayEndpoint
-    let began = NIODeadline.now()
+    let began: NIODeadline
     private(set) var isAnswered = false
     /// The client went away before the answer was whole.
     private(set) var isGone = false
@@ -71,6 +71,7 @@ class GatewayRequest: HTTPRequestHandler {
     ) {
         self.gateway = gateway
         self.loop = loop
+        began = loop.eventLoop.now
         self.head = head
         self.exchange = exchange
         self.transactionID = transactionID
@@ -175,7 +176,7 @@ class GatewayRequest: HTTPRequestHandler {
         guard !isNoted else { return }
         isNoted = true
         audit(status: status)
-        let elapsed = NIODeadline.now() - began
+        let elapsed = loop.eventLoop.now - began
         gateway.metrics.answered(head.method, status: status, nanoseconds: UInt64(clamping: elapsed.nanoseconds))
         record(status: status, nanoseconds: UInt64(clamping: elapsed.nanoseconds))
         guard gateway.logsRequests else { return }

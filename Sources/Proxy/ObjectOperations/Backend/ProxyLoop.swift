@@ -34,6 +34,8 @@ package final class ProxyLoop {
     private var containerHashes = ContainerHashes()
     /// Hashes large bodies. The loops of one process should share it.
     package lazy var digestLanes = DigestLanes(workers)
+    /// Returns the 16 bytes of a multipart upload's id. A simulation takes them from its seed.
+    package var makeUploadID: () throws -> [UInt8] = { try RandomBytes.make(16) }
 
     package init(
         eventLoop: any EventLoop, cluster: Cluster, timestamps: TimestampSource, workers: WorkerPool,

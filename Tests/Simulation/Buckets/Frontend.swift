@@ -1,0 +1,54 @@
+import Access
+import Daemon
+import HTTPServer
+import Logging
+import NIOCore
+import Proxy
+
+extension HTTPLoops {
+    /// The HTTP server, router and gateway of a node's process. Call it on the proxy's loop.
+    static func serving(_ proxy: ProxyLoop, in world: World, logger: Logger) throws -> HTTPLoops {
+        let key = ClusterKey(secret: Array("simulation".utf8))
+        let store = UserStore(path: "/nonexistent-ringfort/users", clusterKey: key)
+        let users = try UserDirectory(store: store, clusterKey: key, now: 0)
+        users.trust(BucketOwner())
+        let registry = MetricsRegistry()
+        let recorder = try RequestRecorder(
+            registry: registry, accessLog: nil, logger: logger, clock: MonotonicClock { world.now })
+        let gateway = Gateway(
+            users: users, constraints: Constraints(), metrics: try ProxyMetrics(registry: registry, recorder: recorder),
+            logger: logger, timestamps: proxy.timestamps, version: "simulation",
+            seed: (world.random.next(), world.random.next(), world.random.next(), world.random.next()))
+        proxy.makeUploadID = { (0..<16).map { _ in UInt8(truncatingIfNeeded: world.random.next()) } }
+        let router = ProxyRouter(
+            gateway: gateway, loops: [(proxy.eventLoop, NIOLoopBound(proxy, eventLoop: proxy.eventLoop))],
+            reports: { _ in nil }, mayReadMetrics: { _ in false }, publicPage: { _ in nil })
+        return HTTPLoops(
+            group: proxy.eventLoop, application: router, configuration: HTTPConfiguration(), logger: logger)
+    }
+}
+
+/// An identity service with one user, so that a run needs no file of users.
+struct BucketOwner: IdentityProvider {
+    static let account = "AUTH_owner"
+    static let token = "gAAAAAowner"
+    static let accessKey = Array("owner".utf8)
+    static let secret = Array("secret".utf8)
+
+    let revision: UInt64 = 0
+    private let identity = Identity(
+        user: accessKey, ownedAccounts: [Array(account.utf8)], groups: [], memberships: [], isResellerAdmin: false,
+        isService: false)
+
+    func verify(_ token: UnsafeRawBufferPointer, now: UInt64) -> Identity? {
+        token.elementsEqual(Self.token.utf8) ? identity : nil
+    }
+
+    func signer(_ accessKey: [UInt8], now: UInt64) -> (identity: Identity, secret: [UInt8])? {
+        accessKey == Self.accessKey ? (identity, Self.secret) : nil
+    }
+
+    func expiry(of token: [UInt8]) -> UInt64 { .max }
+    func acceptsNames(in account: [UInt8], now: UInt64) -> Bool { false }
+    func has(_ principal: IdentityPrincipal, now: UInt64) -> Bool { true }
+}

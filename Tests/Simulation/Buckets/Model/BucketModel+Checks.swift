@@ -1,0 +1,121 @@
+/// A response that contradicts the model.
+struct Violation: CustomStringConvertible {
+    enum Kind: String {
+        case refusedWriteSeen = "a refused write is seen"
+        case lost = "an acknowledged version is gone"
+        case lockBroken = "a locked version is gone"
+        case hidden = "a key does not show its current version"
+        case stale = "a replaced version is current"
+        case revived = "a deleted version is back"
+        case twoWinners = "two writes have won with the same condition"
+        case notVersioned = "a bucket with versioning has made no version"
+        case invented = "a response shows what nobody wrote"
+    }
+
+    var kind: Kind
+    var write: BucketCall
+    var read: BucketCall
+    /// The request that locked, replaced or deleted the write.
+    var other: BucketCall?
+
+    var description: String {
+        "\(kind.rawValue): \(write), according to \(read)" + (other.map { ", despite \($0)" } ?? "")
+    }
+}
+
+extension BucketModel {
+    /// Compares every response with what the other requests allow. Reports each write once for each kind.
+    func violations() -> [Violation] {
+        var reported: [Violation.Kind: Set<Int>] = [:]
+        return calls.filter { $0.outcome == .done }.flatMap(check).filter {
+            reported[$0.kind, default: []].insert($0.write.number).inserted
+        }
+    }
+
+    private func check(_ read: BucketCall) -> [Violation] {
+        var entries = read.entries
+        if case .matches(let content, _)? = read.condition { entries = [.init(key: read.key, content: content)] }
+        var found = checkWrite(read)
+        for entry in entries where entry.content != nil {
+            guard let write = calls.first(where: { $0.content == entry.content && $0.key == entry.key }),
+                !read.precedes(write)
+            else { return [Violation(kind: .invented, write: read, read: read)] }
+            found.append(checkPresent(write, read) ?? (read.showsCurrent ? checkCurrent(write, read) : nil))
+        }
+        for write in read.key.isEmpty ? calls : effective(on: read.key) {
+            guard write.content != nil, write.outcome == .done, write.precedes(read),
+                !entries.contains(where: { $0.content == write.content })
+            else { continue }
+            switch read.action {
+            case .listVersions, .deleteBucket: found.append(checkGone(write, read))
+            case .getVersion(let id) where id == write.version && isAbout(write, read):
+                found.append(checkGone(write, read))
+            default:
+                if read.showsCurrent, !entries.contains(where: { $0.key == write.key }) {
+                    found.append(checkHidden(write, read))
+                }
+            }
+        }
+        return found.compactMap { $0 }
+    }
+
+    private func checkWrite(_ write: BucketCall) -> [Violation?] {
+        guard write.content != nil else { return [] }
+        guard write.version != "null" || mayBeNull(write) else {
+            return [Violation(kind: .notVersioned, write: write, read: write)]
+        }
+        guard let condition = write.condition else { return [] }
+        return calls(between: write, and: write).map { rival in
+            guard rival.outcome == .done, rival.condition == condition else { return nil }
+            let isUndone = checkHidden(write, rival) == nil || checkHidden(rival, write) == nil
+            return isUndone ? nil : Violation(kind: .twoWinners, write: write, read: rival)
+        }
+    }
+
+    private func checkPresent(_ write: BucketCall, _ read: BucketCall) -> Violation? {
+        guard write.outcome != .refused else { return Violation(kind: .refusedWriteSeen, write: write, read: read) }
+        let deletion = acknowledged(between: write, and: read).first {
+            if let id = $0.deletedVersion { return id == write.version && isAbout(write, $0) }
+            return $0.replacesCurrent && !mayHaveHappened(.versioning(isOn: true), before: $0)
+        }
+        return deletion.map { Violation(kind: .revived, write: write, read: read, other: $0) }
+    }
+
+    /// An older version becomes current again only when a client deletes a version, and all newer ones are gone.
+    private func checkCurrent(_ write: BucketCall, _ read: BucketCall) -> Violation? {
+        let newer = acknowledged(between: write, and: read).first { change in
+            guard change.replacesCurrent else { return false }
+            guard calls(between: change, and: read).contains(where: { $0.deletedVersion != nil }) else { return true }
+            let leavesVersion = change.content != nil || change.version != "null"
+            return leavesVersion && removers(of: change, before: read).isEmpty
+        }
+        return newer.map { Violation(kind: .stale, write: write, read: read, other: $0) }
+    }
+
+    private func checkGone(_ write: BucketCall, _ read: BucketCall) -> Violation? {
+        let removers = removers(of: write, before: read)
+        guard removers.allSatisfy({ lock(on: write, against: $0) != nil }) else { return nil }
+        let holder = lock(on: write, against: removers.last ?? Cause(call: read, span: read.span))
+        return Violation(kind: holder == nil ? .lost : .lockBroken, write: write, read: read, other: holder)
+    }
+
+    /// For a read that has found no current version.
+    private func checkHidden(_ write: BucketCall, _ read: BucketCall) -> Violation? {
+        let mayBeDeleted = calls(between: write, and: read).contains { delete in
+            guard delete.action == .delete else { return false }
+            guard let marker = delete.version, marker != "null" else { return true }
+            return !acknowledged(between: delete, and: read).contains { $0.deletedVersion == marker }
+        }
+        guard !mayBeDeleted, removers(of: write, before: read).isEmpty else { return nil }
+        // An earlier marker can hide it again only after the deletion of a version.
+        let seen = sightings(of: write, before: read).last(where: \.showsCurrent)?.began ?? 0
+        let since = calls(between: write, and: read).contains { $0.deletedVersion != nil } ? 0 : seen
+        guard expirations(above: write, before: read).allSatisfy({ $0.span.upperBound < since }) else { return nil }
+        return Violation(kind: .hidden, write: write, read: read)
+    }
+
+    /// The requests for a key that have certainly taken effect after a change and before a read.
+    private func acknowledged(between change: BucketCall, and read: BucketCall) -> [BucketCall] {
+        effective(on: change.key).filter { $0.outcome == .done && change.precedes($0) && $0.precedes(read) }
+    }
+}

@@ -1,0 +1,83 @@
+import Testing
+
+@testable import Simulation
+
+/// Histories of one key in which each request takes a second, ten seconds after the previous one.
+struct BucketModelTests {
+    private func call(_ action: BucketCall.Action, _ version: String? = nil, shows content: Int? = nil) -> BucketCall {
+        let call = BucketCall(action, "a")
+        (call.outcome, call.version) = (.done, version)
+        if let content { call.entries = [.init(key: "a", content: content)] }
+        return call
+    }
+
+    private func put(_ content: Int, if condition: BucketCall.Condition? = nil, lock: BucketCall.Lock? = nil)
+        -> BucketCall
+    {
+        call(.put(content, condition, lock), "v\(content)")
+    }
+
+    private func setting(_ action: BucketCall.Action) -> BucketCall {
+        let call = BucketCall(action)
+        call.outcome = .done
+        return call
+    }
+
+    /// The violations that would fail a run.
+    private func failures(_ history: BucketCall..., adjust: () -> Void = {}) -> [Violation.Kind] {
+        let calls = [.createBucket, .versioning(isOn: true), .enableLock].map(setting) + history
+        for (number, call) in calls.enumerated() {
+            (call.number, call.began) = (number, UInt64(10 * number) * Simulation.second)
+            call.ended = call.began + Simulation.second
+        }
+        adjust()
+        let model = BucketModel(calls: calls, days: [0], crashes: [])
+        return model.violations().filter { found in !KnownFault.allCases.contains { $0.explains(found, in: model) } }
+            .map(\.kind)
+    }
+
+    @Test func aVersionStaysUntilItIsDeleted() {
+        #expect(failures(put(1), put(2), call(.getVersion("v1"))) == [.lost])
+        #expect(failures(put(1), setting(.deleteBucket)) == [.lost])
+        #expect(failures(put(1), call(.deleteVersion("v1")), call(.getVersion("v1"))) == [])
+        #expect(failures(put(1), call(.deleteVersion("v1")), call(.get, shows: 1)) == [.revived])
+        #expect(failures(call(.put(1, nil, nil), "null")) == [.notVersioned])
+    }
+
+    @Test func theNewestVersionIsCurrent() {
+        #expect(failures(put(1), put(2), call(.get, shows: 1)) == [.stale])
+        #expect(failures(put(1), put(2), call(.deleteVersion("v2")), call(.get, shows: 1)) == [])
+        #expect(failures(put(1), call(.delete, "m"), call(.get)) == [])
+        #expect(failures(put(1), call(.delete, "m"), call(.deleteVersion("m")), call(.get)) == [.hidden])
+        #expect(failures(put(1), call(.get, shows: 2)) == [.invented])
+    }
+
+    @Test func onlyAnUnknownOutcomeAllowsBoth() {
+        let write = put(1)
+        write.outcome = .unknown
+        #expect(failures(write, call(.get), call(.get, shows: 1)) == [])
+        write.outcome = .refused
+        #expect(failures(write, call(.get, shows: 1)) == [.refusedWriteSeen])
+    }
+
+    @Test func oneConditionalWriteWins() {
+        let (first, second) = (put(1, if: .absent), put(2, if: .absent))
+        #expect(failures(first, second) == [.hidden])
+        #expect(failures(first, second) { first.ended = second.ended }.contains(.twoWinners))
+    }
+
+    @Test func locksForbidRemoval() {
+        let (delete, read) = (call(.deleteVersion("v1")), call(.getVersion("v1")))
+        #expect(failures(put(1, lock: .compliance(untilDay: 1)), delete, read) == [.lockBroken])
+        #expect(failures(put(1), call(.hold("v1", isOn: true)), delete, read) == [.lockBroken])
+        #expect(failures(put(1, lock: .hold), call(.hold("v1", isOn: false)), delete, read) == [])
+    }
+
+    @Test func aRuleActsOnlyWhileItIsSetAndDue() {
+        let rule = setting(.lifecycle(.init(kind: .pastDate, days: 0, prefix: "")))
+        #expect(failures(put(1), rule, call(.get)) == [])
+        #expect(failures(put(1), rule, setting(.lifecycle(nil)), call(.get, shows: 1), call(.get)) == [.hidden])
+        #expect(
+            failures(put(1), setting(.lifecycle(.init(kind: .current, days: 1, prefix: ""))), call(.get)) == [.hidden])
+    }
+}
