@@ -20,6 +20,7 @@ struct UpgradeStatusTests {
         let status = UpgradeStatus(formats: .protocol11, nodes: nodes)
         #expect(status.obstacles == ["old runs 0.11.0", "down is unreachable"])
         #expect(status.findings(finish: "").map { "\($0.check) \($0.isProblem)" } == ["upgrade-unfinished false"])
+        #expect(status.findings(finish: "").first?.message.hasSuffix("formats of 0.11 (protocol 11).") == true)
     }
 
     @Test func anOlderNodeIsAProblemAfterTheFinish() {

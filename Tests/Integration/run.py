@@ -9,6 +9,7 @@ import gc
 import importlib
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 import tempfile
@@ -102,8 +103,7 @@ def parse_arguments():
     """The options, and the files that they select."""
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("tests", nargs="*", help="areas, files, or classes and tests as unittest names them")
-    level = "test-all" if IS_FULL else os.environ.get("RINGFORT_TEST_LEVEL", "test")
-    parser.add_argument("--level", default=level, help="the files up to test, ci or test-all (%(default)s)")
+    parser.add_argument("--level", help="the files up to test (the default), ci (that of an area) or test-all")
     parser.add_argument("--rest", action="store_true", help="only the files that CI adds to `make test`")
     parser.add_argument("--part", help="only the files of this part of `make test-all`")
     parser.add_argument("--units", action="store_true", help="also compile and run the unit tests")
@@ -112,6 +112,8 @@ def parse_arguments():
     parser.add_argument("--tally", type=pathlib.Path, help="append 'PASSED FAILED SKIPPED' to this file")
     parser.add_argument("--record", action="store_true", help="update durations.txt")
     options = parser.parse_args()
+    usual = os.environ.get("RINGFORT_TEST_LEVEL", "ci" if options.tests else "test")
+    options.level = options.level or ("test-all" if IS_FULL else usual)
     if options.level not in selection.LEVELS:
         parser.error(f"the level must be one of {', '.join(selection.LEVELS)}, not {options.level!r}")
     if options.jobs is not None and options.jobs < 1:
@@ -154,4 +156,8 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    try:
+        main()
+    except KeyboardInterrupt:
+        sys.exit(130)

@@ -12,6 +12,11 @@ class OutOfTime(BaseException):
     """No `except Exception` in a test takes it for a reason to try again."""
 
 
+def restore_signals():
+    for number in (signal.SIGALRM, signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, signal.SIG_DFL)
+
+
 class CountingResult(unittest.TextTestResult):
     """Counts a test once, however many of its subtests fail."""
 
@@ -20,8 +25,16 @@ class CountingResult(unittest.TextTestResult):
     def startTestRun(self):
         super().startTestRun()
         signal.signal(signal.SIGALRM, self.give_up)
+        signal.signal(signal.SIGINT, self.interrupt)
+        signal.signal(signal.SIGTERM, self.interrupt)
         # Forked clients set an alarm of their own, which must end them.
-        os.register_at_fork(after_in_child=lambda: signal.signal(signal.SIGALRM, signal.SIG_DFL))
+        os.register_at_fork(after_in_child=restore_signals)
+
+    def interrupt(self, *_):
+        """Ends the run with its cleanups, which a second signal does not disturb."""
+        if not self.shouldStop:
+            self.stop()
+            raise RuntimeError("interrupted")
 
     def give_up(self, *_):
         """Fails the running test where it is, so that its cleanups run, and starts no other."""
@@ -35,7 +48,7 @@ class CountingResult(unittest.TextTestResult):
     def counts(self):
         failed = [test for test, _ in self.failures + self.errors] + self.unexpectedSuccesses
         names = {getattr(test, "test_case", test).id() for test in failed}
-        return self.passed, len(names), len(self.skipped) + len(self.expectedFailures)
+        return self.passed, len(names) or int(self.shouldStop), len(self.skipped) + len(self.expectedFailures)
 
 
 def run(name, max_seconds):

@@ -4,6 +4,7 @@ import contextlib
 import dataclasses
 import os
 import pathlib
+import signal
 import socket
 import sys
 import tempfile
@@ -119,8 +120,20 @@ class Fork:
 
 
 def run(jobs, min_jobs, max_jobs):
-    """Starts the jobs in their order, and yields each result."""
-    waiting, forks, failed, meter = list(jobs), [], [], IdleMeter()
+    """Starts the jobs in their order, and yields each result. When interrupted, it lets them clean up."""
+    forks = []
+    try:
+        yield from schedule(list(jobs), forks, min_jobs, max_jobs)
+    finally:
+        for fork in forks:
+            os.kill(fork.pid, signal.SIGTERM)
+        for fork in forks:
+            while not fork.result():
+                time.sleep(0.05)
+
+
+def schedule(waiting, forks, min_jobs, max_jobs):
+    failed, meter = [], IdleMeter()
     while waiting or forks:
         for fork in list(forks):
             if result := fork.result():

@@ -79,6 +79,8 @@ class UpgradeTests(unittest.TestCase):
                 for other in cloud.machines:
                     wait_until(lambda other=other: self.status_at(other, guest) == "ACTIVE", f"{other.name} serves")
             cloud.wait_until_healthy()
+            first.ringfort("upgrade", "finish")
+            cloud.wait_until_healthy()
         self.assertEqual(counter.lost(), 0)
         guest.move_to(first)
         self.assertEqual(guest.shell.boot_id(), boot)

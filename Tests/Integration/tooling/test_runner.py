@@ -10,10 +10,21 @@ import sys
 import tempfile
 import unittest
 
-from harness import job_queue, selection
+from harness import counted, job_queue, selection
 from harness.job_queue import Job, next_job
 from harness.ringfort import ROOT
+from harness.waiting import eventually
 
+INTERRUPTED = """import os, time, unittest
+class Tests(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.addClassCleanup(os.rmdir, "mess")
+        os.mkdir("mess")
+        time.sleep(1000)
+    def test_never_reached(self):
+        self.fail()
+"""
 HANGING = """import time, unittest
 class Tests(unittest.TestCase):
     def test_first(self):
@@ -112,3 +123,19 @@ class QueueTests(unittest.TestCase):
         done = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=100)
         self.assertEqual(done.stdout, "cleaned\n0 1 0\n")
         self.assertIn("time.sleep(1000)", done.stderr)
+
+    def test_an_interrupted_queue_lets_its_jobs_clean_up(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "interrupted.py").write_text(INTERRUPTED)
+
+        def hang(_):
+            os.chdir(folder)
+            sys.path.append(str(folder))
+            return counted.run("interrupted", 100)[1]
+
+        watch = Job("watch", lambda _: eventually((folder / "mess").exists, "the other job has begun"))
+        results = job_queue.run([Job("hang", hang), watch], 2, 2)
+        next(results)
+        self.assertTrue((folder / "mess").exists())
+        results.close()
+        self.assertFalse((folder / "mess").exists())

@@ -67,6 +67,7 @@ class TextSearchTests(TreeTestCase):
             "all(where: \"disk LIKE '%key_id%'\")",
             '"a = \\(name("b")) AND (disk NOT LIKE ?)"',
             '"disk like ?"',
+            '"disk like \\(pattern)"',
             '"""SELECT "a" FROM b WHERE disk GLOB ?"""',
             '#"instr("disk", ?) > 0"#',
             "\"replace(disk, ?, '') <> disk\"",

@@ -47,7 +47,7 @@ package struct UpgradeStatus {
         guard !isFinished else { return outdated }
         let reminder = Finding.note(
             "upgrade-unfinished",
-            "The upgrade to \(FormatLevel.current) is not finished, so features that need its formats are off.",
+            "The upgrade to \(FormatLevel.current) is not finished, so the cluster keeps to the formats of \(formats).",
             fix: "When all nodes are upgraded and you will not roll back, run \(finish).")
         return outdated + [reminder]
     }
