@@ -15,8 +15,8 @@ struct BucketSimulationTests {
         #expect(traces[0] != traces[2])
     }
 
-    /// It destroyed the parts of a new object, a new object, and a new version.
-    @Test(arguments: [62, 90, 173] as [UInt64])
+    /// It destroyed the parts of a new object, and a new version.
+    @Test(arguments: [90, 326] as [UInt64])
     func deletingABucketDestroysNoNewWrite(seed: UInt64) throws {
         #expect(try BucketSimulation(seed: seed).run().steps > 0)
     }
@@ -27,18 +27,34 @@ struct BucketSimulationTests {
         #expect(try BucketSimulation(seed: seed).run().steps > 0)
     }
 
+    @Test(arguments: [1245, 100_093] as [UInt64])
+    func anExpirationHidesNoNewWrite(seed: UInt64) throws {
+        #expect(try BucketSimulation(seed: seed).run().steps > 0)
+    }
+
+    @Test(arguments: [100_040] as [UInt64])
+    func everyNodeObeysANewObjectLock(seed: UInt64) throws {
+        #expect(try BucketSimulation(seed: seed).run().steps > 0)
+    }
+
+    @Test(arguments: [2205, 100_359] as [UInt64])
+    func tagsDoNotUndoAHold(seed: UInt64) throws {
+        #expect(try BucketSimulation(seed: seed).run().steps > 0)
+    }
+
+    @Test(arguments: [1899, 100_328] as [UInt64])
+    func aHoldAndADeletionDoNotBothSucceed(seed: UInt64) throws {
+        #expect(try BucketSimulation(seed: seed).run().steps > 0)
+    }
+
     @Test(arguments: KnownFault.allCases)
     func aKnownFaultIsStillFound(fault: KnownFault) throws {
         let seed: UInt64 =
             switch fault {
             case .losingWriteSeen: 29
-            case .lockNotYetKnown: 100_040
-            case .holdRacesDeletion: 1899
-            case .tagsUndoHold: 2205
-            case .nullVersionMissed: 2176
-            case .versionDeletionHidesKey: 514
-            case .expiryHidesWrite: 1245
-            case .requestOutlivesBucket: 1334
+            case .nullVersionMissed: 514
+            case .versionDeletionHidesKey: 14
+            case .requestOutlivesBucket: 388
             }
         let violation = try BucketSimulation(seed: seed).run().knownFaults[fault]
         withKnownIssue("\(fault.rawValue)") { #expect(violation == nil) }

@@ -50,7 +50,8 @@ struct S3Deletion {
     private static let null = Done(version: VersionChoice.unversioned.text)
 
     private func removeReserved(isUnversioned: Bool) {
-        ReservedDeletion(loop, target, if: condition, isUnversioned: isUnversioned, isBypassing: isBypassing) {
+        let allows: ReservedDeletion.Condition? = condition.isEmpty ? nil : { condition.allows($0, $1) }
+        ReservedDeletion(loop, target, if: allows, isUnversioned: isUnversioned, isBypassing: isBypassing) {
             switch $0 {
             case .removed where isUnversioned: settle(.missing(), Self.null)
             case .missing where isUnversioned: removeReplacedNull()
@@ -74,7 +75,7 @@ struct S3Deletion {
     }
 
     private func remove(_ id: VersionID) {
-        // Nobody changes its bytes, so it need not be reserved.
+        // Nobody changes its bytes, so the condition needs no reservation.
         ObjectRemoval.find(loop, target.version(id)) { found in
             guard allows(found) else { return }
             var done = Done(version: id.text)

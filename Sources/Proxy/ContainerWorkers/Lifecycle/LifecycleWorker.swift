@@ -289,7 +289,7 @@ package final class LifecycleWorker: @unchecked Sendable {
 
     private func remove(_ target: ObjectTarget, _ reply: ObjectReply, _ turn: Turn, then: @escaping () -> Void) {
         let target = target.forDeletion
-        guard target.versioning == .off else {
+        guard !target.versioning.isArchive else {
             return ObjectRemoval.run(loop, target) { [self] outcome in
                 note(outcome, turn)
                 then()
@@ -298,6 +298,19 @@ package final class LifecycleWorker: @unchecked Sendable {
         func end(_ failure: StorageFailure?) {
             note(failure.map { .unavailable($0) } ?? .missing(), turn)
             then()
+        }
+        guard target.versioning == .off else {
+            let isSame: ReservedDeletion.Condition = { $1.timestamp == reply.timestamp }
+            return ReservedDeletion(loop, target, if: isSame, isUnversioned: false, isBypassing: false) { outcome in
+                switch outcome {
+                case .removed, .missing: end(nil)
+                case .unavailable(let failure): end(failure)
+                case .refused:
+                    // If only its metadata has changed, it is still due in the next pass.
+                    turn.isWhole = false
+                    then()
+                }
+            }.start()
         }
         // What is put there meanwhile is newer, and stays.
         let time = reply.timestamp.next

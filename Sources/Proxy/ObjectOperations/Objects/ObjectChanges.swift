@@ -31,8 +31,7 @@ package enum ObjectChanges {
         var shape = target.writeShape
         shape.timestamp = held.timestamp
         shape.reserved = held.replicas
-        let leftOut = Set(target.primaries.indices).subtracting(held.replicas).subtracting(held.failed)
-        delete(loop, target, shape, leftOut: leftOut, completion: completion)
+        delete(loop, target, shape, leftOut: held.leftOut(of: target), completion: completion)
     }
 
     /// - Parameter leftOut: primaries that hear of it only when it counts.
@@ -86,6 +85,10 @@ package enum ObjectChanges {
             // An earlier attempt may have left metadata somewhere, and its row.
             case .notFound: if attempt > 0 { repair() } else { completion(.missing) }
             case .unavailable(let failure): completion(.unavailable(failure))
+            case .found where timestamp == nil && !target.isEventual && target.mayBeVersion:
+                updateReserved(loop, target, change: change) { outcome in
+                    if let outcome { completion(outcome) } else { repair() }
+                }
             case .found(let reply):
                 guard let head = change(reply) else { return completion(.missing) }
                 write(loop, target, head, base: reply.dataTimestamp, at: timestamp) { outcome in
@@ -97,21 +100,54 @@ package enum ObjectChanges {
         read.start()
     }
 
+    /// A version's lock is part of its head, so no change may be based on a head that another has replaced.
+    ///
+    /// - Parameter completion: gets `nil` if the object has to be read again.
+    private static func updateReserved(
+        _ loop: ProxyLoop, _ target: ObjectTarget, change: @escaping (ObjectReply) -> ObjectHead?,
+        completion: @escaping (Outcome?) -> Void
+    ) {
+        var reservation: ObjectReservation?
+        // Unlike a body or a deletion, new metadata does not end a reservation.
+        func end(_ outcome: Outcome?) {
+            reservation?.release()
+            reservation = nil
+            completion(outcome)
+        }
+        reservation = ObjectReservation(loop, target: target) { outcome in
+            switch outcome {
+            case .unavailable(let failure): end(.unavailable(failure))
+            case .held(let held):
+                guard let reply = held.object else { return end(nil) }
+                guard let head = change(reply) else { return end(.missing) }
+                write(loop, target, head, base: reply.dataTimestamp, at: held.timestamp, held: held) { outcome in
+                    if case .missing? = outcome { end(nil) } else { end(outcome) }
+                }
+            }
+        }
+        reservation?.start()
+    }
+
     /// `nil` when the body has changed since it was read.
     static func write(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ head: ObjectHead, base: Timestamp, at timestamp: Timestamp?,
-        completion: @escaping (Outcome?) -> Void
+        held: ObjectReservation.Held? = nil, completion: @escaping (Outcome?) -> Void
     ) {
+        let leftOut = held?.leftOut(of: target) ?? []
         var baseChanged = false
         let encoded = head.encoded()
         let target = target.routed(by: loop)
         var shape = target.writeShape
         shape.timestamp = timestamp
+        shape.reserved = held?.replicas
         shape.isEventual = target.isEventual
         ReplicatedRequest.run(
             loop, devices: target.primaries, shape: shape,
             // Only those that count can be of use: the others lack the body.
-            handoff: { target.isEventual ? target.handoff(index: $0) : nil },
+            handoff: { index in
+                if leftOut.contains(index) { return target.primaries[index] }
+                return target.isEventual ? target.handoff(index: index) : nil
+            },
             row: { target.putRow($0, head, $1) },
             translate: { reply, _ in
                 switch reply {

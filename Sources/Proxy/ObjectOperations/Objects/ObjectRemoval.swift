@@ -55,13 +55,18 @@ enum ObjectRemoval {
             switch found {
             // The name leads to a version, which somebody else means.
             case .found(_, let object) where object.currentVersion != nil: completion(.missing())
-            case .found(_, let object) where isLocked(object, target, bypassing, loop): completion(.refused(locked))
             case .found(let reply, _):
-                run(loop, place) { outcome in
+                func finish(_ outcome: Outcome) {
                     target.forDeletion.queueDeletion(of: VersionID(nullAt: reply.dataTimestamp), loop) {
                         completion($0.map { .unavailable($0) } ?? outcome)
                     }
                 }
+                guard target.versioning == .kept || target.lock != nil else {
+                    return run(loop, place, completion: finish)
+                }
+                VersionRemoval(loop, place.forDeletion, nil, isBypassing: bypassing) { outcome in
+                    if case .removed = outcome { finish(outcome) } else { completion(outcome) }
+                }.start()
             case .missing, .unavailable: run(loop, place, completion: completion)
             }
         }
@@ -72,6 +77,24 @@ enum ObjectRemoval {
     static func isLocked(_ object: ObjectHead, _ target: ObjectTarget, _ bypassing: Bool, _ loop: ProxyLoop) -> Bool {
         let now = loop.timestamps.trustedSeconds
         return target.lock != nil && object.isLocked(bypassing: bypassing, now: now)
+    }
+
+    /// Like `isLocked`, but does not trust cached settings that say that the bucket has no object lock.
+    ///
+    /// A lock on the object is not enough: replicas can carry theirs into a bucket without object lock.
+    static func checkLock(
+        of object: ObjectHead, _ target: ObjectTarget, _ bypassing: Bool, _ loop: ProxyLoop,
+        then: @escaping StorageCallback<Bool>
+    ) {
+        let hasLock = object.isLocked(bypassing: bypassing, now: loop.timestamps.trustedSeconds)
+        guard hasLock, target.lock == nil else { return then(.success(hasLock)) }
+        let bucket = TableTarget(cluster: loop.cluster, account: target.account, container: target.container)
+        TableRead.run(loop, bucket) { outcome in
+            switch outcome {
+            case .unavailable(let failure): then(.failure(failure))
+            case .state(let state): then(.success(state.head?.lock != nil))
+            }
+        }
     }
 
     /// Has written down that an object is deleted, before it is: who tries again after a failure finds nothing to delete, and nobody would hear of it.
@@ -157,40 +180,17 @@ enum ObjectRemoval {
         completion: @escaping (Outcome, VersionID?) -> Void
     ) {
         let target = target.forDeletion
-        guard target.lock != nil else { return remove(loop, target, id, completion: completion) }
-        find(loop, target.version(id)) { found in
-            switch found {
-            case .unavailable(let failure): completion(.unavailable(failure), nil)
-            case .found(_, let object) where isLocked(object, target, bypassing, loop):
-                completion(.refused(locked), nil)
-            case .found, .missing: remove(loop, target, id, completion: completion)
-            }
-        }
-    }
-
-    private static func remove(
-        _ loop: ProxyLoop, _ target: ObjectTarget, _ id: VersionID,
-        completion: @escaping (Outcome, VersionID?) -> Void
-    ) {
-        // Before, so that the name does not lead to what is gone; and after, since somebody may have made it the current one meanwhile.
-        NameRemoval.run(loop, target, ifLeadsTo: id) { failure, _ in
-            if let failure { return completion(.unavailable(failure), nil) }
-            let place = target.version(id)
-            find(loop, place) { found in
-                if case .unavailable(let failure) = found { return completion(.unavailable(failure), nil) }
-                announce(loop, target, found, version: id) { failure in
-                    if let failure { return completion(.unavailable(failure), nil) }
-                    remove(loop, place, found) { outcome in
-                        NameRemoval.run(loop, target, ifLeadsTo: id) { failure, current in
-                            if let failure { return completion(.unavailable(failure), current) }
-                            target.queueForRemotes(loop, deleted: id) {
-                                completion($0.map { .unavailable($0) } ?? outcome, current)
-                            }
-                        }
-                    }
+        VersionRemoval(loop, target, id, isBypassing: bypassing) { outcome in
+            if case .refused = outcome { return completion(outcome, nil) }
+            if case .unavailable = outcome { return completion(outcome, nil) }
+            // Somebody may have made it the current one meanwhile.
+            NameRemoval.run(loop, target, ifLeadsTo: id) { failure, current in
+                if let failure { return completion(.unavailable(failure), current) }
+                target.queueForRemotes(loop, deleted: id) {
+                    completion($0.map { .unavailable($0) } ?? outcome, current)
                 }
             }
-        }
+        }.start()
     }
 
     /// Makes a mark the newest version that says that the object was deleted, and lets its name lead nowhere.

@@ -18,6 +18,11 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         /// The newest version that a majority may have; nil when there is no object. What fewer have was neither acknowledged nor shown to anybody, and is
         /// replaced.
         var object: ObjectReply?
+
+        /// The primaries that are neither reserved nor known to have failed.
+        func leftOut(of target: ObjectTarget) -> Set<Int> {
+            Set(target.primaries.indices).subtracting(replicas).subtracting(failed)
+        }
     }
 
     enum Outcome {

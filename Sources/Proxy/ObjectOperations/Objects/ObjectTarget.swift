@@ -177,6 +177,9 @@ extension ObjectTarget {
     /// The object by the name that clients know, of which this may be a version.
     var named: ObjectTarget { VersionName.decode(object).map { beside($0.object) } ?? self }
 
+    /// Whether it is a version, or a key that may hold the null version.
+    var mayBeVersion: Bool { versioning == .kept || VersionName.decode(object) != nil }
+
     /// The same object for a delete. Its markers, pointers and events are written also on a full device.
     var forDeletion: ObjectTarget {
         var target = self

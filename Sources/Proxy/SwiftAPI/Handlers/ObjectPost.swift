@@ -21,10 +21,10 @@ final class ObjectPost: ObjectRequest {
         }
     }
 
-    private func update(_ target: ObjectTarget, _ given: ObjectHeaders) {
+    private func update(_ target: ObjectTarget, _ given: ObjectHeaders, obeysLock: Bool = true) {
         var link: StoredType.Link?
         var version: VersionID?
-        var isLocked = false
+        var locked: ObjectHead?
         ObjectChanges.update(
             loop, target, at: signedTime,
             change: { [self] reply in
@@ -32,8 +32,12 @@ final class ObjectPost: ObjectRequest {
                 link = object.link
                 version = object.currentVersion
                 // What is locked does not expire.
-                isLocked = given.deleteAt != nil && ObjectRemoval.isLocked(object, target, false, loop)
-                guard !isLocked else { return nil }
+                if obeysLock, given.deleteAt != nil,
+                    object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds)
+                {
+                    locked = object
+                    return nil
+                }
                 var metadata = object.metadata.posted(given)
                 if version != nil { metadata.items.removeAll { $0.name != ObjectMetadata.versionID } }
                 guard version == nil, facts?.hasVersions == true else { return object.with(metadata) }
@@ -41,7 +45,15 @@ final class ObjectPost: ObjectRequest {
             },
             completion: { [self] outcome in
                 switch outcome {
-                case .missing: fail(isLocked ? ObjectRemoval.locked : OperationError(.notFound))
+                case .missing:
+                    guard let locked else { return fail(OperationError(.notFound)) }
+                    ObjectRemoval.checkLock(of: locked, target, false, loop) { [self] result in
+                        switch result {
+                        case .failure(let failure): fail(failure)
+                        case .success(true): fail(ObjectRemoval.locked)
+                        case .success(false): update(target, given, obeysLock: false)
+                        }
+                    }
                 case .unavailable(let failure): fail(failure)
                 case .stored:
                     if let version {

@@ -3,12 +3,8 @@
 /// Each is recognized by its circumstances, as narrowly as a history allows. Delete a case when its bug is fixed.
 package enum KnownFault: String, CaseIterable, Sendable {
     case losingWriteSeen = "a conditional write is a version before it has won"
-    case lockNotYetKnown = "a node deletes locked versions until it learns of object lock"
-    case holdRacesDeletion = "a hold and a deletion of one version both succeed"
-    case tagsUndoHold = "a change of tags undoes a simultaneous hold"
     case nullVersionMissed = "a request for the null version misses it while it moves"
     case versionDeletionHidesKey = "a key has no current version while one is deleted"
-    case expiryHidesWrite = "an expiration hides a simultaneous write"
     case requestOutlivesBucket = "nodes go on using a deleted bucket"
 
     func explains(_ violation: Violation, in model: BucketModel) -> Bool {
@@ -26,17 +22,6 @@ package enum KnownFault: String, CaseIterable, Sendable {
             return between.contains { call in
                 call.deletedVersion != nil && losers.contains { $0.span.overlaps(call.span) }
             }
-        case .lockNotYetKnown:
-            return kind == .lockBroken
-                && model.removers(of: write, before: read).contains {
-                    $0.call.key == write.key && model.mayMiss(.enableLock, $0.call)
-                }
-        case .holdRacesDeletion:
-            guard let hold else { return false }
-            return model.removers(of: write, before: read).contains { $0.span.overlaps(hold.span) }
-        case .tagsUndoHold:
-            guard let hold, !model.removers(of: write, before: read).isEmpty else { return false }
-            return between.contains { $0.action == .tag && $0.span.overlaps(hold.span) }
         case .nullVersionMissed:
             let actions: [BucketCall.Action] = [.getVersion("null"), .deleteVersion("null"), .hold("null", isOn: true)]
             let moves =
@@ -50,10 +35,6 @@ package enum KnownFault: String, CaseIterable, Sendable {
         case .versionDeletionHidesKey:
             return kind == .hidden
                 && between.contains { $0.deletedVersion != nil && ($0.outcome == .unknown || !$0.precedes(read)) }
-        case .expiryHidesWrite:
-            let older = model.effective(on: write.key).filter { $0.content != nil && $0.precedes(write) }
-            return kind == .hidden && model.mayHaveHappened(.versioning(isOn: true), before: write)
-                && older.flatMap { model.expirations(of: $0, before: read) }.contains { $0.span.overlaps(write.span) }
         case .requestOutlivesBucket:
             return ![.refusedWriteSeen, .invented].contains(kind)
                 && model.mayMiss(.deleteBucket, write)

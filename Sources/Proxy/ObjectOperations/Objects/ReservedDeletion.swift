@@ -1,4 +1,3 @@
-import HTTPServer
 import S3Protocol
 import StorageWire
 
@@ -6,6 +5,8 @@ import StorageWire
 ///
 /// Keeps itself until it is done. Bound to its event loop.
 final class ReservedDeletion {
+    typealias Condition = (ObjectHead, ObjectReply) -> Bool
+
     enum Outcome {
         case removed(mark: VersionID?)
         /// There is nothing that a condition could be true of.
@@ -16,7 +17,7 @@ final class ReservedDeletion {
 
     private let loop: ProxyLoop
     private let target: ObjectTarget
-    private let condition: DeleteCondition
+    private let condition: Condition?
     /// Whether only what is no version is meant, which goes for good.
     private let isUnversioned: Bool
     private let isBypassing: Bool
@@ -26,7 +27,7 @@ final class ReservedDeletion {
     private var kept: Timestamp?
 
     init(
-        _ loop: ProxyLoop, _ target: ObjectTarget, if condition: DeleteCondition, isUnversioned: Bool,
+        _ loop: ProxyLoop, _ target: ObjectTarget, if condition: Condition?, isUnversioned: Bool,
         isBypassing: Bool, completion: @escaping (Outcome) -> Void
     ) {
         self.loop = loop
@@ -51,10 +52,10 @@ final class ReservedDeletion {
         guard let reply = held.object, let object = ObjectHead(live: reply, loop),
             !isUnversioned || object.currentVersion == nil
         else {
-            let wantsMark = condition.isEmpty && !isUnversioned && target.isSuspended
+            let wantsMark = condition == nil && !isUnversioned && target.isSuspended
             return wantsMark ? mark(VersionID(nullAt: held.timestamp), held) : end(.missing)
         }
-        guard condition.allows(object, reply) else { return end(.refused(S3Error(.preconditionFailed))) }
+        guard condition?(object, reply) ?? true else { return end(.refused(S3Error(.preconditionFailed))) }
         if !isUnversioned, target.versioning == .kept {
             guard object.currentVersion != nil || kept == reply.timestamp else { return keep() }
             return target.newMarkerID(loop, at: held.timestamp, over: object.currentVersion) { [self] result in
@@ -64,9 +65,16 @@ final class ReservedDeletion {
                 }
             }
         }
-        guard !ObjectRemoval.isLocked(object, target, isBypassing, loop) else {
-            return end(.refused(S3Error(.accessDenied)))
+        ObjectRemoval.checkLock(of: object, target, isBypassing, loop) { [self] result in
+            switch result {
+            case .failure(let failure): end(.unavailable(failure))
+            case .success(true): end(.refused(S3Error(.accessDenied)))
+            case .success(false): destroy(reply, object, held)
+            }
         }
+    }
+
+    private func destroy(_ reply: ObjectReply, _ object: ObjectHead, _ held: ObjectReservation.Held) {
         if !isUnversioned, target.isSuspended { return mark(VersionID(nullAt: held.timestamp), held) }
         ObjectRemoval.announce(loop, target, .found(reply, object), at: held.timestamp) { [self] failure in
             if let failure { end(.unavailable(failure)) } else { remove(held, mark: nil) }
@@ -127,42 +135,5 @@ final class ReservedDeletion {
     private func end(_ outcome: Outcome) {
         release()
         completion(outcome)
-    }
-}
-
-/// How an object has to be that is deleted.
-struct DeleteCondition {
-    private let tags: Preconditions
-    private let size: [UInt8]?
-    private let modified: [UInt8]?
-
-    /// `If-Match`, `x-amz-if-match-size`, `x-amz-if-match-last-modified-time`.
-    init(_ head: RequestHead) {
-        tags = Preconditions(head)
-        size = head.value(of: "x-amz-if-match-size")
-        modified = head.value(of: "x-amz-if-match-last-modified-time")
-    }
-
-    /// An `Object` of DeleteObjects.
-    init(_ object: XMLElement) throws(S3Error) {
-        let etag = object.value(of: "ETag")
-        tags = Preconditions(etag.map { [MetadataItem(name: Array("If-Match".utf8), value: $0)] } ?? [])
-        size = object.value(of: "Size")
-        modified = object.value(of: "LastModifiedTime")
-        guard etag == nil || tags.hasTags else { throw S3Error(.malformedXML) }
-    }
-
-    var isEmpty: Bool { !tags.hasTags && size == nil && modified == nil }
-
-    /// Whether it is an error that there is none. As with Amazon, it is none for a size or a time.
-    var needsObject: Bool { tags.hasTags }
-
-    func allows(_ object: ObjectHead, _ reply: ObjectReply) -> Bool {
-        let type = StoredType(object.contentType)
-        guard tags.allowsWrite(over: object.visibleETag) else { return false }
-        if let size, size.decimal.map({ Int64(clamping: $0) }) != type.size(of: object.size) { return false }
-        guard let modified else { return true }
-        let wanted = HTTPDate.parse(modified) ?? Moment.seconds(modified)
-        return wanted == SwiftTimestamp.ceilingSeconds((type.modified ?? reply.timestamp).ticks)
     }
 }
