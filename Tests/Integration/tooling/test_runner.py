@@ -21,7 +21,7 @@ class Tests(unittest.TestCase):
     def setUpClass(cls):
         cls.addClassCleanup(os.rmdir, "mess")
         os.mkdir("mess")
-        time.sleep(1000)
+        time.sleep(100)
     def test_never_reached(self):
         self.fail()
 """
@@ -131,7 +131,8 @@ class QueueTests(unittest.TestCase):
         def hang(_):
             os.chdir(folder)
             sys.path.append(str(folder))
-            return counted.run("interrupted", 100)[1]
+            # With a limit, faulthandler would wait for its thread, which a fork lacks.
+            return counted.run("interrupted", 0)[1]
 
         watch = Job("watch", lambda _: eventually((folder / "mess").exists, "the other job has begun"))
         results = job_queue.run([Job("hang", hang), watch], 2, 2)
