@@ -8,7 +8,7 @@ import urllib.request
 
 import boto3
 
-from harness.ringfort import ringfort
+from harness.ringfort import CLIENT, ringfort
 from harness.s3 import S3TestCase, connect, environment
 
 
@@ -95,7 +95,7 @@ class UserTests(IAMTestCase):
         """With `credentials.env` alone."""
         for command in (["iam", "create-user", "--user-name", "cli"], ["sts", "get-caller-identity"]):
             done = subprocess.run(
-                ["aws", *command], env=environment(self.store), capture_output=True, text=True, timeout=60, check=False)
+                [CLIENT.with_name("aws"), *command], env=environment(self.store), capture_output=True, text=True, timeout=60, check=False)
             self.assertEqual(done.returncode, 0, done.stderr)
         self.assertTrue(json.loads(done.stdout)["Arn"].startswith("arn:aws:iam::AUTH_admin:"))
 
