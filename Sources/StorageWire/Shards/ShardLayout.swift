@@ -46,6 +46,12 @@ package struct ShardLayout: Equatable, Sendable {
     /// The layout of a container that has never been split.
     package init() {}
 
+    /// A layout of one shard, in place of one that was lost. Its version is above all that came before `time`.
+    package init(replacingLostAt time: Timestamp) {
+        version = time.ticks * 2
+        segments = [Segment(after: [], table: time.rawValue)]
+    }
+
     /// Whether the sources may still have rows that their replacements lack.
     package var isCopying: Bool { version % 2 == 1 }
 

@@ -18,7 +18,7 @@ enum UploadCompletion {
     /// And by which attempt, as long as no other one may be at work.
     private static let attemptItem = Array("s3-completer".utf8)
     /// And which version they make, all who complete it of these parts.
-    private static let versionItem = Array("s3-completed-as".utf8)
+    static let versionItem = Array("s3-completed-as".utf8)
     /// None of them is for the object.
     static let items = [choiceItem, attemptItem, versionItem]
     /// Seconds after which whoever began it was cut off, and it may be aborted.
