@@ -102,6 +102,12 @@ package final class NodeHandler: StorageHandler {
             devices: devices.withLock { $0.logs.keys.sorted() }.map { deviceStatus($0) })
     }
 
+    /// Whether the replicators have left nothing to do for any device, with the newest rings.
+    var isSettled: Bool {
+        let version = Int64(clamping: ringsVersion())
+        return status().devices.allSatisfy { $0.settledVersion == version && $0.behindPartitions == 0 }
+    }
+
     package func bytesSavedByCompression(on device: UInt16) -> Int64 {
         devices.withLock { $0.logs[device] }?.bytesSavedByCompression ?? 0
     }

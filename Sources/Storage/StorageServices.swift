@@ -44,6 +44,7 @@ package final class StorageServices: Sendable {
     private let reporter: AccountReporter
     private let replicator: ObjectReplicator
     private let tableReplicator: TableReplicator
+    private let retries: PassRetries
     private let expirer: Expirer
     private let reaper: AccountReaper
     private let sync: ContainerSync
@@ -149,6 +150,10 @@ package final class StorageServices: Sendable {
             let rings = rings.now
             return [.account: rings.account, .container: rings.container]
         }
+        retries = PassRetries(
+            on: eventLoop, interval: times.interval,
+            isSettled: { [handler] in handler.isSettled },
+            pass: { [replicator, tableReplicator] in replicator.runPass().and(tableReplicator.runPass()).map { _ in } })
         expirer = Expirer(
             server: objects, eventLoop: group.next(), logger: logger, interval: times.interval,
             now: { clock.earliestSeconds }, rings: { rings.now.objectRings },
@@ -211,6 +216,7 @@ package final class StorageServices: Sendable {
             // The others may just be starting too.
             eventLoop.scheduleTask(in: .seconds(2)) { [self] in catchUp() }
         }
+        if rings.now.previous != nil { retries.begin() }
         return updater.start()
     }
 
@@ -221,6 +227,7 @@ package final class StorageServices: Sendable {
     }
 
     package func stop() {
+        retries.stop()
         replicator.stop()
         tableReplicator.stop()
         expirer.stop()
@@ -246,5 +253,6 @@ package final class StorageServices: Sendable {
         try new.place(logs, after: rings.now)
         rings.set(new)
         catchUp()
+        retries.begin()
     }
 }

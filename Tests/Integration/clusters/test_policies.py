@@ -137,11 +137,11 @@ class ClusterPolicyTests(JoinTestCase):
             paths = [argument for n in range(4) for argument in ("--device", self.scratch / f"{name}-disks/d{n}")]
             self.nodes.append(self.node(name).join(self.nodes[0].token(), *paths))
         self.agree()
+        self.settle()
 
-        def settled():
-            return ringfort_json("rebalance", "status", "--data", self.nodes[0].data)["settled"]
-
-        eventually(settled, "the data has moved", 60)
+    def settle(self):
+        """A failure names what the cluster is waiting for."""
+        ringfort("rebalance", "status", "--data", self.nodes[0].data, "--watch", "--timeout", 60, timeout=70)
 
     def test_all_nodes_know_them_and_data_moves_in_all_rings(self):
         one = self.nodes[0]

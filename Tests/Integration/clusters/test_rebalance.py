@@ -241,5 +241,19 @@ class HoldTests(RebalanceTestCase):
         self.check(range(0, 60))
 
 
+class RetryTests(RebalanceTestCase):
+    # No regular pass comes during the test.
+    options = ["--replicate-every", "3600"]
+
+    def test_a_pass_that_missed_a_node_is_repeated(self):
+        one = self.nodes[0]
+        self.grow("two", "three")
+        self.watch()
+        self.nodes[2].kill()
+        ringfort("device", "set-weight", "--data", one.data, "one/d1", 300)
+        self.nodes[2].again("up", *self.options)
+        self.watch()
+
+
 if __name__ == "__main__":
     unittest.main()
