@@ -3,6 +3,7 @@
 
 import base64
 import concurrent.futures
+import fcntl
 import io
 import json
 import random
@@ -126,11 +127,12 @@ class SpreadingTests(UserTestCase):
             with concurrent.futures.ThreadPoolExecutor(3) as pool:
                 list(pool.map(lambda n: self.user(n, "set-key", "one:u0", "--key", keys[n]), self.nodes))
             self.within(lambda: len(self.files()) == 1, "all have the same file")
-            valid = lambda node: [key for key in keys.values() if self.signs_in(node, "one:u0", key)]
-            self.within(
-                lambda: len(valid(self.one)) == 1 and all(valid(n) == valid(self.one) for n in self.nodes),
-                "one key counts on all nodes",
-            )
+            self.within(lambda: self.agree_on_one_key("one:u0", keys.values()), "one key counts on all nodes")
+
+    def agree_on_one_key(self, name, keys):
+        """Tries each key once on each node, because a node delays a client after a hundred wrong ones."""
+        first, *others = ([key for key in keys if self.signs_in(node, name, key)] for node in self.nodes)
+        return len(first) == 1 and all(valid == first for valid in others)
 
     def test_a_node_that_was_away(self):
         self.user(self.one, "add", "a:stays", "--key", "before")
@@ -191,6 +193,8 @@ class SpreadingTests(UserTestCase):
     def test_a_node_that_was_removed_takes_no_part(self):
         ringfort("node", "remove", "--data", self.one.data, "three", "--force")
         eventually(lambda: "not in the cluster" in self.three.log.read_text(), "the node hears that it was removed")
+        self.nodes.remove(self.three)
+        self.agree()
         self.user(self.three, "add", "a:stray", "--key", "k")
         self.user(self.one, "add", "a:b", "--key", "k")
         self.everywhere("a:b", "k", [self.one, self.two])
@@ -232,9 +236,16 @@ class ChaosTests(UserTestCase):
         if chance < 0.05 and not away:
             node, how = choice.choice(self.nodes), choice.choice(["kill", "stop"])
             away[node] = how
-            node.kill() if how == "kill" else node.signal(signal.SIGSTOP)
+            node.kill() if how == "kill" else self.freeze(node)
         elif chance > 0.9 and away:
             self.bring_back(*away.popitem())
+
+    @staticmethod
+    def freeze(node):
+        """Not during an edit: the node would keep the file's lock, and a command there would wait for it."""
+        with open(node.data / "users.json.lock", "a") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            node.signal(signal.SIGSTOP)
 
     @staticmethod
     def bring_back(node, how):
@@ -245,6 +256,8 @@ class HostileTests(UserTestCase):
     def test_a_damaged_file_stays_where_it_is(self):
         self.user(self.one, "add", "a:b", "--key", "k")
         self.all_list("a:b")
+        # A node reads its file back a moment after it has written it.
+        self.everywhere("a:b", "k")
         file = self.two.data / "users.json"
         whole = file.read_bytes()
         file.write_bytes(whole[:-20])

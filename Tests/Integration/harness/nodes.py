@@ -39,6 +39,9 @@ class Node(Process):
     def again(self, *command):
         """Starts without a token and without saying anything again."""
         self.arguments = [*map(str, command), "--data", str(self.data)]
+        if "--storage-port" not in self.arguments:
+            # This means the last port, unless the system has given that to another test's node meanwhile.
+            self.arguments += ["--storage-port", "0"]
         return self.start()
 
     def token(self, *options):
