@@ -1,6 +1,6 @@
 """Runs tests from one queue, the longest first: `run.py test_api`, `run.py s3_api`, or all of them.
 
-A file's output is shown only if one of its tests fails.
+A file's output is shown only if one of its tests fails, and the failures are repeated at the end.
 """
 
 import argparse
@@ -16,7 +16,7 @@ import tempfile
 import warnings
 
 import boto3
-from harness import cloud_client, counted, descriptions, job_queue, selection
+from harness import cloud_client, counted, descriptions, failures, job_queue, selection
 from harness.job_queue import Job
 from harness.mode import IS_FULL, SEED
 
@@ -144,7 +144,8 @@ def main():
         print(f"{result.name}: {summary(*result.counts)} in {times}{details}", flush=True)
 
     totals = [sum(column) for column in zip(*(result.counts for result in results), strict=True)]
-    if failed := [result.name for result in results if result.counts[1]]:
+    if failed := {result.name: result.output for result in results if result.counts[1]}:
+        print("What failed:", *failures.recap(failed), sep="\n")
         print(f"FAILED with RINGFORT_TEST_SEED={SEED}: {', '.join(failed)}")
     print(summary(*totals))
     if options.record:

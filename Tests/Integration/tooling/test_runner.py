@@ -10,7 +10,7 @@ import sys
 import tempfile
 import unittest
 
-from harness import counted, job_queue, selection
+from harness import counted, failures, job_queue, selection
 from harness.job_queue import Job, next_job
 from harness.ringfort import ROOT
 from harness.waiting import eventually
@@ -31,6 +31,14 @@ class Tests(unittest.TestCase):
         self.addCleanup(print, "cleaned")
         time.sleep(1000)
     test_second = test_first
+"""
+FAILING = """import unittest
+class Tests(unittest.TestCase):
+    def test_long(self):
+        print("noise\\n" * 500)
+        self.fail("the reason\\n" + "a line of a log\\n" * 500 + "x" * 10000)
+    def test_raises(self):
+        raise KeyError("the key")
 """
 
 
@@ -140,3 +148,28 @@ class QueueTests(unittest.TestCase):
         self.assertTrue((folder / "mess").exists())
         results.close()
         self.assertFalse((folder / "mess").exists())
+
+
+class RecapTests(unittest.TestCase):
+    def setUp(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "failing.py").write_text(FAILING)
+        command = [sys.executable, "-m", "unittest", "failing"]
+        self.output = subprocess.run(
+            command, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        ).stdout
+
+    def test_it_has_each_name_and_traceback(self):
+        text = "\n".join(failures.recap({"test_a": self.output, "test_b": "noise\n" * 500 + "Segmentation fault\n"}))
+        for part in ("FAIL: test_long", "AssertionError: the reason", "ERROR: test_raises", "KeyError: 'the key'"):
+            self.assertIn(part, text)
+        self.assertRegex(text, r"(?s)test_b.*Segmentation fault$")
+        self.assertNotIn("noise", text.partition("test_b")[0])
+
+    def test_it_is_bounded(self):
+        for files in (1, 7, 70, 500):
+            lines = failures.recap({f"test_{number}": self.output for number in range(files)})
+            self.assertLessEqual(len(lines), failures.MAX_LINES)
+            self.assertLessEqual(max(map(len, lines)), failures.MAX_COLUMNS)
+            names = [line for line in lines if "FAIL: " in line or "ERROR: " in line]
+            self.assertEqual(len(names), min(2 * files, failures.MAX_LINES))
