@@ -82,6 +82,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
     }
 
     package func start() {
+        guard !devices.isEmpty else { return finish(.unavailable(.unknownPolicy)) }
         fanOut = FanOut(loop) { [unowned self] reply, index in receive(reply, from: index) }
         let asked = quorum.begin()
         begun = loop.eventLoop.now
@@ -318,11 +319,21 @@ package final class ObjectRead: DeadlineQueue.Entry {
         {
             return openFragments(of: reply, placement, completion)
         }
+        if case .found(let reply) = outcome, wanted == .body, FragmentedBody.isReference(reply.body),
+            ObjectHead.size(of: reply.head) > reply.bodyLength
+        {
+            completion?(.unavailable(Self.otherPolicy))
+            return
+        }
         if case .found(let reply) = outcome, wanted == .body, SharedBody.isReference(reply), let completion {
             return openLinks(of: reply, completion)
         }
         completion?(outcome)
     }
+
+    /// A policy that was added again after the restore of an older map may lack its erasure coding.
+    private static let otherPolicy = StorageFailure(
+        .corrupt, "the body has the wrong length; its storage policy may have had erasure coding")
 
     /// Responds as if the body were in the record, once its first link is open.
     private func openLinks(of record: ObjectReply, _ completion: @escaping (Outcome) -> Void) {
@@ -378,6 +389,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
         let read = ObjectRead(loop, target: place, wanted: .body, newest: asksAll) { [unowned self] outcome in
             switch outcome {
             case .found(let body):
+                guard body.bodyLength == head.size else { return completion(.unavailable(Self.otherPolicy)) }
                 elsewhere?.reply = body
                 var whole = reply
                 (whole.head, whole.bodyLength, whole.body) = (head.encoded(), body.bodyLength, body.body)
@@ -419,6 +431,11 @@ package final class ObjectRead: DeadlineQueue.Entry {
         ask(next, full: true)
         return true
     }
+}
+
+extension StorageFailure {
+    /// Of an `ObjectTarget` without devices: this node has yet to hear of the policy, or an older map was restored.
+    static let unknownPolicy = StorageFailure(.noDevice, "the storage policy of the data is not in the cluster map")
 }
 
 extension ObjectReply {

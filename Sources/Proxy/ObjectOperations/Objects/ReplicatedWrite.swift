@@ -80,6 +80,7 @@ package final class ReplicatedWrite {
     }
 
     package func start() {
+        guard shape.replicas > 0 else { return finish(.unavailable(.unknownPolicy)) }
         if let reserved = shape.reserved {
             for index in 0..<shape.replicas where !reserved.contains(index) {
                 act(on: quorum.receive(.failed, from: index))

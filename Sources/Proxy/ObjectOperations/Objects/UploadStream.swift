@@ -104,6 +104,7 @@ package final class UploadStream {
 
     /// Asks the replicas to take a body.
     package func open(hashedBy md5: any RunningMD5) {
+        guard !devices.isEmpty else { return onFailure?(.unknownPolicy) ?? () }
         let fanOut = FanOut(loop) { [unowned self] reply, index in receive(reply, from: index) }
         self.fanOut = fanOut
         loop.uploads.begin()
