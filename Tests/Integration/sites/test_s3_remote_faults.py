@@ -365,14 +365,40 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.replicate()
         first, second = self.put("o", b"1"), self.put("o", b"2")
         marker = self.bucket.delete_object(Key="o")["VersionId"]
-        for version, body in ((marker, b"2"), (second, b"1"), (first, b"1")):
+        for version, body in ((marker, b"2"), (second, b"1"), (first, None)):
             self.drain()
             self.bucket.delete_object(Key="o", VersionId=version)
             self.drain()
-            self.assertEqual(self.copy.get_object(Key="o")["Body"].read(), body)
+            self.assertEqual(current(self.copy).get("o"), body)
         self.assertEqual(sorted(bodies(self.copy, "o")), [b"1", b"2"])
         self.bucket.delete_bucket()
         self.assertEqual(self.reports(), [])
+
+    def purge_in_every_order(self):
+        versions = {key: self.put(key) for key in ("marker-first", "version-first", "together", "never-deleted")}
+        markers = {key: self.bucket.delete_object(Key=key)["VersionId"] for key in list(versions)[:3]}
+        self.drain()
+        self.bucket.delete_object(Key="marker-first", VersionId=markers.pop("marker-first"))
+        self.bucket.delete_object(Key="version-first", VersionId=versions.pop("version-first"))
+        self.drain()
+        self.assertEqual(list(current(self.copy)), ["marker-first", "never-deleted"])
+        ringfort("workers", "pause", "bucket-replication", "--data", self.here.data)
+        for key, version in [*markers.items(), *versions.items()]:
+            self.bucket.delete_object(Key=key, VersionId=version)
+        ringfort("workers", "resume", "bucket-replication", "--data", self.here.data)
+        self.drain()
+        self.assertEqual(list(current(self.copy)), ["never-deleted"])
+        listed = self.copy.list_object_versions()
+        deleted = [marker["Key"] for marker in listed["DeleteMarkers"] if marker["IsLatest"]]
+        self.assertEqual((deleted, len(listed["Versions"])), (["marker-first", "together", "version-first"], 4))
+
+    def test_a_purged_key_stays_deleted_at_a_ringfort(self):
+        self.replicate()
+        self.purge_in_every_order()
+
+    def test_a_purged_key_stays_deleted_at_another_store(self):
+        self.relay(keeps_ids=False)
+        self.purge_in_every_order()
 
     def test_each_kind_of_encryption(self):
         self.relay(keeps_ids=False)

@@ -80,6 +80,18 @@ extension KeyHistory {
         }
     }
 
+    /// Whether the key's last version has been deleted here while its copy was current.
+    var isPurged: Bool {
+        let last = orphans.values.filter { $0.state == .copied }.max { $0.sequence < $1.sequence }
+        return versions.isEmpty && !hasUnsettled && last?.isMarker == false
+    }
+
+    /// Whether a purged key was deleted at the remote, and is current only because its marker was purged first.
+    func isRevived(in remote: [RemoteVersion]) -> Bool {
+        guard isPurged, let current = remote.first(where: \.isLatest), !current.isMarker else { return false }
+        return claimed.contains(current.id) && remote.contains(where: \.isMarker)
+    }
+
     /// The versions whose receipts say `copied` although the remote does not have them so.
     func faults(in remote: [RemoteVersion]) -> [(version: Version, difference: ReplicationDifference)] {
         let places = Dictionary(zip(remote.map(\.id), remote.indices)) { first, _ in first }

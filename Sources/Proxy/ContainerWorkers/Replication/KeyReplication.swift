@@ -58,6 +58,7 @@ final class KeyReplication {
             history.versions[index].receipt?.changed = 0
         }
         var phases: [(@escaping Done) -> Void] = [takeSteps]
+        if scope.includesMarkers { phases.insert(deleteIfRevived, at: 0) }
         if isRepair { phases.insert(correctReceipts, at: 0) }
         // The request of an interrupted attempt can still arrive while this one runs, so the remote is read twice.
         if isRepair || history.isInDoubt { phases = [reconcile] + phases + [reconcile] }
@@ -78,6 +79,20 @@ final class KeyReplication {
                 discard("uploadId", entry.receipt.upload) { [self] _ in store(nil, of: entry.id, then: next) }
             } then: { _ in
                 then(true)
+            }
+        }
+    }
+
+    /// Runs while the receipts are still there, so that an interrupted attempt is repeated.
+    private func deleteIfRevived(then: @escaping Done) {
+        guard history.isPurged else { return then(.success(())) }
+        RemoteListing.versions(of: key, in: bucket, claimed: history.claimed) { [self] result in
+            result.orFail(then) { remote in
+                guard history.isRevived(in: remote) else { return then(.success(())) }
+                let origin = MetadataItem(ReplicaOrigin.header, link.origin(of: KeyHistory.Version.impliedMarkerID))
+                bucket.send(RemoteBucket.Request(method: "DELETE", key: key, headers: [origin], makesVersion: true)) {
+                    then($0.map { _ in })
+                }
             }
         }
     }

@@ -91,21 +91,74 @@ struct ReplicaChange {
     // MARK: Deletion
 
     /// Deletes the version if both sites share their deletes, and never if it is locked. One that stays ceases to be
-    /// current. A delete marker has no data, so it always goes.
+    /// current. A delete marker has no data, so it goes, unless the sender has purged the versions below it too.
     func delete(then: @escaping StorageCallback<ReplicaState>) {
         let isShared = replica.sharesDeletes && !description.flags.contains(.keep)
         StoredVersion.find(loop, key, description.id) { result in
             result.orFail(then) { found in
                 guard let version = found.version else { return deleteAbsent(isShared: isShared, then: then) }
+                guard !isPurged else { return followPurge(of: version, then: then) }
                 guard version.head.isMarker || isShared && !ObjectRemoval.isLocked(version.head, key, false, loop)
                 else {
                     return KeyState.move(loop, key, to: { $0.pointer == version.pointer ? description.pointer : nil }) {
                         then($0.map { .stored })
                     }
                 }
-                // The successor first, so that readers never find the key missing.
-                KeyState.move(loop, key, without: version.id, to: { successor(of: version, $0, isShared: isShared) }) {
-                    $0.orFail(then) { remove(then: then) }
+                remove(version, isShared: isShared, then: then)
+            }
+        }
+    }
+
+    private func remove(_ version: StoredVersion, isShared: Bool, then: @escaping StorageCallback<ReplicaState>) {
+        // The successor first, so that readers never find the key missing.
+        KeyState.move(loop, key, without: version.id, to: { successor(of: version, $0, isShared: isShared) }) {
+            $0.orFail(then) { remove(then: then) }
+        }
+    }
+
+    /// Whether the sender has nothing left of the key, while its versions stay here. A sender that replicates delete
+    /// markers names a pointer in every other case.
+    private var isPurged: Bool {
+        !replica.sharesDeletes && !description.flags.contains(.keep) && description.pointer == nil
+    }
+
+    /// A key that was deleted before it was purged stays deleted here, in whichever order its marker and versions went.
+    private func followPurge(of version: StoredVersion, then: @escaping StorageCallback<ReplicaState>) {
+        KeyState.read(loop, key, without: version.head.isMarker ? version.id : nil) { result in
+            result.orFail(then) { state in
+                guard let newest = state.newest, newest.head.isReplica else {
+                    return version.head.isMarker
+                        ? remove(version, isShared: false, then: then) : then(.success(.stored))
+                }
+                guard !version.head.isMarker else { return then(.success(.stored)) }
+                restoreMarker(above: newest.id) { result in
+                    result.orFail(then) {
+                        // An earlier attempt may have ended between the marker and the pointer.
+                        KeyState.move(
+                            loop, key, to: { $0.pointer == version.pointer && $0.expected == .nothing ? .nothing : nil }
+                        ) { then($0.map { .stored }) }
+                    }
+                }
+            }
+        }
+    }
+
+    /// Writes the key's newest delete marker again if it has been deleted, as long as the listing remembers it.
+    private func restoreMarker(above newest: VersionID, then: @escaping StorageCallback<Void>) {
+        let table = TableTarget(cluster: loop.cluster, account: key.account, container: key.container)
+        let query = ListTable(
+            table: table.address(0), limit: 1, prefix: VersionName.prefix(of: key.object), includesDeleted: true)
+        TablePage.read(loop, table, query) { result in
+            result.orFail(then) { page in
+                guard let row = page.rows.first, row.deleted, let id = VersionName.decode(row.name)?.id, !id.isNull,
+                    id.timestamp > newest.timestamp
+                else { return then(.success(())) }
+                let marker = ReplicaDescription(sender: description.sender, id: id, flags: [.repair])
+                var target = key.forDeletion
+                target.replicaOrigin = marker.origin
+                let request = IncomingReplica(marker, allowed: [], sharesDeletes: false)
+                ReplicaWrite(loop: loop, target: target, replica: request, isMarker: true).writeMarker {
+                    then($0.map { _ in })
                 }
             }
         }
