@@ -366,6 +366,13 @@ final class S3UploadList: GatewayRequest {
                 }
             case .row(let row):
                 guard let (key, id) = UploadName.decode(row.name) else { continue }
+                // A transition is not shown, but the next page may still have to begin after it.
+                defer {
+                    if isPartial, entry == shown.last {
+                        xml.add("NextKeyMarker", encoding(key))
+                        xml.add("NextUploadIdMarker", id)
+                    }
+                }
                 let type = (try? ObjectRowValue(decoding: row.value)).map { StoredType($0.contentType) }
                 guard type?.isMove != true else { continue }
                 let owner = type?.uploader ?? account ?? []
@@ -379,10 +386,6 @@ final class S3UploadList: GatewayRequest {
                     xml.addOwner(owner)
                     xml.add("StorageClass", loop.cluster.storageClass(of: type))
                     xml.add("Initiated", SwiftTimestamp.s3(row.timestamp.ticks))
-                }
-                if isPartial, entry == shown.last {
-                    xml.add("NextKeyMarker", encoding(key))
-                    xml.add("NextUploadIdMarker", id)
                 }
             }
         }
