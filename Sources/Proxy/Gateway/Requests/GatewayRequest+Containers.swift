@@ -46,7 +46,7 @@ extension GatewayRequest {
             switch outcome {
             case .unavailable(let failure): then(.failure(unavailable(failure)))
             case .state(let state):
-                makeContainer(target, policy: UpdateTable.anyPolicy, metadata: [], state: state, then: then)
+                makeContainer(target, policy: target.impliedPolicy(state), metadata: [], state: state, then: then)
             }
         }
     }
@@ -197,5 +197,12 @@ extension GatewayRequest {
                 then(.failure(OperationError(.unavailable)))
             }
         }
+    }
+}
+
+extension TableTarget {
+    /// The store's own containers get the first storage policy: they are never deleted, and it is never removed.
+    fileprivate func impliedPolicy(_ state: TableState) -> UInt8 {
+        account == LeftSegments.account && !state.isLive ? 0 : UpdateTable.anyPolicy
     }
 }
