@@ -11,6 +11,10 @@ struct VerifyCommand: ParsableCommand {
             replicas are quarantined. The command prints the replicas that are not ok, or all of them with --json. The \
             exit code is 1 if any replica is not ok. The fragments of erasure-coded objects are checked too.
 
+            It also verifies an object's versions and what it points to, in any container: parts, a body in another \
+            storage policy, segments and symlink targets. If one of those is not ok, missing or replaced, the object \
+            is printed as affected, and the exit code is 1.
+
             Examples:
               ringfort verify AUTH_admin --data ./data
               ringfort verify AUTH_admin/photos --data ./data

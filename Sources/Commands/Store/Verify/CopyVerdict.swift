@@ -42,6 +42,8 @@ struct VerifySums {
 
     /// Replicas of listings that could not be read.
     var unreadListings = 0
+    /// Objects that need another one which is missing, has changed, or has a copy that is not ok.
+    var affected = 0
 
     mutating func add(_ verdicts: [CopyVerdict]) {
         objects += 1
@@ -51,5 +53,5 @@ struct VerifySums {
     subscript(verdict: CopyVerdict) -> Int { copies[verdict] ?? 0 }
 
     var total: Int { copies.values.reduce(0, +) }
-    var isSound: Bool { self[.ok] == total && unreadListings == 0 }
+    var isSound: Bool { self[.ok] == total && unreadListings == 0 && affected == 0 }
 }

@@ -13,6 +13,8 @@ struct MergedRows {
     let container: [UInt8]
     /// Told of each replica that could not be read, once per page.
     let unread: (RingDevice, CopyVerdict) -> Void
+    /// Only names that begin with it are visited.
+    var prefix: [UInt8] = []
 
     private func hash(of table: UInt64) -> PathHash {
         let hasher = questions.identity.hasher
@@ -36,7 +38,7 @@ struct MergedRows {
     ///
     /// - Returns: whether any replica knows the listing.
     func forEach(_ visit: (TableRow) throws -> Void) throws -> Bool {
-        var marker: [UInt8] = []
+        var marker = Array(prefix.dropLast())
         var isKnown = false
         var layout = ShardLayout()
         while true {
@@ -54,7 +56,7 @@ struct MergedRows {
                         ListTable(
                             table: TableAddress(device: device, kind: kind, hash: hash), limit: Self.page,
                             marker: marker,
-                            endMarker: range.end, includesDeleted: true))
+                            endMarker: range.end, prefix: prefix, includesDeleted: true))
                 }
                 for (device, reply) in zip(devices, replies) {
                     switch reply {
@@ -85,7 +87,7 @@ struct MergedRows {
                 if let end, end.lexicographicallyPrecedes(name) { break }
                 if let row = newest[name], !row.deleted { try visit(row) }
             }
-            guard let end else { return isKnown }
+            guard let end, end.starts(with: prefix) || end.lexicographicallyPrecedes(prefix) else { return isKnown }
             marker = end
         }
     }

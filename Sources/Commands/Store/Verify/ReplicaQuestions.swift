@@ -50,6 +50,10 @@ package final class ReplicaQuestions {
 
     /// The storage policy of a container, as the newest of its replicas that answer has it; the first one when none does.
     package func policy(_ account: [UInt8], _ container: [UInt8]) throws -> Int {
+        Int(try head(account, container)?.policy ?? 0)
+    }
+
+    func head(_ account: [UInt8], _ container: [UInt8]) throws -> TableHead? {
         let hash = identity.hasher.hash(account: account, container: container)
         let (_, replies) = try ask(hash, in: .container) { device in
             .readTable(TableAddress(device: device, kind: .container, hash: hash))
@@ -58,7 +62,7 @@ package final class ReplicaQuestions {
             guard case .table(let table) = reply else { return nil }
             return table.head.flatMap { try? TableHead(decoding: $0) }
         }
-        return Int(heads.max { $0.created < $1.created }?.policy ?? 0)
+        return heads.max { $0.created < $1.created }
     }
 
     /// Which ring places a name.

@@ -1,6 +1,7 @@
 import Daemon
 import Glibc
 import LocalNode
+import Proxy
 import Ring
 import StorageWire
 
@@ -21,8 +22,14 @@ final class VerifyReport {
         self.name = name
     }
 
-    /// - Parameter fragments: how many of the devices, at their end, stand for fragments.
-    func add(_ name: String, _ devices: [RingDevice], _ verdicts: [CopyVerdict], fragments: Int = 0) {
+    /// - Parameters:
+    ///   - fragments: how many of the devices, at their end, stand for fragments.
+    ///   - problem: what is wrong with something that the object points to.
+    func add(
+        _ object: ObjectName, _ devices: [RingDevice], _ verdicts: [CopyVerdict], fragments: Int = 0, problem: String?
+    ) {
+        let name = object.label
+        if problem != nil { sums.affected += 1 }
         let indexes = devices.indices.map { $0 - (devices.count - fragments) }
         sums.add(verdicts)
         if json {
@@ -33,7 +40,9 @@ final class VerifyReport {
                     JSONMember("state", .string(verdict.rawValue)),
                 ] + (index < 0 ? [] : [JSONMember("fragment", .integer(index))]))
             }
-            let value = JSONValue.object([JSONMember("name", .string(name)), JSONMember("copies", .array(copies))])
+            var members = [JSONMember("name", .string(object.fullName)), JSONMember("copies", .array(copies))]
+            if let problem { members.append(JSONMember("problem", .string(problem))) }
+            let value = JSONValue.object(members)
             print(separator)
             print(value.text, terminator: "")
         } else {
@@ -41,6 +50,7 @@ final class VerifyReport {
                 let subject = index < 0 ? name : "\(name) (fragment \(index))"
                 print(verdict.rawValue.padded(12), self.name(device).padded(20), subject)
             }
+            if let problem { print("affected".padded(12), "-".padded(20), "\(name): \(problem)") }
         }
         progress(name)
     }
@@ -56,11 +66,13 @@ final class VerifyReport {
             var members = [JSONMember("objects", .integer(sums.objects)), JSONMember("copies", .integer(sums.total))]
             members += CopyVerdict.allCases.map { JSONMember($0.rawValue, .integer(sums[$0])) }
             members.append(JSONMember("unread_listings", .integer(sums.unreadListings)))
+            members.append(JSONMember("affected", .integer(sums.affected)))
             if isFirst { print(separator) }
             print("],\n\"sums\": \(JSONValue.object(members).text)}")
         } else {
             let states = CopyVerdict.allCases.map { "\(sums[$0]) \($0.rawValue)" }.joined(separator: ", ")
             print("\(sums.objects) objects, \(sums.total) copies: \(states)")
+            if sums.affected > 0 { print("\(sums.affected) objects point to data that is not ok") }
             if sums.unreadListings > 0 { print("\(sums.unreadListings) replicas of listings could not be read") }
         }
         Terminal.flush()

@@ -1,0 +1,116 @@
+import Access
+package import StorageWire
+
+/// Another stored object that a reader of an object needs. No I/O.
+package struct ObjectReference {
+    package enum Kind: String {
+        case version = "current version"
+        case body = "body in another storage policy"
+        case part, segment
+        case target = "symlink target"
+    }
+
+    package let kind: Kind
+    package let name: ObjectName
+    private var segment: SegmentObject?
+    private var etag, largeETag: [UInt8]?
+
+    private init(_ kind: Kind, _ name: ObjectName) {
+        self.kind = kind
+        self.name = name
+    }
+
+    /// The reference in an object's head, if it has one.
+    ///
+    /// - Parameter owner: where the head is stored.
+    package init?(in head: ObjectHead, at owner: ObjectName) {
+        let type = StoredType(head.contentType)
+        var name = owner
+        if let version = head.currentVersion {
+            name.object = VersionName.encode(owner.object, version)
+            self.init(.version, name)
+        } else if let link = head.link {
+            self.init(.target, link.target(from: owner.account))
+            // The ETag of no bytes is also that of a dynamic symlink, which may lead anywhere.
+            etag = link.etag == ByteText.hex(head.etag) ? nil : link.etag
+            largeETag = link.largeETag
+        } else if let body = type.body, let policy = type.policy, head.size > 0 {
+            name.object = UploadName.part(1, of: body, in: policy)
+            self.init(.body, name)
+        } else {
+            return nil
+        }
+    }
+
+    /// Whether the body of an object is a manifest that `segments` reads.
+    package static func hasManifest(_ head: ObjectHead) -> Bool { head.isStaticManifest }
+
+    /// The parts or segments in a manifest; `nil` if it is not valid.
+    package static func segments(in manifest: [UInt8], at owner: ObjectName) -> [ObjectReference]? {
+        let source = StaticSegments(manifest)
+        var references: [ObjectReference] = []
+        while true {
+            switch source.next() {
+            case .end: return references
+            case .wait, .failed: return nil
+            case .segment(let segment):
+                guard case .object(let object) = segment.content else { continue }
+                let isPart = object.object.starts(with: UploadName.parts)
+                var reference = ObjectReference(isPart ? .part : .segment, object.name(in: owner.account))
+                reference.segment = object
+                references.append(reference)
+            }
+        }
+    }
+
+    /// The container and the prefix of a dynamic large object's segments.
+    package static func segmentPrefix(of head: ObjectHead, at owner: ObjectName) -> ObjectName? {
+        guard !head.isStaticManifest, let manifest = head.dynamicManifest else { return nil }
+        return StoredType.Link(path: manifest).target(from: owner.account)
+    }
+
+    /// False for a dynamic symlink, which may point to a name that does not exist.
+    package var isRequired: Bool { kind != .target || etag != nil }
+
+    /// Whether a reader accepts the object that the name leads to, behind versions and symlinks.
+    package func isMet(by head: ObjectHead) -> Bool {
+        if let segment { return segment.isMet(by: head) }
+        return etag == nil || etag == ByteText.hex(head.etag) || head.upload != nil && largeETag == head.visibleETag
+    }
+
+    /// What it is to its owner, such as `part 3`.
+    package var role: String {
+        switch kind {
+        case .version, .body: kind.rawValue
+        case .part: "part \(UploadName.number(ofPart: name.object) ?? 0)"
+        case .segment, .target: "\(kind.rawValue) \(name.label)"
+        }
+    }
+}
+
+extension ObjectName {
+    package init(_ account: [UInt8], _ container: [UInt8], _ object: [UInt8]) {
+        self.init(account: account, container: container, object: object)
+    }
+
+    /// The storage policy of a part that is not in its container's.
+    package var ownPolicy: UInt8? { UploadName.policy(of: object) }
+
+    /// `ACCOUNT/CONTAINER/OBJECT`.
+    package var fullName: String {
+        Self.text(Array([account, container, object].joined(separator: [UInt8(ascii: "/")])))
+    }
+
+    /// The full name, with the hidden names of versions and parts spelled out.
+    package var label: String {
+        if object.starts(with: UploadName.parts), let number = UploadName.number(ofPart: object) {
+            let upload = object.dropFirst(UploadName.parts.count).prefix { $0 != 0 }
+            return
+                "\(ObjectName(account, container, []).fullName) (part \(number) of upload \(Self.text(Array(upload))))"
+        }
+        guard let (key, id) = VersionName.decode(object), !object.starts(with: [0, 0]) else { return fullName }
+        return "\(ObjectName(account, container, key).fullName) (version \(Self.text(id.text)))"
+    }
+
+    private static func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
+}
