@@ -91,7 +91,8 @@ final class S3Call: APICall {
     }
 
     override func readOptions(of request: GatewayRequest) -> ReadOptions {
-        ReadOptions(partNumber: sourceVersion == nil ? parameters.value(of: "partNumber") : nil)
+        if S3StoredVersion.isWanted(by: request) { return ReadOptions(wantsLink: true, keepsPointer: true) }
+        return ReadOptions(partNumber: sourceVersion == nil ? parameters.value(of: "partNumber") : nil)
     }
 
     override func sourceVersion(of request: GatewayRequest) -> VersionChoice? { sourceVersion }

@@ -55,6 +55,10 @@ class S3ObjectCopy: ObjectCopy {
                     .invalidArgument, "RANGE is not supported in Copy!",
                     details: [S3Error.Detail("ArgumentName", "Range".utf8), S3Error.Detail("ArgumentValue", range)])
             }
+            if s3.parameters.contains(S3StoredVersion.parameter) {
+                guard !isPart, source.version != nil, source.bucket == s3.address.bucket, source.key == s3.address.key
+                else { throw S3Error(.invalidRequest, "x-ringfort-stored only copies a version to its own key.") }
+            }
             given = try metadata(source, s3.address)
             owner = newOwner(inBucketOf: destinationName.account)
             grants = try givenGrants(owner: owner, bucketOwner: destinationName.account)
@@ -164,7 +168,10 @@ class S3ObjectCopy: ObjectCopy {
         if owner != destinationName.account { metadata.items.append(MetadataItem(name: S3Item.owner, value: owner)) }
         if let grants { metadata.items.append(MetadataItem(name: S3Item.accessControlList, value: grants.stored)) }
         metadata.items += locks
-        algorithm = checksumAlgorithm(for: object)
+        let now = loop.timestamps.trustedSeconds
+        let isPointer = S3StoredVersion.isWanted(by: self) && S3StoredVersion.restore(object, in: &metadata, now: now)
+        // A pointer's own checksum is not that of the bytes that readers get.
+        algorithm = isPointer ? nil : checksumAlgorithm(for: object)
         running = algorithm.map { RunningChecksum($0) }
         return metadata
     }

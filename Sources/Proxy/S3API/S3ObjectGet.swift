@@ -130,12 +130,16 @@ class S3ObjectGet: ObjectGet {
 
     // MARK: Answers
 
+    /// Set if the response is to describe the version as it is stored.
+    private var stored: ObjectReply?
+
     override func answer(_ view: ObjectView, _ object: ObjectHead, _ reply: ObjectReply) {
         guard !isGrantNeeded || mayRead(object, in: facts?.head) else {
             fail(S3Error(.accessDenied))
             return finish()
         }
         guard !isSentAway(object) else { return }
+        if S3StoredVersion.isWanted(by: self) { stored = reply }
         if let part = view.part, part.range == nil {
             guard let number = try? s3.partNumber, number <= part.count else { return declinePart(headers()) }
             // The part is there, and empty.
@@ -215,6 +219,7 @@ class S3ObjectGet: ObjectGet {
         headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
         headers.append("Accept-Ranges", "bytes")
         add(object, view, parameters, to: &headers)
+        if let stored { S3StoredVersion.describe(object, stored, in: &headers) }
         let type = StoredType(object.contentType)
         if type.policy != nil || type.storageClass != nil {
             headers.append("x-amz-storage-class", bytes: loop.cluster.storageClass(of: type))

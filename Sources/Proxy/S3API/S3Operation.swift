@@ -77,7 +77,11 @@ struct S3Operation {
     /// as who wants to get round a cache puts it.
     private static func unknownPart(_ head: RequestHead, _ parameters: QueryParameters) -> ArraySlice<UInt8>? {
         guard [.put, .post, .delete].contains(head.method) else { return nil }
-        return parameters.names.first { !$0.isEmpty && !$0.equals("versionId") && !$0.hasPrefixIgnoringCase("x-amz-") }
+        let isCopy = head.method == .put && head.first("x-amz-copy-source") != nil
+        return parameters.names.first {
+            !$0.isEmpty && !$0.equals("versionId") && !$0.hasPrefixIgnoringCase("x-amz-")
+                && !(isCopy && $0.equals(S3StoredVersion.parameter))
+        }
     }
 
     private static func bucket(_ head: RequestHead, _ part: StaticString?) -> S3Operation? {

@@ -99,7 +99,9 @@ class ObjectCopy: ObjectRequest {
         to destination: ObjectName
     ) {
         source = (name, object, reply.timestamp)
-        if let link = object.link { return copy(link, of: object, to: destination) }
+        if let link = object.link, !call.readOptions(of: self).keepsPointer {
+            return copy(link, of: object, to: destination)
+        }
         reach(destination, .write) { [self] result in
             guard self.read != nil else { return }
             switch result {
@@ -218,7 +220,7 @@ class ObjectCopy: ObjectRequest {
         var place = job.place
         if lock != nil { place.encryption = nil }
         let upload = ObjectUpload.make(
-            loop, place, job.metadata, condition: condition,
+            loop, place, job.metadata.recordingExpiry(at: place, loop), condition: condition,
             expectedLength: job.view.size == nil ? -1 : Int64(job.range.count),
             amend: { [self] metadata in
                 var metadata = amended(metadata)

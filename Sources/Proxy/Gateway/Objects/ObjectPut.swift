@@ -82,7 +82,7 @@ class ObjectPut: ObjectRequest {
         var expected: Int64 = -1
         if case .known(let bytes) = length { expected = Int64(clamping: bytes) }
         let upload = ObjectUpload.make(
-            loop, target, metadata, condition: condition, expectedLength: expected,
+            loop, target, metadata.recordingExpiry(at: target, loop), condition: condition, expectedLength: expected,
             accepts: { [self] etag, size in
                 guard self.accepts(etag) else { return false }
                 gateway.metrics.bytesIn.add(UInt64(clamping: size))

@@ -61,7 +61,7 @@ extension ObjectRequest {
         guard isStatic || object.dynamicManifest != nil else { return then(.success(ObjectView(object))) }
         do throws(OperationError) {
             let options = call.readOptions(of: self)
-            if options.wantsManifest {
+            if options.wantsManifest || options.keepsPointer && !isStatic {
                 guard isStatic else { return then(.success(ObjectView(object))) }
                 return manifestView(object, reply, read, isRaw: options.isRaw, then: then)
             }

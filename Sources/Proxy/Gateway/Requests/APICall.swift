@@ -134,6 +134,8 @@ struct ReadOptions {
     var wantsLink = false
     /// The manifest of a large object, not its segments.
     var wantsManifest = false
+    /// A symlink or a dynamic large object as it is stored, also in a copy; see `S3StoredVersion`.
+    var keepsPointer = false
     /// That manifest in the form in which clients upload it.
     var isRaw = false
     /// The number of one part of a large object, not yet validated.

@@ -173,6 +173,7 @@ final class ReplicaCopy {
             change: { [loop] reply in
                 ObjectHead(live: reply, loop)?.with(S3Item.tags, object.item(S3Item.tags))
                     .with(S3Item.accessControlList, object.item(S3Item.accessControlList))
+                    .unmodified(since: reply.timestamp)
             }
         ) { [self] outcome in
             if case .unavailable(let failure) = outcome { fail(failure) } else { lead(to: version, object, target) }

@@ -150,7 +150,7 @@ final class BulkUpload {
         _ name: ObjectName, _ target: ObjectTarget, _ metadata: ObjectMetadata, _ length: Int64
     ) -> ObjectUpload {
         ObjectUpload.make(
-            request.loop, target, metadata, expectedLength: length,
+            request.loop, target, metadata.recordingExpiry(at: target, request.loop), expectedLength: length,
             accepts: { [gateway = request.gateway] _, size in
                 gateway.metrics.bytesIn.add(UInt64(clamping: size))
                 return true

@@ -165,7 +165,7 @@ final class FormPost: GatewayRequest {
 
     private func begin(_ target: ObjectTarget, _ metadata: ObjectMetadata) {
         let upload = ObjectUpload.make(
-            loop, target, metadata, expectedLength: -1,
+            loop, target, metadata.recordingExpiry(at: target, loop), expectedLength: -1,
             accepts: { [gateway] _, size in
                 gateway.metrics.bytesIn.add(UInt64(clamping: size))
                 return true

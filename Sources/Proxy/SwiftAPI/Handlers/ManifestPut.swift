@@ -276,6 +276,7 @@ final class ManifestStore {
         var metadata = metadata
         metadata.contentType = StoredType(visible: metadata.contentType[...], whole: whole).bytes
         metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
+        metadata = metadata.recordingExpiry(at: target, request.loop)
         let upload = ObjectUpload.make(
             request.loop, target, metadata, condition: condition, expectedLength: Int64(text.count),
             completion: { [self] outcome, version in

@@ -7,6 +7,8 @@ import StorageWire
 final class ObjectPost: ObjectRequest {
     /// The object under its own name, while one of its versions is updated.
     private var named: ObjectTarget?
+    /// The expiry that the name has got, for its current version to record.
+    private var keyExpiry: UInt64?
 
     override func run() {
         guard let target = target() else { return }
@@ -41,7 +43,8 @@ final class ObjectPost: ObjectRequest {
                 var metadata = object.metadata.posted(given)
                 if version != nil { metadata.items.removeAll { $0.name != ObjectMetadata.versionID } }
                 guard version == nil, facts?.hasVersions == true else { return object.with(metadata) }
-                return object.with(metadata).changed(.metadata, at: loop.timestamps.next())
+                let posted = object.with(metadata).with(keyExpiry: keyExpiry, loop)
+                return posted.changed(.metadata, at: loop.timestamps.next())
             },
             completion: { [self] outcome in
                 switch outcome {
@@ -60,6 +63,7 @@ final class ObjectPost: ObjectRequest {
                         // The expiry belongs to the name. The version gets the rest, and stays when the name expires.
                         var lasting = given
                         lasting.deleteAt = nil
+                        keyExpiry = given.deleteAt
                         return update(target.version(version), lasting)
                     }
                     if let link { return redirect(along: link, from: target.account) }

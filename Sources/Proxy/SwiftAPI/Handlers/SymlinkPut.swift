@@ -170,6 +170,7 @@ final class SymlinkStore {
         set(ObjectMetadata.linkAccount, link.account)
         set(ObjectMetadata.linkETag, link.etag)
         set(ObjectMetadata.linkBytes, link.size.map { Array(String($0).utf8) })
+        metadata = metadata.recordingExpiry(at: target, request.loop)
         let upload = ObjectUpload.make(
             request.loop, target, metadata, condition: condition, expectedLength: 0,
             completion: { [self] outcome, version in

@@ -1,0 +1,51 @@
+import Access
+import HTTPServer
+import S3Protocol
+import StorageWire
+
+/// An addition to S3 for `ringfort bucket rewind`: it shows and restores what only the Swift API knows of a version.
+///
+/// See "Stored versions" in `Documentation/s3.md`.
+enum S3StoredVersion {
+    static let parameter: StaticString = "x-ringfort-stored"
+
+    /// Only a HEAD or a copy of a named version can ask for it, so it needs the right to read versions.
+    static func isWanted(by request: GatewayRequest) -> Bool {
+        let call = request.s3
+        guard !call.parameters.isEmpty, call.parameters.contains(parameter) else { return false }
+        return request.head.method == .head ? call.parameters.contains("versionId") : call.sourceVersion != nil
+    }
+
+    static func describe(_ object: ObjectHead, _ reply: ObjectReply, in headers: inout ResponseHeaders) {
+        // A Swift POST changes `LastModified`. A `null` version is written again when it is replaced, but keeps its id.
+        let null = VersionName.decode(object.object).flatMap { $0.id.isNull ? $0.id : nil }
+        let written = min(object.modified(reply.timestamp), null?.timestamp ?? reply.dataTimestamp)
+        headers.append("x-ringfort-written", SwiftTimestamp.ceilingSeconds(written.ticks))
+        if let expiry = object.keyExpiry { headers.append("x-ringfort-expiry", Int64(clamping: expiry)) }
+        if let link = object.link {
+            headers.append("x-ringfort-kind", "symlink")
+            headers.append("x-ringfort-target", bytes: link.path)
+            if let account = link.account { headers.append("x-ringfort-target-account", bytes: account) }
+            if let etag = link.etag { headers.append("x-ringfort-target-etag", bytes: etag) }
+        } else if object.isStaticManifest {
+            if object.upload == nil { headers.append("x-ringfort-kind", "static-manifest") }
+        } else if let prefix = object.dynamicManifest {
+            headers.append("x-ringfort-kind", "dynamic-manifest")
+            headers.append("x-ringfort-target", bytes: PercentEncoding.encoded(PercentEncoding.decoded(prefix)))
+        }
+    }
+
+    /// Gives the copy of a version its expiry, if that is still to come, and its pointer. Returns whether it has one.
+    static func restore(_ object: ObjectHead, in metadata: inout ObjectMetadata, now: Int64) -> Bool {
+        metadata.deleteAt = object.keyExpiry.flatMap { $0 > now ? $0 : nil }
+        guard object.link != nil || object.dynamicManifest != nil && !object.isStaticManifest else { return false }
+        let names = [
+            ObjectMetadata.manifest, ObjectMetadata.linkTarget, ObjectMetadata.linkAccount, ObjectMetadata.linkETag,
+            ObjectMetadata.linkBytes,
+        ]
+        metadata.items += object.metadata.items.filter { names.contains($0.name) }
+        metadata.contentType = StoredType(visible: StoredType(metadata.contentType).visible, link: object.link).bytes
+        metadata.policy = nil
+        return true
+    }
+}
