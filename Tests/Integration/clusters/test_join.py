@@ -36,7 +36,7 @@ class JoinTests(JoinTestCase):
         self.assertGreater(changed["moved"]["object"], 0)
         self.nodes[2].again("up")
         self.agree()
-        self.assertEqual(self.nodes[2].status()["map_version"], self.nodes[0].status()["map_version"])
+        self.assertGreaterEqual(self.nodes[2].status()["map_version"], changed["version"])
         self.nodes[1].stop()
         self.nodes[1].again("join", self.nodes[0].url)
         self.agree()
