@@ -254,6 +254,43 @@ struct RollbackTests {
         }
     }
 
+    @Test(arguments: [false, true])
+    func aRewindLeavesAVolumeThatWasAttachedLater(byEarlierRelease: Bool) throws {
+        let tenant = try Tenant(seed: 1)
+        let cloud = tenant.cloud
+        defer { cloud.close() }
+        let type: JSONValue = ["name": "gold", "extra_specs": ["ringfort:rewind_window": "6h"]]
+        try cloud.send("volume", "POST", "v3/types", ["volume_type": type])
+        let server = try tenant.newServer()
+        let volume = try cloud.new("volume", ["size": 1, "volume_type": "gold"])
+        try cloud.setWindow(of: server, seconds: 3600)
+        cloud.time.run(upTo: .seconds(90))
+        try cloud.write(1, to: server)
+        let before = try prepare(.time, server, tenant)
+        try cloud.create(
+            "compute", "v2.1/servers/\(server)/os-volume_attachments", "volumeAttachment", ["volumeId": .string(volume)]
+        )
+        try cloud.finishOperations()
+        try cloud.write(2, to: server)
+        let after = try prepare(.time, server, tenant)
+        try cloud.write(3, to: server)
+        func rewind(_ request: JSONValue) throws -> [UInt8] {
+            try cloud.rollBack(server, request)
+            try cloud.finishOperations()
+            return try cloud.firstBytes(of: server)
+        }
+        if byEarlierRelease {
+            try cloud.node.run?.compute.context.database.write { rows in
+                try rows.run("UPDATE server SET disks = json_remove(disks, '$[1].added_at')")
+            }
+            let refusal = #expect(throws: Fault.self) { try rewind(before) }
+            #expect(refusal?.status == 409)
+        } else {
+            #expect(try rewind(before) == [1, 3])
+        }
+        #expect(try rewind(after) == [2, 2])
+    }
+
     @Test func aYoungHistoryMakesRoomAtOnce() throws {
         let tenant = try Tenant(seed: 1)
         let cloud = tenant.cloud

@@ -38,7 +38,11 @@ struct RollbackHandlers: Sendable {
         try check(known)
         let source = try source(request, of: known, call)
         let past = try source.map { try ServerDescription(of: $0) } ?? ServerDescription(known)
-        let chosen = try Self.disks(of: past, at: request.devices)
+        var chosen = try Self.disks(of: past, at: request.devices)
+        if request.devices == nil, let time = try request.time.map(Moment.instant) {
+            let later = try known.protectedDisks.filter { try isAttached($0, to: known, after: time, call) }
+            chosen.removeAll { later.map(\.volumeID).contains($0.volumeID) }
+        }
         let hasRoot = chosen.contains { $0.role == .root }
         // Its kernel may have been deleted since, or the flavor become too small.
         if hasRoot { _ = try DiskPlan(context: context, call: call).bootImage(past.image.properties, known.flavor) }
@@ -87,6 +91,21 @@ struct RollbackHandlers: Sendable {
         return past.disks.filter { disk in
             named.contains { $0.volumeID == disk.volumeID || $0.role == .root && disk.role == .firmware }
         }
+    }
+
+    /// Such a volume was not the server's at that time, so a rewind leaves it as it is.
+    private func isAttached(_ disk: ServerDisk, to server: Server, after time: Int64, _ call: Call) throws -> Bool {
+        if let addedAt = disk.addedAt { return addedAt > time }
+        // Only a volume that did not come with the server has a bus of its own.
+        guard !disk.isLocal, !disk.isReadOnly, disk.role == .data, disk.bus != nil else { return false }
+        // An earlier release has attached it. A move renews its attachment, so only an early date proves anything.
+        let volume = try context.volumes(as: .nova, call.id).show(VolumeView.self, disk.volumeID)
+        let dates = volume.attachments.filter { $0.serverID == server.id }.compactMap(\.attachedAt)
+        guard dates.contains(where: { $0.microseconds <= time }) else {
+            throw Fault.conflict(
+                "Volume \(disk.volumeID) may have been attached after that time. Name the disks to rewind.")
+        }
+        return false
     }
 
     /// Finds the present volume of each disk. `missing` are those that the server has to get again.

@@ -214,6 +214,8 @@ struct ServerDisk: StoredValue {
     var bootIndex: Int?
     var tag: String?
     var isReadOnly = false
+    /// For a volume that was attached later: when, in microseconds since 1970. `nil` if 0.11 or earlier attached it.
+    var addedAt: Int64?
     /// For the role of that name.
     var backup: AttachedBackup?
     var state = State.staged

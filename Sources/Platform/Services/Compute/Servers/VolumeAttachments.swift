@@ -80,6 +80,7 @@ struct VolumeAttachments: Sendable {
             try Server.requireUnused(id, in: server.projectID, change.rows)
             disk.device = try DiskPlan.freeDevice(among: server.disks, isCD: role == .cdrom)
             disk.bus = role == .cdrom ? Self.busOfNewCD(in: server) : Self.busOfNewVolume(in: server)
+            disk.addedAt = change.now
             return AttachVolume(header: header, staged: server.stage([disk], change))
         }
         return disk
