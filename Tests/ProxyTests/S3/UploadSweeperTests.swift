@@ -1,4 +1,5 @@
 import NIOCore
+import Ring
 import StorageWire
 import Testing
 
@@ -81,6 +82,63 @@ struct UploadSweeperTests {
         #expect(await cluster.create().isStored)
         await send(cluster, versioning: .kept)
         try await cluster.sweepUploads()
+        #expect(await parts(cluster)?.count == 1)
+        try await cluster.stop()
+    }
+
+    /// Removes every row but those of parts and markers, as if their shard had missed them.
+    private func unlistObjects(_ cluster: TestCluster) async {
+        await cluster.run { (loop, done: @escaping (()) -> Void) in
+            let table = cluster.container()
+            TablePage.read(loop, table, after: UploadName.end, limit: 100) { result in
+                let rows = ((try? result.get().rows) ?? []).map {
+                    TableRow(removed: $0.name, policy: 0, timestamp: $0.timestamp)
+                }
+                let batch = ForwardedRows(table: table.hash, head: nil, rows: rows, isPatient: false, reserveAccess: .none)
+                RowDelivery.run(loop, batch) { _ in done(()) }
+            }
+        }
+        #expect(await cluster.list { $0.marker = UploadName.end } == [])
+    }
+
+    @Test(
+        "parts stay although no row names their object",
+        arguments: [[Versioning.off], [.kept], [.kept, .kept], [.off, .kept]])
+    func unlisted(writes: [Versioning]) async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        for versioning in writes { await send(cluster, versioning: versioning) }
+        await unlistObjects(cluster)
+        try await cluster.sweepUploads(after: Self.twoDays)
+        #expect(await parts(cluster)?.count == writes.count)
+        try await cluster.stop()
+    }
+
+    @Test("a marker that names no version protects its parts too", arguments: [Versioning.off, .kept])
+    func markerOfEarlierRelease(versioning: Versioning) async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        await send(cluster, versioning: versioning)
+        let marker = try #require(await cluster.list { $0.prefix = UploadName.completed }?.first)
+        #expect(await cluster.put(marker, [], type: Array("application/x-upload".utf8)).isStored)
+        await unlistObjects(cluster)
+        try await cluster.sweepUploads(after: Self.twoDays)
+        #expect(await parts(cluster)?.count == 1)
+        try await cluster.stop()
+    }
+
+    @Test("an upload whose object is not listed cannot be aborted")
+    func abortOfUnlisted() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        await send(cluster)
+        let marker = try #require(await cluster.list { $0.prefix = UploadName.completed }?.first)
+        let (key, id) = try #require(UploadName.decode(Array(marker.utf8)))
+        #expect(await cluster.put(String(decoding: UploadName.upload(key, id), as: UTF8.self), []).isStored)
+        await unlistObjects(cluster)
+        await cluster.run { (loop, done: @escaping (()) -> Void) in
+            UploadAbort.run(loop, cluster.target("o"), id, now: .max) { _ in done(()) }
+        }
         #expect(await parts(cluster)?.count == 1)
         try await cluster.stop()
     }

@@ -6,7 +6,7 @@ package import StorageWire
 /// Removes the parts of objects that are gone: of large objects that were sent in parts and have been replaced or deleted since. And those that no object has come of.
 ///
 /// Every such object leaves a mark in its container when it comes into being (`UploadName.completed`). The sweeper compares the marks with what is listed, which says
-/// of each object which upload it came from. Every node looks for marks on its devices; the first primary of a container does the work. A container is only looked at again after a change, and
+/// of each object which upload it came from, and asks the objects themselves before it deletes anything (`UploadReferences`). Every node looks for marks on its devices; the first primary of a container does the work. A container is only looked at again after a change, and
 /// a hundredth of the time at most.
 package final class UploadSweeper: @unchecked Sendable {
     // Unchecked: everything happens on `eventLoop`.
@@ -99,15 +99,40 @@ package final class UploadSweeper: @unchecked Sendable {
             unused(marks, in: container) { [self] gone in
                 guard let gone else { return then(false) }
                 let due = gone.filter { $0.respite ?? now <= now }
-                remove(due, from: container, head) { [self] isDone in
-                    guard isDone else { return then(false) }
-                    sweep(container, head, after: last.name) { then($0 && due.count == gone.count) }
+                unreferenced(due, in: container, head, now: now) { [self] garbage in
+                    remove(garbage, from: container, head) { [self] isDone in
+                        guard isDone else { return then(false) }
+                        sweep(container, head, after: last.name) { then($0 && garbage.count == gone.count) }
+                    }
                 }
             }
         }
     }
 
-    /// Those whose parts no object has, and none is to have.
+    /// Those of which the objects confirm that they do not need the parts.
+    private func unreferenced(
+        _ marks: [Mark], in container: TableTarget, _ head: TableHead, now: Int64, then: @escaping ([Mark]) -> Void
+    ) {
+        var garbage: [Mark] = []
+        BoundedTasks.run(marks.count, width: Self.partsAtOnce, on: eventLoop) { [self] index in
+            let mark = marks[index]
+            let key = ObjectTarget(
+                cluster: loop.cluster, policy: head.policy, account: container.account, container: container.container,
+                containerHash: container.hash, object: mark.key)
+            guard let key, !walk.isStopped else { return eventLoop.makeSucceededVoidFuture() }
+            let promise = eventLoop.makePromise(of: Void.self)
+            UploadReferences(loop: loop, target: key, id: mark.id).areNeeded(now: now) { [self] result in
+                switch result {
+                case .failure(let failure): walk.note(failure, container)
+                case .success(let areNeeded): if !areNeeded { garbage.append(mark) }
+                }
+                promise.succeed()
+            }
+            return promise.futureResult
+        }.assumeIsolated().whenComplete { _ in then(garbage) }
+    }
+
+    /// Those whose parts no listed object has, and none is to have.
     ///
     /// Uploads first: one that is completed meanwhile is an object before it ends.
     private func unused(_ marks: [Mark], in container: TableTarget, then: @escaping ([Mark]?) -> Void) {

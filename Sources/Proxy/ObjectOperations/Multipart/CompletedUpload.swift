@@ -16,6 +16,8 @@ enum CompletedUpload {
     private static let etag = Array("Etag".utf8)
     private static let version = Array("Version".utf8)
     private static let choice = Array("Parts".utf8)
+    /// Without `version`: the version that has the parts, or that their object becomes once versions are kept.
+    private static let holderItem = Array("Holder".utf8)
 
     /// Of parts that stay for a while without an object: it has others by now and they may still be read, or it is yet to be made.
     private static let left = Array("application/x-upload-left".utf8)
@@ -37,7 +39,17 @@ enum CompletedUpload {
         if let checksum { metadata.items.append(MetadataItem(name: S3Item.checksum, value: checksum.stored)) }
         if let version { metadata.items.append(MetadataItem(name: Self.version, value: version)) }
         if let choice { metadata.items.append(MetadataItem(name: Self.choice, value: choice)) }
-        EmptyObject.write(loop, target.beside(UploadName.completed(target.object, id)), metadata, then: then)
+        let place = target.beside(UploadName.completed(target.object, id))
+        guard version == nil else { return EmptyObject.write(loop, place, metadata, then: then) }
+        UploadReferences(loop: loop, target: target.beside(target.object), id: id).currentHolder { holder in
+            if let holder { metadata.items.append(MetadataItem(name: holderItem, value: holder.text)) }
+            EmptyObject.write(loop, place, metadata, then: then)
+        }
+    }
+
+    /// The version that a marker names as the one with the parts.
+    static func holder(in marker: ObjectHead) -> VersionID? {
+        (marker.item(version) ?? marker.item(holderItem)).flatMap { VersionID(parsing: $0) }
     }
 
     /// Notes parts that are about to be written, so that they are found if no object comes of them.

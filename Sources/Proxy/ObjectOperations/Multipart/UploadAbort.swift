@@ -40,7 +40,7 @@ final class UploadAbort {
         // The closures keep it until its end.
         let abort = UploadAbort(loop, target, id, now: now, completion: completion)
         // Whoever completed it may have been cut off before that was noted.
-        abort.look(for: abort.name) { abort.look(for: abort.versions) { abort.reserve() } }
+        abort.look(for: abort.name) { abort.look(for: abort.versions) { abort.askObjects() } }
     }
 
     private var table: TableTarget {
@@ -65,6 +65,17 @@ final class UploadAbort {
             case .failure(let failure): completion(.unavailable(failure))
             case .success(let page):
                 if page.rows.contains(where: { $0.upload == id }) { completion(.missing) } else { then() }
+            }
+        }
+    }
+
+    /// The listing may lack the row of the object that has the parts.
+    private func askObjects() {
+        UploadReferences(loop: loop, target: target.beside(target.object), id: id).hasBecomeObject { [self] result in
+            switch result {
+            case .failure(let failure): completion(.unavailable(failure))
+            case .success(true): completion(.missing)
+            case .success(false): reserve()
             }
         }
     }
