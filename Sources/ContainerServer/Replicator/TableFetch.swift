@@ -41,9 +41,11 @@ final class TableFetch: @unchecked Sendable {
 
     /// On the event loop; whether everything the other had is here now. Never fails.
     ///
-    /// - Parameter isGiven: the other device then drops its rows. Otherwise those of a retired table are left to it.
-    func run(isGiven: Bool) -> EventLoopFuture<Bool> {
-        mergeHead().flatMap { [self] in
+    /// - Parameters:
+    ///   - isGiven: the other device then drops its rows. Otherwise those of a retired table are left to it.
+    ///   - needsRows: a head without rows only updates one that is here.
+    func run(isGiven: Bool, needsRows: Bool = false) -> EventLoopFuture<Bool> {
+        mergeHead(needsRows: needsRows).flatMap { [self] in
             log.workers.run(on: eventLoop) { [log, own] in ShardState.stage(of: try log.tableInfo(own.key).info) }
         }.flatMap { [self] stage in
             guard stage != .retired || isGiven else { return eventLoop.makeSucceededVoidFuture() }
@@ -60,16 +62,20 @@ final class TableFetch: @unchecked Sendable {
 
     // MARK: Head
 
-    private func mergeHead() -> EventLoopFuture<Void> {
+    private func mergeHead(needsRows: Bool) -> EventLoopFuture<Void> {
         node.ask(.replication(.head(other)), within: Self.timeout, on: eventLoop).flatMapThrowing {
-            reply -> ByteBuffer? in
+            reply -> TableReply in
             guard case .table(let table) = reply else { throw Self.failure(reply) }
-            return table.head
-        }.flatMap { [self] head in
-            guard let head, let theirs = try? TableHead(decoding: head) else {
+            return table
+        }.flatMap { [self] table in
+            guard let head = table.head, let theirs = try? TableHead(decoding: head) else {
                 return eventLoop.makeSucceededVoidFuture()
             }
-            return submit([.tableInfo(own.key) { info, _ in TableDecision(merging: theirs, into: info) }])
+            let mayCreate = !needsRows || table.digest != 0
+            let write = Write.tableInfo(own.key) { info, _ in
+                info != nil || mayCreate ? TableDecision(merging: theirs, into: info) : .refuse(code: 0)
+            }
+            return submit([write])
         }
     }
 

@@ -405,7 +405,10 @@ package final class TableReplicator: @unchecked Sendable {
         paces[table.device] = clients
         let fetch = TableFetch(
             own: table, other: other, log: log, node: node, server: server, clients: clients, on: eventLoop)
-        return fetch.run(isGiven: isGiven).map { [self] isWhole in
+        // A former holder keeps its heads, and would make a table that was lost since look empty. With a cluster map,
+        // a new holder pulls the heads itself while it is out of sync.
+        let needsRows = isGiven && table.kind == .container && ringsVersion() > 0
+        return fetch.run(isGiven: isGiven, needsRows: needsRows).map { [self] isWhole in
             current.mergedTables += 1
             current.mergedRows += Int64(fetch.rows)
             if !isWhole {

@@ -71,7 +71,11 @@ final class ShardKeeper {
             let fenced = next { [self] in survey(layout) { [self] _ in copy(layout) } }
             directory.fence(layout, then: fenced)
         } else if layout.version > cleanVersion {
-            directory.publish(layout, then: next { [self] in clean(layout) })
+            // The survey fails on a lost shard, to which `clean` would give a new head.
+            let published = next { [self] in
+                ShardSurvey.run(loop, container, layout.compacted, then: next { [self] _ in clean(layout) })
+            }
+            directory.publish(layout, then: published)
         } else {
             survey(layout.compacted, then: plan)
         }

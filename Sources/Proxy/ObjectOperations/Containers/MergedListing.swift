@@ -34,6 +34,8 @@ package final class MergedListing: DeadlineQueue.Entry {
     private var fanOut: FanOut?
     /// By replica.
     private var pages: [Page?] = []
+    /// The merged heads of the shards among `tables`, by their index there.
+    private var shardStates: [Int: ShardState] = [:]
     private var answered = 0
     private var marker: [UInt8]
     private let endMarker: [UInt8]
@@ -92,6 +94,7 @@ package final class MergedListing: DeadlineQueue.Entry {
         guard count < query.limit else { return finish(.success((count, entries))) }
         guard reserve?(entries.readableBytes) ?? true else { return finish(.failure(TableListing.outOfMemory)) }
         answered = 0
+        shardStates = [:]
         pages = Array(repeating: nil, count: replicas.count)
         let fanOut = FanOut(loop) { reply, index in self.receive(reply, from: index) }
         self.fanOut = fanOut
@@ -109,6 +112,9 @@ package final class MergedListing: DeadlineQueue.Entry {
         if case .listing(let listing) = reply {
             let (table, stage) = (tables[replicas[index].table], ShardState.stage(of: listing.table.head).rawValue)
             guard stage <= table.latest.rawValue else { return finish(.failure(.fenced)) }
+            if table.target.isShard, let state = listing.table.head.flatMap({ try? TableHead(decoding: $0) })?.sharding {
+                shardStates[replicas[index].table, default: state].merge(state)
+            }
             if stage >= table.earliest.rawValue, let rows = try? Self.rows(listing) {
                 pages[index] = Page(rows: rows, isPartial: listing.count >= batch)
             }
@@ -140,6 +146,8 @@ package final class MergedListing: DeadlineQueue.Entry {
         guard hasEnough else {
             return finish(.failure(StorageFailure(.unreachable, "no majority for a listing")))
         }
+        guard !tables.indices.contains(where: { tables[$0].target.isShard && LostListing.isLost(shard: shardStates[$0]) })
+        else { return finish(.failure(LostListing.failure)) }
         merge(pages.compactMap { $0 })
         run()
     }

@@ -177,6 +177,8 @@ package final class TableListing: DeadlineQueue.Entry {
         loop.unwatch(self)
         fanOut?.end()
         fanOut = nil
-        completion?(outcome)
+        guard let completion else { return }
+        guard case .page(let state, _, _) = outcome, !state.wasCreated else { return completion(outcome) }
+        LostListing.check(loop, target, state) { completion($0.map { .unavailable($0) } ?? outcome) }
     }
 }

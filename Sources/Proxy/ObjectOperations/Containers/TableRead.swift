@@ -19,6 +19,7 @@ package final class TableRead: DeadlineQueue.Entry {
     private var completion: ((Outcome) -> Void)?
     private var lastFailure = StorageFailure(.unreachable)
     private let acceptsMinority: ((TableState) -> Bool)?
+    private var isChecked = true
 
     private init(
         _ loop: ProxyLoop, _ target: TableTarget, acceptsMinority: ((TableState) -> Bool)?,
@@ -39,10 +40,21 @@ package final class TableRead: DeadlineQueue.Entry {
     ) {
         let read = TableRead(
             loop, target, acceptsMinority: acceptsMinority, completion: completion)
-        let fanOut = FanOut(loop) { reply, index in read.receive(reply, from: index) }
-        read.fanOut = fanOut
-        loop.watch(read, for: loop.tableTimes.patience)
-        for (index, device) in target.primaries.enumerated() where read.completion != nil {
+        read.start()
+    }
+
+    /// Gives what the table's own replicas hold, even if it is lost.
+    static func runUnchecked(_ loop: ProxyLoop, _ target: TableTarget, completion: @escaping (Outcome) -> Void) {
+        let read = TableRead(loop, target, acceptsMinority: nil, completion: completion)
+        read.isChecked = false
+        read.start()
+    }
+
+    private func start() {
+        let fanOut = FanOut(loop) { reply, index in self.receive(reply, from: index) }
+        self.fanOut = fanOut
+        loop.watch(self, for: loop.tableTimes.patience)
+        for (index, device) in target.primaries.enumerated() where completion != nil {
             fanOut.ask(
                 .readTable(target.address(device)), device: device, index: index, timeout: loop.limits.readTimeout)
         }
@@ -92,7 +104,19 @@ package final class TableRead: DeadlineQueue.Entry {
         fanOut?.end()
         fanOut = nil
         guard let completion else { return }
-        guard case .state(let state) = outcome, let head = state.head, head.isSharded else { return completion(outcome) }
+        guard isChecked, case .state(let state) = outcome else { return completion(outcome) }
+        guard state.wasCreated, !state.isSharded else { return examine(state, completion) }
+        // A container that was lost with all its shards is rebuilt without any.
+        loop.shards.forget(target.hash)
+        completion(outcome)
+    }
+
+    /// For a table that may be lost, or whose rows are in shards.
+    private func examine(_ state: TableState, _ completion: @escaping (Outcome) -> Void) {
+        let outcome = Outcome.state(state)
+        guard state.wasCreated, let head = state.head else {
+            return LostListing.check(loop, target, state) { completion($0.map { .unavailable($0) } ?? outcome) }
+        }
         loop.shards.expect(
             head.sharding?.layoutVersion ?? 0, loop, account: target.account, container: target.container, hash: target.hash)
         guard head.put <= head.deleted else { return completion(outcome) }

@@ -24,7 +24,11 @@ final class RowDelivery {
     static func run(_ loop: ProxyLoop, _ batch: ForwardedRows, then: @escaping (StorageFailure?) -> Void) {
         let delivery = RowDelivery(loop, batch, completion: then)
         guard let head = batch.head else { return delivery.send() }
-        loop.shards.find(loop, delivery.container(of: head), then: delivery.follow)
+        let container = delivery.container(of: head)
+        loop.shards.expect(
+            head.sharding?.layoutVersion ?? 0, loop, account: head.account, container: head.container,
+            hash: container.hash)
+        loop.shards.find(loop, container, then: delivery.follow)
     }
 
     private func container(of head: TableHead) -> TableTarget {

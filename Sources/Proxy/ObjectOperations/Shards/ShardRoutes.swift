@@ -39,11 +39,18 @@ final class ShardRoutes {
 
     /// Starts a refresh if there is a newer layout than the cached one.
     func expect(_ version: UInt64, _ loop: ProxyLoop, account: [UInt8], container: [UInt8], hash: PathHash) {
+        // More than one change has passed, perhaps a repair. A shard that was lost has no fence to stop this route.
+        if let known = self[hash], known.layout.version + 2 < version { forget(hash) }
         guard self[hash]?.layout.version ?? 0 < version, waiting[hash] == nil else { return }
         refresh(loop, TableTarget(cluster: loop.cluster, account: account, container: container)) { _ in }
     }
 
-    /// Reads the layout. It may be one that was current a moment before the call.
+    func forget(_ container: PathHash) {
+        guard !routes.isEmpty, let route = routes.removeValue(forKey: container) else { return }
+        segmentCount -= route.layout.segments.count
+    }
+
+    /// Reads the layout of a container that has one. It may be one that was current a moment before the call.
     func refresh(_ loop: ProxyLoop, _ container: TableTarget, then: @escaping Completion) {
         waiting[container.hash, default: []].append(then)
         guard waiting[container.hash]?.count == 1 else { return }
@@ -58,6 +65,8 @@ final class ShardRoutes {
                 if let known = routes[container.hash], known.layout.version >= layout.version {
                     return finish(.success(known))
                 }
+                // A fence has led here, and a layout is published before its fences.
+                guard layout.version > 0 else { return finish(.failure(LostListing.failure)) }
                 directory.fence(layout) { [self] result in
                     finish(result.map { keep(ShardRoute(layout, of: container, by: loop.cluster.hasher), container) })
                 }
@@ -66,7 +75,6 @@ final class ShardRoutes {
     }
 
     private func keep(_ route: ShardRoute, _ container: TableTarget) -> ShardRoute {
-        guard route.layout.version > 0 else { return route }
         segmentCount += route.layout.segments.count - (routes[container.hash]?.layout.segments.count ?? 0)
         if segmentCount > Self.maxSegments { (routes, segmentCount) = ([:], route.layout.segments.count) }
         routes[container.hash] = route
