@@ -10,10 +10,11 @@ import time
 import unittest
 import urllib.parse
 
-from harness import minio
+from harness import minio, s3
 from harness.object_commands import IN_PARTS, LARGE, PART, CommandTestCase
 from harness.ringfort import call
 from harness.waiting import eventually
+from s3_api.test_s3_encryption import customer
 
 TREE = {"a.txt": b"one", "empty": b"", "sub/b": b"two", "sub/deep/c": b"three"}
 
@@ -272,6 +273,94 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         swift("PUT", f"{base}/link", b"", {"X-Symlink-Target": f"{self.name}/part/1"})
         self.command("sync", self.url, "out")
         self.assertEqual(self.files("out"), parts | {"static": b"onetwo", "dynamic": b"onetwo", "link": b"one"})
+
+    def test_a_rewind_restores_large_objects_and_links(self):
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        swift, base = self.store.client(), f"/{self.name}"
+        parts = {"part/1": b"one", "part/2": b"two"}
+        self.put(parts)
+        swift(
+            "PUT", f"{base}/a-static?multipart-manifest=put", json.dumps([{"path": f"{base}/{key}"} for key in parts])
+        )
+        link = {"X-Symlink-Target": f"{self.name}/part/1"}
+        pointers = {
+            "dynamic": {"X-Object-Manifest": f"{self.name}/part/"},
+            "link": link,
+            "a-pinned": link | {"X-Symlink-Target-Etag": self.bucket.head_object(Key="part/1")["ETag"]},
+        }
+        for key, headers in pointers.items():
+            swift("PUT", f"{base}/{key}", b"", headers)
+        before, then = self.checkpoint(), self.objects()
+        self.put({"part/1": b"bad", "part/3": b"new"})
+        swift("PUT", f"{base}/link", b"", {"X-Symlink-Target": f"{self.name}/part/3"})
+        swift("PUT", f"{base}/dynamic", b"", {"X-Object-Manifest": f"{self.name}/part/3"})
+        for key in ("a-static", "a-pinned"):
+            self.bucket.delete_object(Key=key)
+        self.assertEqual(self.command("bucket", "rewind", self.name, "--to", before).stderr, b"")
+        self.assertEqual(self.objects(), then)
+        for key, headers in pointers.items():
+            found = swift("HEAD", f"{base}/{key}?symlink=get").headers
+            self.assertEqual({name: found[name] for name in headers}, {n: v.strip('"') for n, v in headers.items()})
+        again = self.json("bucket", "rewind", self.name, "--to", before)["copied"]
+        self.assertEqual([row["target"] for row in again], [f"{self.url}/a-static"])
+
+    def test_a_rewind_names_what_it_cannot_restore_and_does_the_rest(self):
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        swift, base = self.store.client(), f"/{self.name}"
+        target = {"X-Symlink-Target": f"{self.name}/outside"}
+        etag = self.bucket.put_object(Key="outside", Body=b"old")["ETag"]
+        swift("PUT", f"{base}/in/link", b"", target)
+        swift("PUT", f"{base}/in/pinned", b"", target | {"X-Symlink-Target-Etag": etag})
+        self.bucket.put_object(Key="in/secret", Body=b"old", **customer())
+        self.put({"in/ended": b"old", "in/plain": b"old"})
+        swift("DELETE", f"{base}/in/ended?version-id=null")
+        before = self.checkpoint()
+        self.put(dict.fromkeys(("outside", "in/link", "in/pinned", "in/secret", "in/plain", "in/new"), b"new"))
+        done = self.command("bucket", "rewind", f"{self.name}/in", "--to", before, "--json", status=1)
+        failed = sorted(row["name"] for row in json.loads(done.stdout)["failed"])
+        self.assertEqual(failed, [f"{self.url}/in/{key}" for key in ("ended", "pinned", "secret")])
+        self.assertIn(f"in/link: it points to {self.url}/outside", done.stderr.decode())
+        unchanged = dict.fromkeys(("outside", "in/link", "in/pinned", "in/secret"), b"new")
+        self.assertEqual(self.objects(), unchanged | {"in/plain": b"old"})
+
+    def test_a_rewind_knows_when_keys_expired_and_were_written(self):
+        self.put({"null": b"old"})
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        swift, base = self.store.client(), f"/{self.name}"
+        later = str(int(time.time()) + 86_400)
+        swift("PUT", f"{base}/expiring", b"old", {"X-Delete-At": later})
+        swift("PUT", f"{base}/spared", b"old", {"X-Delete-At": later})
+        swift("POST", f"{base}/spared")
+        self.put({"posted": b"old", "expired-by-post": b"old"})
+        swift("PUT", f"{base}/expired", b"old", {"X-Delete-After": "2"})
+        swift("POST", f"{base}/expired-by-post", None, {"X-Delete-After": "2"})
+        eventually(lambda: swift("HEAD", f"{base}/expired-by-post").status == 404, "it has expired")
+        self.put({"clock": b"old"})
+        before = self.checkpoint()
+        for key in ("posted", "null"):
+            swift("POST", f"{base}/{key}", None, {"X-Object-Meta-Color": "blue"})
+        self.put(dict.fromkeys(("expiring", "spared", "expired", "expired-by-post", "null"), b"new"))
+        self.command("bucket", "rewind", self.name, "--to", before)
+        self.assertEqual(self.objects(), dict.fromkeys(("clock", "expiring", "null", "posted", "spared"), b"old"))
+        expiries = [swift("HEAD", f"{base}/{key}").headers["X-Delete-At"] for key in ("expiring", "spared")]
+        self.assertEqual(expiries, [later, None])
+        self.assertEqual(self.text("bucket", "rewind", self.name, "--to", before), "5 unchanged.\n")
+
+    def test_a_replica_keeps_its_time_when_its_tags_change(self):
+        copy = s3.Bucket(self.s3, self.name + "-copy")
+        copy.create_bucket()
+        for bucket in (self.bucket, copy):
+            bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        rule = {"Status": "Enabled", "Prefix": "", "Destination": {"Bucket": f"arn:aws:s3:::{copy.name}"}}
+        self.bucket.put_bucket_replication(ReplicationConfiguration={"Role": "any", "Rules": [rule]})
+        self.put({"key": b"old"})
+        eventually(lambda: copy.list_objects_v2().get("Contents"), "it is replicated")
+        self.url = f"s3://{copy.name}"
+        before = self.checkpoint()
+        self.bucket.put_object_tagging(Key="key", Tagging={"TagSet": [{"Key": "a", "Value": "b"}]})
+        eventually(lambda: copy.get_object_tagging(Key="key")["TagSet"], "the tags are replicated")
+        self.assertEqual(self.keys(self.url, "--at", before), ["key"])
+        self.assertEqual(self.text("bucket", "rewind", copy.name, "--to", before), "1 unchanged.\n")
 
 
 @unittest.skipUnless(minio.PROGRAM, "MinIO is not installed")

@@ -4,35 +4,120 @@ import LocalNode
 extension Plan {
     /// Makes a bucket, or a folder in it, look as it did at `time`. It only adds versions and delete markers.
     package static func rewind(_ location: S3Location, to time: ObjectTime, _ context: TransferContext) throws -> Plan {
-        let client = context.client
         // While versioning is suspended, a write or a delete destroys the null version.
-        guard try Bucket(location, client).versioning() == .on else {
+        guard try Bucket(location, context.client).versioning() == .on else {
             throw CommandError("versioning is not on in the bucket \(location.bucket), so it cannot be rewound")
         }
+        let rewind = KeyRewind(folder: location.asFolder, time: time, client: context.client)
         var plan = Plan()
-        try client.histories(under: location.asFolder) { history in
-            switch (history.version(at: time), history.current) {
-            case (nil, nil): break
-            case (nil, var current?):
-                // A delete without a version id adds a marker.
-                current.versionID = nil
-                try plan.removals.appendWithinLimit(.object(current))
-            case (let past?, let current):
-                if let current, try past.isLatest || isRestored(past, as: current, client) {
-                    plan.unchangedCount += 1
-                } else {
-                    try plan.copies.appendWithinLimit(.withinEndpoint(past, to: past.location))
-                }
-            }
+        plan.removalsNeedCopies = false
+        var batch: [ObjectHistory] = []
+        func planBatch() throws {
+            let steps = try context.threads.map(count: batch.count) { [batch] in try rewind.step(for: batch[$0]) }
+            for step in steps { try plan.add(step) }
+            batch = []
         }
+        try context.client.histories(under: location.asFolder) { history in
+            if history.version(at: time)?.isLatest == true { return try plan.add(.unchanged) }
+            batch.append(history)
+            if batch.count == KeyRewind.batchSize { try planBatch() }
+        }
+        try planBatch()
         return plan
     }
 
+    private mutating func add(_ step: KeyRewind.Step) throws {
+        switch step {
+        case .absent: break
+        case .unchanged: unchangedCount += 1
+        case .remove(let object): try removals.appendWithinLimit(.object(object))
+        case .fail(let failure): try failures.appendWithinLimit(failure)
+        case .restore(let version, let remarks):
+            try copies.appendWithinLimit(.restore(version))
+            notes += remarks.map { "Note: \(version.entry.location): \($0)" }
+        }
+    }
+}
+
+/// Decides what a rewind does with one key.
+private struct KeyRewind: Sendable {
+    enum Step: Sendable {
+        case absent, unchanged
+        case remove(ObjectEntry)
+        case restore(Restoration, notes: [String])
+        case fail(Failure)
+    }
+
+    let folder: S3Location
+    let time: ObjectTime
+    let client: S3Client
+    let now = ObjectTime.now
+
+    /// Keys whose histories are in memory while their versions are looked up.
+    static let batchSize = 256
+
+    /// Throws only what is likely to concern every key.
+    func step(for history: ObjectHistory) throws -> Step {
+        do { return try decide(corrected(history)) } catch {
+            if (error as? S3Failure)?.mayConcernAllObjects ?? (error is HTTPClientError) { throw error }
+            return .fail(Failure(name: history.entries[0].location.description, reason: "\(error)"))
+        }
+    }
+
+    /// A Swift POST gives a version a later time in the listing. Its id shows whether it may be older than that.
+    private func corrected(_ history: ObjectHistory) throws -> ObjectHistory {
+        var history = history
+        for (index, entry) in history.entries.enumerated() where entry.kind == .object {
+            let id = entry.versionID?.split(separator: ".") ?? []
+            let mayBeOlder = id == ["null"] || id.count == 2 && Int64(id[0]).map { $0 <= time.seconds } == true
+            guard mayBeOlder, let listed = entry.modified, listed > time else { continue }
+            history.entries[index].modified = try StoredVersion(entry, client).written ?? listed
+        }
+        return history
+    }
+
+    private func decide(_ history: ObjectHistory) throws -> Step {
+        guard let entry = history.version(at: time) else { return removal(of: history) }
+        guard !entry.isLatest else { return .unchanged }
+        let past = try StoredVersion(entry, client)
+        if let expiry = past.expiry, expiry <= time { return removal(of: history) }
+        // The key has ended without a delete marker, and nothing tells whether that was before the time or after it.
+        if past.expiry == nil, entry.versionID == history.entries[0].versionID,
+            !history.entries.contains(where: \.isLatest)
+        {
+            throw CommandError(
+                "it expired or was removed at an unknown time, and stays absent. "
+                    + "Its last version is \(entry.versionID ?? "null").")
+        }
+        let restoration = Restoration(past, listedAs: entry, now: now)
+        if let current = history.current, try isRestored(restoration, past, as: current) { return .unchanged }
+        return .restore(restoration, notes: notes(on: past))
+    }
+
+    private func removal(of history: ObjectHistory) -> Step {
+        guard var current = history.current else { return .absent }
+        // A delete without a version id adds a marker.
+        current.versionID = nil
+        return .remove(current)
+    }
+
     /// Lets an interrupted rewind continue without copying everything again.
-    private static func isRestored(_ past: ObjectEntry, as current: ObjectEntry, _ client: S3Client) throws -> Bool {
-        guard past.etag != nil, past.etag == current.etag, past.size == current.size else { return false }
-        let (then, now) = (try client.head(past), try client.head(current))
-        return try then.metadata == now.metadata && then.storageHeaders == now.storageHeaders
-            && client.tagHeader(of: past) == client.tagHeader(of: current)
+    private func isRestored(_ wanted: Restoration, _ past: StoredVersion, as entry: ObjectEntry) throws -> Bool {
+        guard entry.etag != nil, wanted.entry.etag == entry.etag, wanted.entry.size == entry.size else { return false }
+        let current: StoredVersion
+        do { current = try StoredVersion(entry, client) } catch is CommandError { return false }
+        return try past.head.metadata == current.head.metadata && wanted.storageHeaders == current.head.storageHeaders
+            && past.pointer == current.pointer && wanted.expiry == current.expiry
+            && client.tagHeader(of: wanted.entry) == client.tagHeader(of: entry)
+    }
+
+    private func notes(on version: StoredVersion) -> [String] {
+        var notes: [String] = []
+        if let expiry = version.expiry, expiry <= now { notes.append("it expired at \(expiry), and now has no expiry") }
+        let target = version.target
+        if version.isPointer, target.map({ $0.bucket == folder.bucket && $0.key.starts(with: folder.key) }) != true {
+            notes.append("it points to \(target?.description ?? "another account"), which this rewind does not cover")
+        }
+        return notes
     }
 }

@@ -8,6 +8,10 @@ package struct Plan: Sendable {
     var failures: [Failure] = []
     var skipped: [LocalPath] = []
     var unchangedCount = 0
+    /// What the user should know about single objects, although nothing has failed.
+    var notes: [String] = []
+    /// False if each removal is right whatever becomes of the copies.
+    var removalsNeedCopies = true
 
     /// For each listing that is held in memory.
     static let maxEntries = 5_000_000
@@ -44,6 +48,7 @@ enum Copy: Sendable {
     case download(ObjectEntry, to: LocalPath)
     case withinEndpoint(ObjectEntry, to: S3Location)
     case standardInput(to: S3Location)
+    case restore(Restoration)
 
     /// `nil` for standard input.
     var source: Item? {
@@ -51,20 +56,25 @@ enum Copy: Sendable {
         case .upload(let file, _): .file(file)
         case .download(let object, _), .withinEndpoint(let object, _): .object(object)
         case .standardInput: nil
+        case .restore(let version): .object(version.entry)
         }
     }
 
     var sourceName: String { source?.description ?? "-" }
     var size: Int64 { source?.size ?? 0 }
+    /// Whether it reads objects that other copies of the plan may have to restore first.
+    var runsLast: Bool { if case .restore(let version) = self { version.needsTargets } else { false } }
 
     var targetName: String {
         switch self {
         case .upload(_, let target), .withinEndpoint(_, let target), .standardInput(let target): target.description
         case .download(_, let target): target.description
+        case .restore: sourceName
         }
     }
 
     var label: String {
+        if case .restore(let version) = self { return "restore " + Item.object(version.entry).label }
         if case .withinEndpoint(let object, let target) = self, object.location == target {
             return "restore " + Item.object(object).label
         }
@@ -79,6 +89,7 @@ enum Copy: Sendable {
         case .withinEndpoint(let object, let target):
             try ServerCopy(source: object, target: target, context: context).run()
         case .standardInput(let target): return try Upload(target: target, context: context).sendStandardInput()
+        case .restore(let version): try version.run(context)
         }
         return size
     }

@@ -2,7 +2,7 @@ import HTTPClient
 import LocalNode
 import Synchronization
 
-/// Carries out a plan: first the copies, and the removals only if every copy has succeeded.
+/// Carries out a plan: first the copies, then the removals, which most plans make only if every copy has succeeded.
 package final class PlanRun: Sendable {
     private let plan: Plan
     private let context: TransferContext
@@ -24,7 +24,7 @@ package final class PlanRun: Sendable {
         var result = report.withLock { $0 }
         result.isDryRun = true
         result.copied = plan.copies.enumerated().map { ($0.offset, $0.element.size) }
-        result.removed = plan.failures.isEmpty ? Array(plan.removals.indices) : []
+        result.removed = plan.failures.isEmpty || !plan.removalsNeedCopies ? Array(plan.removals.indices) : []
         for copy in plan.copies { context.progress.list("would " + copy.label) }
         for index in result.removed { context.progress.list("would remove " + plan.removals[index].label) }
         return result
@@ -35,19 +35,25 @@ package final class PlanRun: Sendable {
         defer { context.progress.end() }
         reportProblems()
         context.progress.begin(count: plan.copies.count, bytes: plan.copies.reduce(0) { $0 &+ $1.size })
-        _ = try context.threads.map(count: plan.copies.count) { [self] index in
+        for isLast in [false, true] { try copy(plan.copies.indices.filter { plan.copies[$0].runsLast == isLast }) }
+        if !plan.removalsNeedCopies || report.withLock({ $0.failures.isEmpty }) { try removeAll() }
+        return report.withLock { $0 }
+    }
+
+    private func copy(_ indexes: [Int]) throws {
+        _ = try context.threads.map(count: indexes.count) { [self] position in
+            let index = indexes[position]
             let copy = plan.copies[index]
             guard let size = attempt(copy.sourceName, { try copy.run(context) }) else { return }
             report.withLock { $0.copied.append((index, size)) }
             context.progress.list(copy.label)
             context.progress.advance(count: 1)
         }
-        if report.withLock({ $0.failures.isEmpty }) { try removeAll() }
-        return report.withLock { $0 }
     }
 
     private func reportProblems() {
         for path in plan.skipped { context.progress.note("Skipped \(path): not a regular file or folder") }
+        for note in plan.notes { context.progress.note(note) }
         for failure in plan.failures { record(failure) }
     }
 

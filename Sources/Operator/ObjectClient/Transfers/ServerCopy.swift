@@ -6,15 +6,21 @@ struct ServerCopy: Sendable {
     let source: ObjectEntry
     let target: S3Location
     let context: TransferContext
+    /// Of the source, if they are known already.
+    var storageHeaders: [HTTPField]?
+    /// See `StoredVersion`.
+    var keepsStoredForm = false
 
     private static let defaultPartSize: Int64 = 512 << 20
 
     func run() throws {
         let client = context.client
         // A restored version keeps its storage class and encryption; other copies take the target bucket's defaults.
-        let storage = source.location == target ? try client.head(source).storageHeaders : []
-        guard source.size > context.settings.partSize ?? TransferSettings.partSizes.upperBound else {
-            _ = try client.document("CopyObjectResult", S3Request("PUT", target, headers: [sourceHeader] + storage))
+        let storage = source.location == target ? try storageHeaders ?? client.head(source).storageHeaders : []
+        guard !keepsStoredForm, source.size > context.settings.partSize ?? TransferSettings.partSizes.upperBound else {
+            var request = S3Request("PUT", target, headers: [sourceHeader] + storage)
+            if keepsStoredForm { request.query[StoredVersion.parameter] = "" }
+            _ = try client.document("CopyObjectResult", request)
             return context.progress.advance(bytes: Int(source.size))
         }
         let head = try client.head(source)
