@@ -3,13 +3,8 @@ import JSON
 import Launch
 import ObjectClient
 
-/// `ringfort bucket`
-struct BucketCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
-        commandName: "bucket", abstract: "Create, delete, configure, rewind and import buckets.",
-        discussion: "`ringfort ls` lists them.",
-        subcommands: [Create.self, Delete.self, Show.self, Change.self, Rewind.self, Import.self])
-
+/// The subcommands of `ringfort bucket` that work on any S3 endpoint.
+enum BucketCommand {
     struct Create: EndpointCommand {
         static let configuration = CommandConfiguration(
             commandName: "create",

@@ -4,10 +4,18 @@ import Glibc
 import ObjectClient
 
 /// The commands that work on any S3 endpoint, in the order of `ringfort --help`.
-package var objectCommands: [any ParsableCommand.Type] {
+package var endpointCommands: [any ParsableCommand.Type] {
     [
         ListCommand.self, CopyCommand.self, SyncCommand.self, RemoveCommand.self, CatCommand.self, UsageCommand.self,
-        ShareCommand.self, BucketCommand.self,
+        ShareCommand.self,
+    ]
+}
+
+/// Those below `ringfort bucket`.
+package var bucketCommands: [any ParsableCommand.Type] {
+    [
+        BucketCommand.Create.self, BucketCommand.Delete.self, BucketCommand.Show.self, BucketCommand.Change.self,
+        BucketCommand.Rewind.self, BucketCommand.Import.self,
     ]
 }
 

@@ -8,5 +8,8 @@ package var storeCommands: [any ParsableCommand.Type] {
     ]
 }
 
+/// `ringfort bucket repair`
+package var bucketRepairCommand: any ParsableCommand.Type { BucketRepairCommand.self }
+
 /// `ringfort volume usage`
 package var volumeUsageCommand: any ParsableCommand.Type { VolumeUsageCommand.self }

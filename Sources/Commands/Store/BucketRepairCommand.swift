@@ -1,0 +1,148 @@
+import ArgumentParser
+import ClusterMap
+import Daemon
+import JSON
+import Logging
+import NIOCore
+import Proxy
+import Ring
+import StorageWire
+import VolumeExport
+
+/// `ringfort bucket repair`
+struct BucketRepairCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "repair", abstract: "Rebuild a bucket's listing from its objects. Run it on a node.",
+        discussion: """
+            It reads the metadata of every object in the cluster, so repair several buckets with one --all. It lists \
+            the objects that exist, and removes the entries of those that are gone. Clients can go on writing, and it \
+            is safe to interrupt and repeat. All devices must be available and in sync.
+
+            Examples:
+              ringfort bucket repair photos
+              ringfort bucket repair --all --json
+            """)
+
+    @Argument(help: "ACCOUNT/BUCKET, or BUCKET for the buckets of that name in all accounts.")
+    var name: String?
+
+    @Flag(help: "Repair every bucket, including those that no account lists any more.")
+    var all = false
+
+    @OptionGroup var store: RunningStoreOptions
+
+    private static let progressInterval = Duration.seconds(5)
+
+    func validate() throws {
+        guard all != (name != nil) else { throw ValidationError("Give either a bucket's name or --all.") }
+        guard let name else { return }
+        guard let path = StorePath(name), path.object == nil else {
+            throw ValidationError("\(name) is not BUCKET or ACCOUNT/BUCKET")
+        }
+    }
+
+    func run() throws {
+        let (reports, damaged) = try store.ask { client in
+            try client.checkWire(.version11, know: "the repair of listings")
+            do { return try repair(client) } catch let failure as StorageFailure {
+                throw CommandError("the repair has stopped (\(failure.reason) \(failure.detail)): run it again")
+            }
+        }
+        if let name, reports.isEmpty { throw CommandError("there is no bucket \(name)") }
+        if store.json {
+            let members = [
+                JSONMember("buckets", .array(reports.map(\.json))), JSONMember("damaged_objects", .integer(damaged)),
+            ]
+            return print(JSONValue.object(members).text)
+        }
+        for line in reports.flatMap(\.lines) { print(line) }
+        if damaged > 0 { print("\(damaged) object(s) in the cluster have no readable replica, and were not added.") }
+        print("Repaired \(reports.count) bucket(s).")
+    }
+
+    private func repair(_ client: ClusterClient) throws -> (reports: [ListingRepair.Report], damaged: Int) {
+        let rings = try readyRings(client)
+        var isScanConfirmed = false
+        var lastMessage = ContinuousClock.now
+        func say(_ text: String, always: Bool = false) {
+            guard always || ContinuousClock.now - lastMessage >= Self.progressInterval else { return }
+            lastMessage = .now
+            Terminal.say(text)
+        }
+        return try ListingRepair.with(ClusterDirectory(store.data)) { repair in
+            try repair.run(only: isWanted) { step in
+                switch step {
+                case .surveying: say("Looking for buckets")
+                case .scanning(let policy, let done):
+                    say("Reading the objects of policy \(policy): \(Int(done * 100)) %", always: done == 1)
+                case .opening(let bucket):
+                    // The scan may have missed objects that were moving.
+                    guard try isScanConfirmed || readyRings(client) == rings else {
+                        throw CommandError("the cluster's devices have changed during the repair: run it again")
+                    }
+                    isScanConfirmed = true
+                    say("Checking the listing of \(bucket.path)")
+                }
+            }
+        }
+    }
+
+    private func isWanted(_ bucket: BucketName) -> Bool {
+        guard let name, let path = StorePath(name) else { return true }
+        guard let container = path.container else { return bucket.container.elementsEqual(name.utf8) }
+        // The store's own account has no prefix.
+        return bucket.container == container && (bucket.account == path.account || bucket.path == name)
+    }
+
+    /// The versions of the rings. Throws unless every device has all that belongs on it.
+    private func readyRings(_ client: ClusterClient) throws -> [String] {
+        let map = try client.map()
+        let statuses = try client.statuses(map)
+        for device in map.devices {
+            let name = "\(map.node(device.node)?.name ?? device.node)/\(device.name)"
+            let status = statuses[device.node]?.devices.first { Int($0.device) == device.id }
+            guard let status, status.isWorking else {
+                throw CommandError("device \(name) is unavailable: bring it back, replace it or remove it first")
+            }
+            guard status.behindPartitions == 0 else {
+                throw CommandError("device \(name) is backfilling: wait for `ringfort rebalance status --watch` first")
+            }
+        }
+        return map.rings.all.map { "\($0.version)" }
+    }
+}
+
+extension ListingRepair {
+    /// Connects to the cluster of a data directory.
+    static func with<Value>(_ directory: ClusterDirectory, _ body: (ListingRepair) throws -> Value) throws -> Value {
+        let proxy = try DetachedProxy(
+            directory: directory, logger: Logger(label: "listings") { _ in SwiftLogNoOpLogHandler() })
+        defer { proxy.close() }
+        return try body(ListingRepair(proxy.loop))
+    }
+}
+
+extension ListingRepair.Report {
+    fileprivate var json: JSONValue {
+        .object([
+            JSONMember("bucket", .string(bucket.path)), JSONMember("lost", .array(losses.map { .string($0.rawValue) })),
+            JSONMember("objects", .integer(Int(objects))), JSONMember("bytes", .integer(Int(bytes))),
+            JSONMember("rows", .integer(Int(rows))), JSONMember("removed", .integer(removed)),
+            JSONMember("removed_keys", .array(removedKeys.map { .string($0) })),
+            JSONMember("other_policy", .integer(otherPolicy)),
+        ])
+    }
+
+    fileprivate var lines: [String] {
+        var lines = ["\(bucket.path): \(objects) object(s), \(Terminal.size(bytes))"]
+        if !losses.isEmpty { lines.append("  Rebuilt \(losses.text).") }
+        if losses.contains(.table) {
+            lines.append("  Its settings were lost. Set its access rules, encryption and lifecycle rules again.")
+        }
+        if otherPolicy > 0 {
+            lines.append("  \(otherPolicy) object(s) of an earlier bucket are in another policy, and stay unlisted.")
+        }
+        if removed > 0 { lines.append("  Removed \(removed) entries whose objects are gone.") }
+        return lines + removedKeys.map { "    \($0)" }
+    }
+}

@@ -1,0 +1,206 @@
+import NIOCore
+import Ring
+import S3Protocol
+import StorageWire
+
+/// Rebuilds the listing of one bucket from the objects that a scan finds.
+///
+/// A lost table gets its head only after the scan, so its listings fail until they are complete, even if the repair is
+/// interrupted. Each row has its object's timestamp, and so loses against any later write or deletion.
+final class BucketRebuild {
+    private let proxy: BlockingProxy
+    private let before: ListingState
+    private let name: BucketName
+    private let began: Timestamp
+    private var layout: ShardLayout
+    private var lostShards: [UInt64]
+    private var report: ListingRepair.Report
+    /// What the objects tell of a bucket whose own table is lost.
+    private var newest: (timestamp: Timestamp, policy: UInt8)?
+    private var oldest: Timestamp
+    private var hasVersions = false
+    private var hasLocks = false
+
+    private static let versioningItem = Array("X-Versions-Enabled".utf8)
+
+    /// Makes the bucket take rows again.
+    ///
+    /// - Parameter shards: those that a survey has found in use.
+    init(_ name: BucketName, shards: Set<UInt64>, _ proxy: BlockingProxy) throws {
+        self.proxy = proxy
+        self.name = name
+        before = try ListingState(name, shards: shards, proxy)
+        began = try proxy.now()
+        oldest = began
+        layout = before.layout
+        lostShards = before.lostShards
+        report = ListingRepair.Report(bucket: name)
+        if before.isLayoutLost {
+            try replaceLayout(retiring: shards)
+        } else if before.isDetached {
+            try merge([ShardState(table: ShardLayout.root, stage: .retired)])
+        }
+    }
+
+    /// Whether proxies have to learn of new tables before the scan begins.
+    var hasNewRoutes: Bool { before.isLayoutLost || before.isDetached }
+
+    /// The old tables go first: until the new layout is published, another repair still finds the old one lost.
+    private func replaceLayout(retiring shards: Set<UInt64>) throws {
+        let replacement = ShardLayout(replacingLostAt: began)
+        var root = ShardState(table: ShardLayout.root, stage: .retired)
+        root.layoutVersion = replacement.version
+        let old = shards.union(layout.segments.map(\.table)).union(layout.sources).subtracting([ShardLayout.root])
+        try merge([root] + old.sorted().map { ShardState(table: $0, stage: .retired) })
+        try proxy.run { [target = before.target] in ShardDirectory($0, target).publish(replacement, then: $1) }
+        layout = replacement
+        lostShards = replacement.segments.map(\.table)
+    }
+
+    private func merge(_ states: [ShardState]) throws {
+        try proxy.run { [target = before.target] in ShardDirectory($0, target).merge(states, then: $1) }
+    }
+
+    // MARK: Rows
+
+    /// Lists objects that a scan of a storage policy has found on one replica, if they still exist.
+    func add(_ found: [StoredHead], policy: UInt8) throws {
+        guard !before.isDeleted else { return }
+        let bucketPolicy = before.root.wasCreated ? before.root.head?.policy : nil
+        let own = found.filter { UploadName.policy(of: $0.head.object) ?? bucketPolicy ?? policy == policy }
+        report.otherPolicy += found.count - own.count
+        let objects = try read(own.map(\.head.object), policy: policy).enumerated().compactMap { index, reading in
+            switch reading {
+            case .success(let stored): stored
+            case .failure: own[index]
+            }
+        }
+        for object in objects { learn(from: object, policy: policy) }
+        try deliver(objects.map { TableRow(object: $0.head, policy: policy, timestamp: $0.timestamp) })
+    }
+
+    private func learn(from object: StoredHead, policy: UInt8) {
+        let head = object.head
+        oldest = min(oldest, object.timestamp)
+        if UploadName.policy(of: head.object) == nil, newest?.timestamp ?? .never < object.timestamp {
+            newest = (object.timestamp, policy)
+        }
+        let isHidden = head.object.lexicographicallyPrecedes(UploadName.end)
+        hasVersions = hasVersions || head.currentVersion != nil || !isHidden && VersionName.decode(head.object) != nil
+        hasLocks = hasLocks || !isHidden && head.isLocked(bypassing: false, now: began.seconds)
+    }
+
+    /// An object with too many damaged replicas gives a failure, and does not stop the repair.
+    private func read(_ names: [[UInt8]], policy: UInt8) throws -> [Result<StoredHead?, StorageFailure>] {
+        try proxy.map(names) { [name] loop, object, done in
+            let target = ObjectTarget(
+                cluster: loop.cluster, policy: policy, account: name.account, container: name.container, object: object)
+            guard let target else { return done(.success(.failure(StorageFailure(.noDevice, "no such policy")))) }
+            StoredHead.read(loop, target) { result in
+                if case .failure(let failure) = result, failure.reason != .corrupt { return done(.failure(failure)) }
+                done(.success(result))
+            }
+        }
+    }
+
+    private func deliver(_ rows: [TableRow]) throws {
+        guard !rows.isEmpty else { return }
+        let batch = ForwardedRows(
+            table: before.target.hash, head: nil, rows: rows.sorted { $0.name.lexicographicallyPrecedes($1.name) },
+            isPatient: true, reserveAccess: .limited)
+        try proxy.run { (loop, done: @escaping StorageCallback<Void>) in
+            RowDelivery.run(loop, batch) { done($0.map { .failure($0) } ?? .success(())) }
+        }
+    }
+
+    // MARK: The end
+
+    /// Opens the listing after the scan, and removes the rows of objects that are gone.
+    ///
+    /// - Returns: `nil` if there is no such bucket.
+    func finish() throws -> ListingRepair.Report? {
+        report.losses = before.losses(hasObjects: newest != nil, now: began)
+        try merge(lostShards.map(state(ofLost:)))
+        // A client may have created it since.
+        if report.losses.contains(.table), try !proxy.state(of: before.target).wasCreated { try restoreTable() }
+        let root = try proxy.state(of: before.target)
+        guard root.wasCreated, let head = root.head, !before.isDeleted else { return nil }
+        let counted = try proxy.now()
+        var isLive = false
+        try proxy.forEachPage(of: before.target) { page in
+            isLive = page.state.isLive
+            try prune(page.rows, policy: head.policy)
+        }
+        guard isLive else { return nil }
+        if !report.losses.isEmpty || before.accountRow == nil { try listInAccount(head, at: counted) }
+        return report
+    }
+
+    private func state(ofLost shard: UInt64) -> ShardState {
+        var state = ShardState(table: shard)
+        state.range = layout.range(of: shard) ?? KeyRange()
+        state.isSynced = before.root.head?.isSynced ?? false
+        // The sharder activates a shard that it is still copying into.
+        if !layout.replacements.contains(shard) { state.activated = began }
+        return state
+    }
+
+    /// Without versioning and object lock, the next write or delete could destroy what they protected.
+    private func restoreTable() throws {
+        let now = try proxy.now()
+        var items: [TableHead.Item] = []
+        if hasVersions || hasLocks {
+            items.append(TableHead.Item(name: Self.versioningItem, value: Array("True".utf8), timestamp: now))
+        }
+        if hasLocks {
+            items.append(TableHead.Item(name: S3Item.lock, value: LockConfiguration().stored, timestamp: now))
+        }
+        let head = TableHead(
+            account: name.account, container: name.container,
+            policy: newest?.policy ?? before.accountRow?.policy ?? proxy.cluster.defaultPolicy.index, created: oldest,
+            put: now, metadata: items)
+        try change { [target = before.target] in TableChanges.restore($0, target, head, undoing: .never, completion: $1)
+        }
+    }
+
+    private func prune(_ rows: [TableRow], policy: UInt8) throws {
+        var gone: [TableRow] = []
+        for (row, reading) in zip(rows, try read(rows.map(\.name), policy: policy)) {
+            if case .success(nil) = reading {
+                // Of two rows with one timestamp the deletion wins, and a later write wins over both.
+                gone.append(TableRow(removed: row.name, policy: row.policy, timestamp: row.timestamp))
+                report.noteRemoved(row.name)
+            } else {
+                report.rows += 1
+                report.objects += row.count
+                report.bytes += row.bytes
+            }
+        }
+        try deliver(gone)
+    }
+
+    /// - Parameter time: before the rows were counted, so that any later report or deletion of the bucket wins.
+    private func listInAccount(_ head: TableHead, at time: Timestamp) throws {
+        guard before.account.head?.isDeletedAccount != true else { return }
+        let account = TableTarget(cluster: proxy.cluster, account: name.account)
+        if before.account.head == nil {
+            try change {
+                TableChanges.update(
+                    $0, account, creates: true, policy: UpdateTable.anyPolicy, metadata: [], completion: $1)
+            }
+        }
+        let row = TableRow(container: head, bytes: report.bytes, count: report.objects, lastChange: time)
+        try change { TableChanges.list($0, row, in: account, completion: $1) }
+    }
+
+    /// A refusal means that a client has changed the table since, which stands.
+    private func change(
+        _ operation: @escaping @Sendable (ProxyLoop, @escaping (TableChanges.Outcome) -> Void) -> Void
+    ) throws {
+        try proxy.run { (loop, done: @escaping StorageCallback<Void>) in
+            operation(loop) { outcome in
+                if case .unavailable(let failure) = outcome { done(.failure(failure)) } else { done(.success(())) }
+            }
+        }
+    }
+}

@@ -1,0 +1,186 @@
+import NIOCore
+import Ring
+import S3Protocol
+import StorageWire
+import Testing
+
+@testable import Proxy
+
+/// Each test builds what is left of a bucket after a loss: its objects, and the tables that refer to the lost one.
+@Suite("Listings that have lost all replicas")
+struct LostListingTests {
+    enum Damage: CaseIterable {
+        case table
+        case shard
+        case layout
+        /// A former holder has brought back the directory as it was before the latest split.
+        case outdatedLayout
+        /// The source of a split is lost, and a fence has given it a new head.
+        case splitSource
+
+        var loss: ListingLoss {
+            switch self {
+            case .table: .table
+            case .shard, .splitSource: .shards
+            case .layout, .outdatedLayout: .layout
+            }
+        }
+    }
+
+    private struct Interruption: Error {}
+
+    private static let keys = ["a", "b", "x", "y"]
+    private static let split = ShardLayout().splitting(0, at: [Array("m".utf8)], into: [10, 11]).copied
+
+    private func store(_ keys: [String], in cluster: TestCluster) throws {
+        for key in keys {
+            let time = Timestamp(ticks: Clock.ticks(skew: 0))
+            for device in 0..<3 { try cluster.store([1], as: cluster.target(key), at: time, on: device) }
+        }
+    }
+
+    private func merge(_ states: [ShardState], in cluster: TestCluster) async throws {
+        try await cluster.run { loop, done in ShardDirectory(loop, cluster.container()).merge(states, then: done) }
+            .get()
+    }
+
+    private func shard(_ table: UInt64, stage: ShardState.Stage = .open) -> ShardState {
+        var state = ShardState(table: table, stage: stage)
+        state.activated = Timestamp(ticks: 1)
+        return state
+    }
+
+    private func directory(_ layout: ShardLayout) -> ShardState {
+        var state = ShardState(table: ShardLayout.directory)
+        state.decided = layout
+        return state
+    }
+
+    private func listInAccount(_ cluster: TestCluster, objects: Int64, deleted: Bool = false) async {
+        let outcome = await cluster.run { loop, done in
+            let row = TableRow(
+                name: Array("c".utf8), timestamp: loop.timestamps.next(), deleted: deleted, policy: 0, bytes: objects,
+                count: objects, value: ContainerRowValue(put: Timestamp(ticks: 1)).encoded())
+            TableChanges.list(loop, row, in: TableTarget(cluster: loop.cluster, account: Array("a".utf8))) {
+                done(TestCluster.written($0))
+            }
+        }
+        #expect(outcome.isStored)
+    }
+
+    private func makeCluster(_ damage: Damage) async throws -> TestCluster {
+        let cluster = try await TestCluster()
+        try store(Self.keys, in: cluster)
+        await listInAccount(cluster, objects: 4)
+        guard damage != .table else { return cluster }
+        #expect(await cluster.create().isStored)
+        let others =
+            switch damage {
+            case .table, .layout: [shard(10), shard(11)]
+            case .shard: [directory(Self.split), shard(10)]
+            case .outdatedLayout: [directory(Self.split), shard(10), shard(11, stage: .retired), shard(12)]
+            case .splitSource:
+                [
+                    directory(Self.split.compacted.splitting(1, at: [Array("x".utf8)], into: [12, 13])), shard(10),
+                    ShardState(table: 12), ShardState(table: 13),
+                ]
+            }
+        try await merge([ShardState(table: ShardLayout.root, stage: .retired)] + others, in: cluster)
+        return cluster
+    }
+
+    private func repair(of cluster: TestCluster) async -> ListingRepair {
+        ListingRepair(await cluster.run { loop, done in done(NIOLoopBound(loop, eventLoop: loop.eventLoop)) })
+    }
+
+    private func losses(of cluster: TestCluster) async throws -> [ListingLoss] {
+        var found: [ListingLoss] = []
+        try await repair(of: cluster).findLosses(checkpoint: {}, found: { found += $1 })
+        return found
+    }
+
+    @discardableResult
+    private func repairAll(_ cluster: TestCluster) async throws -> [ListingRepair.Report] {
+        try await repair(of: cluster).run(only: { _ in true }, progress: { _ in }).reports
+    }
+
+    @Test("the listing fails until a repair has run to its end", arguments: Damage.allCases)
+    func lossAndRepair(damage: Damage) async throws {
+        let cluster = try await makeCluster(damage)
+        #expect(await cluster.list() == nil)
+        #expect(try await losses(of: cluster) == [damage.loss])
+        let interrupted = await repair(of: cluster)
+        #expect(throws: Interruption.self) {
+            try interrupted.run(only: { _ in true }, progress: { if case .opening = $0 { throw Interruption() } })
+        }
+        #expect(await cluster.list() == nil)
+        #expect(try await losses(of: cluster) != [])
+        #expect(try await repairAll(cluster).map(\.objects) == [4])
+        #expect(await cluster.list() == Self.keys)
+        #expect(try await losses(of: cluster) == [])
+        try await cluster.stop()
+    }
+
+    @Test("a bucket that was never created is missing, even if a failed creation has left a row")
+    func neverCreated() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.isThere() == false)
+        #expect(try await losses(of: cluster) == [])
+        await listInAccount(cluster, objects: 0)
+        #expect(await cluster.isThere() == false)
+        try await cluster.stop()
+    }
+
+    @Test("a bucket that only its objects remember is found, and keeps its versions and locks")
+    func lostWithItsAccount() async throws {
+        let cluster = try await TestCluster()
+        let isStored = await cluster.run { loop, done in
+            let version = cluster.target("o").version(VersionID(loop.timestamps.next()))
+            let hold = MetadataItem(name: S3Item.legalHold, value: Array("ON".utf8))
+            EmptyObject.write(loop, version, ObjectMetadata(contentType: [], items: [hold])) { done($0 == nil) }
+        }
+        #expect(isStored)
+        #expect(try await losses(of: cluster) == [.table])
+        try await repairAll(cluster)
+        let head = await cluster.run { loop, done in
+            TableRead.run(loop, cluster.container()) { outcome in
+                if case .state(let state) = outcome { done(state.head) } else { done(nil) }
+            }
+        }
+        #expect(head.map(Versioning.init) == .kept)
+        #expect(head?.lock != nil)
+        let row = await cluster.run { loop, done in LostListing.accountRow(loop, of: cluster.container(), then: done) }
+        #expect(try row.get()?.deleted == false)
+        try await cluster.stop()
+    }
+
+    @Test("nothing that was deleted comes back")
+    func deletions() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        #expect(await cluster.put("listed", [1]).isStored)
+        try store(["kept", "stale"], in: cluster)
+        let later = Timestamp(ticks: Clock.ticks(skew: 1_000))
+        for device in 0..<3 { try cluster.store(nil, as: cluster.target("listed"), at: later, on: device) }
+        // The first replica has missed this one.
+        for device in 1..<3 { try cluster.store(nil, as: cluster.target("stale"), at: later, on: device) }
+        #expect(try await repairAll(cluster).map(\.removedKeys) == [["listed"]])
+        #expect(await cluster.list() == ["kept"])
+        try await cluster.stop()
+    }
+
+    @Test("a deleted bucket stays deleted, although an object was left behind", arguments: [false, true])
+    func deletedBucket(isTableLost: Bool) async throws {
+        let cluster = try await TestCluster()
+        if !isTableLost {
+            #expect(await cluster.create().isStored)
+            #expect(await cluster.deleteContainer().isStored)
+        }
+        await listInAccount(cluster, objects: 0, deleted: true)
+        try store(["left"], in: cluster)
+        #expect(try await losses(of: cluster) == [])
+        #expect(try await repairAll(cluster).isEmpty)
+        #expect(await cluster.isThere() == false)
+        try await cluster.stop()
+    }
+}
