@@ -97,6 +97,9 @@ final class AuditFile: Sendable {
     let descriptor: Int32
     private let path: String
     private let isNew = Atomic(true)
+    /// Held during a sync, with the error of one that has failed: Linux reports it once, and then lets syncs succeed.
+    private let syncing = Mutex<FileError?>(nil)
+    private let hasFailed = Atomic(false)
 
     init(descriptor: Int32, path: String) {
         self.descriptor = descriptor
@@ -110,7 +113,16 @@ final class AuditFile: Sendable {
         self.init(descriptor: descriptor, path: path)
     }
 
+    /// Durably replaces the file at `path` by a new one with these bytes.
+    convenience init(replacing path: String, with bytes: [UInt8]) throws(FileError) {
+        try AtomicFile.write(bytes, to: path, mode: 0o600)
+        self.init(descriptor: try FileError.check("open", path) { open(path, O_WRONLY | O_CLOEXEC) }, path: path)
+    }
+
     deinit { close(descriptor) }
+
+    /// Whether the disk may lack bytes that were written, or are written from now on. Never waits for the disk.
+    var hasFailedSync: Bool { hasFailed.load(ordering: .acquiring) }
 
     func write(_ bytes: [UInt8], at offset: Int) throws {
         try bytes.withUnsafeBytes { buffer in
@@ -123,8 +135,17 @@ final class AuditFile: Sendable {
         }
     }
 
-    /// The first time, this also makes the file's name durable.
+    /// The first time, this also makes the file's name durable. After one failure it always fails.
     func sync() throws {
+        try syncing.withLock { failure in
+            do throws(FileError) { if failure == nil { try syncWithName() } } catch { failure = error }
+            guard let failure else { return }
+            hasFailed.store(true, ordering: .releasing)
+            throw failure
+        }
+    }
+
+    private func syncWithName() throws(FileError) {
         try FileError.check("sync", path) { fdatasync(descriptor) }
         guard isNew.load(ordering: .relaxed), let slash = path.lastIndex(of: "/") else { return }
         try AtomicFile.syncDirectory(String(path[..<slash]))

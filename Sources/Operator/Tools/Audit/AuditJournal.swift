@@ -47,8 +47,11 @@ package final class AuditJournal: AuditSink {
         var number: Int
         /// Created by the first write.
         var file: AuditFile?
-        var size = 0
-        var isSynced = true
+        /// All that the file has. After a failed sync only this copy is certain, and the file is replaced by it.
+        var content: [UInt8] = []
+        var syncedBytes = 0
+
+        var needsReplacing: Bool { file?.hasFailedSync == true }
     }
 
     let folder: AuditFolder
@@ -203,15 +206,20 @@ package final class AuditJournal: AuditSink {
     }
 
     private func write(to output: inout Output) {
+        let needsReplacing = output.needsReplacing
         let (bytes, position, syncs) = state.withLock { state in
-            state.status.writingSince = state.pending.isEmpty ? nil : Self.now
+            state.status.writingSince = state.pending.isEmpty && !needsReplacing ? nil : Self.now
             return (state.pending, state.position, state.syncs)
         }
-        guard !bytes.isEmpty else { return }
+        guard !bytes.isEmpty || needsReplacing else { return }
         do {
+            if needsReplacing {
+                output.file = try AuditFile(replacing: folder.file(output.number), with: output.content)
+                output.syncedBytes = output.content.count
+            }
             let file = try output.file ?? create(output.number)
             output.file = file
-            try file.write(bytes, at: output.size)
+            try file.write(bytes, at: output.content.count)
             if syncs { try file.sync() }
         } catch {
             state.withLock { state in
@@ -220,8 +228,8 @@ package final class AuditJournal: AuditSink {
             }
             return release { _ in true }
         }
-        output.size += bytes.count
-        output.isSynced = syncs
+        output.content += bytes
+        if syncs { output.syncedBytes = output.content.count }
         state.withLock { state in
             state.pending = state.pending.count == bytes.count ? [] : Array(state.pending[bytes.count...])
             state.status.backlog += bytes.count
@@ -230,7 +238,7 @@ package final class AuditJournal: AuditSink {
             state.status.failure = nil
         }
         release { $0.position <= position }
-        if output.size >= Self.fileBytes { closeFile(of: &output) }
+        if output.content.count >= Self.fileBytes { closeFile(of: &output) }
     }
 
     private func create(_ number: Int) throws -> AuditFile {
@@ -247,33 +255,40 @@ package final class AuditJournal: AuditSink {
         for waiter in done { waiter.then() }
     }
 
+    /// A file stays open until all of it is durable.
     private func closeFile(of output: inout Output) {
-        guard let file = output.file else { return }
-        if !output.isSynced { sync(file) }
+        guard let file = output.file, !output.needsReplacing, output.syncedBytes == output.content.count || sync(file)
+        else { return }
         output = Output(number: output.number + 1)
     }
 
-    private func sync(_ file: AuditFile) {
+    private func sync(_ file: AuditFile) -> Bool {
         state.withLock { $0.status.syncingSince = Self.now }
         defer { state.withLock { $0.status.syncingSince = nil } }
         do { try file.sync() } catch {
             // Until a later write succeeds; this record is the first.
             state.withLock { $0.status.failure = "\(error)" }
             addOwn(AuditRecord(service: "audit", action: "audit:sync", result: .failure))
+            return false
         }
+        return true
     }
 
     /// Writes and syncs all that has been added. False if that has failed.
     @discardableResult
     func keep() -> Bool {
-        let file = output.withLock { output -> AuditFile? in
+        let (isWritten, unsynced, size) = output.withLock { output in
             write(to: &output)
-            defer { output.isSynced = true }
-            return output.isSynced ? nil : output.file
+            let size = output.content.count
+            return (
+                status.failure == nil, output.syncedBytes < size && !output.needsReplacing ? output.file : nil, size
+            )
         }
+        guard let unsynced else { return isWritten && !output.withLock { $0.needsReplacing } }
         // Other threads go on writing meanwhile.
-        if let file { sync(file) }
-        return status.failure == nil
+        guard sync(unsynced) else { return false }
+        output.withLock { if $0.file === unsynced { $0.syncedBytes = max($0.syncedBytes, size) } }
+        return isWritten
     }
 
     /// The number of the file that is written now or next. All before it are closed.
@@ -302,5 +317,6 @@ package final class AuditJournal: AuditSink {
     package func close() {
         watchdog.withLock { $0.take() }?.stop()
         closeFile()
+        if output.withLock({ $0.needsReplacing }) { closeFile() }
     }
 }
