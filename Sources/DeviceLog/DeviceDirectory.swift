@@ -93,6 +93,8 @@ struct DeviceDirectory {
 
     private func write(_ bytes: [UInt8]) throws(FileError) {
         let temporary = identityPath + ".new"
+        // A file whose sync has failed is not written a second time.
+        try fileSystem.removeIfThere(temporary)
         let file = try fileSystem.open(temporary, .create)
         try bytes.withBytes { (bytes) throws(FileError) in try file.write(bytes, at: 0) }
         try file.sync()

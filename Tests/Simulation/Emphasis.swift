@@ -46,6 +46,8 @@ package enum Emphasis: String, CaseIterable, Sendable {
     case growth
     /// Copies are frequent, and share their bodies.
     case sharing
+    /// The syncs of all nodes fail at once, and the nodes reopen their devices.
+    case syncs
 }
 
 extension Simulation.Shape {
@@ -74,6 +76,7 @@ extension Simulation.Shape {
         case .shards: (shards, keys) = (true, max(keys, 4))
         case .growth: (grows, ringChanges) = (true, true)
         case .sharing: (sharesBodies, upgrades, keys) = (true, false, max(keys, 3))
+        case .syncs: sharesVolume = true
         }
     }
 }

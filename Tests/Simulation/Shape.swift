@@ -60,6 +60,8 @@ extension Simulation {
         var shards = false
         var grows = false
         var sharesBodies = false
+        /// The syncs of all nodes fail at once.
+        var sharesVolume = false
 
         /// One in three seeds from here on has compression. Lower ones keep the runs for which tests recorded them.
         private static let firstCompressionSeed: UInt64 = 17_985_000_000_000_000
@@ -124,6 +126,7 @@ extension Simulation {
             // These don't end by themselves.
             crashes = false
             failingSyncs = false
+            sharesVolume = false
             rotten = nil
         }
     }

@@ -46,10 +46,12 @@ final class SimulatedNode: @unchecked Sendable {
         // Unchecked: there is one thread.
         let life: Life
         let loop: SimulatedLoop
-        let logs: [UInt16: DeviceLog]
+        var logs: [UInt16: DeviceLog] {
+            didSet { order = logs.sorted { $0.key < $1.key }.map { ($0.key, $0.value) } }
+        }
         let services: StorageServices
         /// The same in the order of their numbers.
-        let order: [(id: UInt16, log: DeviceLog)]
+        private(set) var order: [(id: UInt16, log: DeviceLog)]
         let table: NodeTable
         let rings: RingsInUse
         /// With which operations begin.
@@ -179,10 +181,33 @@ final class SimulatedNode: @unchecked Sendable {
                 timestamps: TimestampSource(tieBreak: tieBreak) { clock.ticks }, workers: workers,
                 limits: Self.limits)
         }
-        for (id, log) in running.order {
-            compactLater(log, life)
-            confirmLater(log, life)
-            if audits { auditLater(log, of: id, running) }
+        for (id, log) in running.order { maintain(log, of: id, running) }
+    }
+
+    private func maintain(_ log: DeviceLog, of device: UInt16, _ running: Running) {
+        compactLater(log, of: device, running)
+        confirmLater(log, of: device, running)
+        if audits { auditLater(log, of: device, running) }
+    }
+
+    /// Closes its read-only devices and opens them again while the process runs, as `DeviceSet` does.
+    func reopen() {
+        guard let running else { return }
+        world.after(world.microseconds(Self.work), in: running.life) { [self] in
+            for disk in disks where disk.files.plan.outage == nil {
+                guard let old = running.logs[disk.id], old.statistics().isReadOnly else { continue }
+                logger.info("node \(number) reopens device \(disk.id)")
+                running.services.handler.use(running.logs.filter { $0.key != disk.id }, names: [:])
+                old.close()
+                Remains.keep(old)
+                // A node would try again later. Here the next start does.
+                guard let log = try? open(disk, running.life), (try? rings.place([disk.id: log], after: rings)) != nil
+                else { return onCrash(self) }
+                running.logs[disk.id] = log
+                running.services.handler.use(running.logs, names: [:])
+                running.services.catchUp()
+                maintain(log, of: disk.id, running)
+            }
         }
     }
 
@@ -357,6 +382,15 @@ final class SimulatedNode: @unchecked Sendable {
         world.pick(disks).files.plan.syncsUntilFailure = 1 + Int.random(in: 0..<syncs, using: &world.random)
     }
 
+    /// All its syncs fail from now on, or work again.
+    func failSyncs(_ fails: Bool) {
+        for disk in disks { disk.files.plan.syncsUntilFailure = fails ? 1 : nil }
+    }
+
+    func evictCache() {
+        for disk in disks { disk.files.evictCache() }
+    }
+
     /// One of its disks fails as a whole, until the process ends.
     func begin(_ outage: FaultyFileSystem.Outage) { world.pick(disks).files.plan.outage = outage }
 
@@ -428,22 +462,25 @@ final class SimulatedNode: @unchecked Sendable {
         }
     }
 
-    private func compactLater(_ log: DeviceLog, _ life: Life) {
-        world.after(world.microseconds(Self.compaction), in: life) { [self] in
+    private func compactLater(_ log: DeviceLog, of device: UInt16, _ running: Running) {
+        world.after(world.microseconds(Self.compaction), in: running.life) { [self] in
+            guard running.logs[device] === log else { return }
             _ = try? log.compact()
-            compactLater(log, life)
+            compactLater(log, of: device, running)
         }
     }
 
-    private func confirmLater(_ log: DeviceLog, _ life: Life) {
-        world.after(world.microseconds(Self.confirmation), in: life) { [self] in
+    private func confirmLater(_ log: DeviceLog, of device: UInt16, _ running: Running) {
+        world.after(world.microseconds(Self.confirmation), in: running.life) { [self] in
+            guard running.logs[device] === log else { return }
             log.confirmLastBatch()
-            confirmLater(log, life)
+            confirmLater(log, of: device, running)
         }
     }
 
     private func auditLater(_ log: DeviceLog, of device: UInt16, _ running: Running) {
         world.after(world.microseconds(Self.audit), in: running.life) { [self] in
+            guard running.logs[device] === log else { return }
             let audit = DeviceAudit(log, advance: { _, _ in true }) { [services = running.services] damage in
                 if case .object(let key) = damage { services.repair(key, on: device) }
             }

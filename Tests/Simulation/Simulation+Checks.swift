@@ -37,6 +37,7 @@ extension Simulation {
         try checkWorkers()
         try checkReplicas()
         try checkSpace()
+        if shape.sharesVolume { try checkForPhantomRecords() }
         try checkContainers()
         try checkHousekeeping()
         for key in keys {

@@ -27,6 +27,7 @@ extension Simulation {
             (shape.sickDisks, { [self] in sicken(node, for: time) }),
             (shape.fullDisks, { [self] in fill(node, for: time) }),
             (shape.failingSyncs, { node.planSyncFailure(within: 30) }),
+            (shape.sharesVolume, { [self] in failAllSyncs(for: time / 8) }),
             (shape.outages, { [self] in failDisk(of: node, for: time) }),
             (shape.rotten != nil, { [self] in rot(nodes[shape.rotten ?? 0]) }),
             (shape.wiped != nil, { [self] in replaceDisk(of: nodes[shape.wiped ?? 0], after: time) }),

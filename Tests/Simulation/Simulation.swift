@@ -107,6 +107,7 @@ package final class Simulation {
         if Shape.hasShards(seed: seed) { emphases.insert(.shards) }
         if Shape.grows(seed: seed) { emphases.insert(.growth) }
         if Shape.sharesBodies(seed: seed) { emphases.insert(.sharing) }
+        if Self.hasSharedVolume(seed: seed) { emphases.insert(.syncs) }
         var shape = Shape(with: emphases, using: &world.random)
         if let nodes = excerpt?.nodes { shape.reduce(to: nodes) }
         self.shape = shape
@@ -224,6 +225,7 @@ package final class Simulation {
         if let failure { throw failure }
         if shape.removes { try checkRemovals() }
         if shape.forgets { try checkDeletions() }
+        for node in nodes { node.evictCache() }
         try readAll()
         try check()
         return figures

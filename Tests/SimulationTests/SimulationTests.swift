@@ -29,6 +29,11 @@ struct SimulationTests {
         #expect(try simulation.run().steps > 0)
     }
 
+    /// Both seeds fail if recovery reads through the page cache.
+    @Test(arguments: [5, 13] as [UInt64]) func allSyncsFailAndTheDevicesAreReopened(seed: UInt64) throws {
+        #expect(try Simulation(seed: seed, with: [.syncs, .small, .short, .unsparing]).run().steps > 0)
+    }
+
     @Test(arguments: [[.wipes], [.erasure, .rings], [.crashes, .compression]] as [Set<Emphasis>])
     func sharedBodiesLiveAsLongAsTheirCopies(emphases: Set<Emphasis>) throws {
         #expect(try Simulation(seed: 3, with: emphases.union([.sharing, .small, .short])).run().steps > 0)

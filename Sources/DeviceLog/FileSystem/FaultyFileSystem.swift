@@ -4,6 +4,9 @@ internal import Synchronization
 /// A file system in memory that remembers what was synced, and what may become of the rest when the power fails: any
 /// of the unsynced writes may be lost, torn at sectors, or be there while an earlier one is not. Further faults are
 /// set as `plan`.
+///
+/// A sync fails as on Linux: any part of the writes reaches the disk, and no later sync writes the rest. The rest stays
+/// readable until the page cache is evicted or the power fails.
 package final class FaultyFileSystem: FileSystem {
     /// Faults to come.
     package struct Plan: Sendable {
@@ -39,6 +42,12 @@ package final class FaultyFileSystem: FileSystem {
         var live: [UInt8] = []
         var durable: [UInt8] = []
         var unsynced: [UnsyncedWrite] = []
+        /// What a read past the page cache sees, where a failed sync has made that differ from `live`.
+        var uncached: [UInt8]?
+        /// The length after a power loss, if that is less than `durable` has: a failed sync records no new length.
+        var recordedLength: Int?
+
+        mutating func evict() { live = uncached.take() ?? live }
     }
 
     private enum NameChange {
@@ -91,6 +100,8 @@ package final class FaultyFileSystem: FileSystem {
             for id in state.inodes.keys.sorted() {
                 guard var inode = state.inodes[id] else { continue }
                 for write in inode.unsynced { Self.tear(write, into: &inode, &state) }
+                if let length = inode.recordedLength.take() { inode.durable = Array(inode.durable.prefix(length)) }
+                inode.uncached = nil
                 inode.live = inode.durable
                 inode.unsynced = []
                 state.inodes[id] = inode
@@ -104,6 +115,13 @@ package final class FaultyFileSystem: FileSystem {
     /// The process starts again after a kill: the page cache is still there.
     package func killProcess() {
         state.withLock { Self.restart(&$0) }
+    }
+
+    /// The kernel reclaims the clean pages, and with them what failed syncs have not written.
+    package func evictCache() {
+        state.withLock { state in
+            for id in Array(state.inodes.keys) { state.inodes[id]?.evict() }
+        }
     }
 
     /// The disk is thrown away, with the machine that had it.
@@ -124,6 +142,7 @@ package final class FaultyFileSystem: FileSystem {
                 return false
             }
             inode.live[offset] ^= 1 << UInt8(bit)
+            inode.uncached?[offset] ^= 1 << UInt8(bit)
             if offset < inode.durable.count { inode.durable[offset] ^= 1 << UInt8(bit) }
             state.inodes[id] = inode
             return true
@@ -272,10 +291,12 @@ package final class FaultyFileSystem: FileSystem {
     // MARK: Files
 
     fileprivate func read(
-        _ id: Int, _ generation: Int, _ buffer: UnsafeMutableRawBufferPointer, _ offset: Int64
+        _ id: Int, _ generation: Int, _ buffer: UnsafeMutableRawBufferPointer, _ offset: Int64, isDirect: Bool = false
     ) throws(FileError) -> Int {
         try attempt(generation) { (state) throws(FileError) in
-            state.inodes[id]?.live.copy(to: buffer, from: Int(offset)) ?? 0
+            guard let inode = state.inodes[id] else { return 0 }
+            let bytes = isDirect ? inode.uncached ?? inode.live : inode.live
+            return bytes.copy(to: buffer, from: Int(offset))
         }
     }
 
@@ -295,6 +316,7 @@ package final class FaultyFileSystem: FileSystem {
             let count = growth > free ? max(0, bytes.count - Int(growth - free)) : bytes.count
             let part = bytes.part(0, count)
             state.inodes[id]?.live.overwrite(at: Int(offset), with: part)
+            state.inodes[id]?.uncached?.overwrite(at: Int(offset), with: part)
             state.inodes[id]?.unsynced.append(UnsyncedWrite(offset: Int(offset), bytes: [UInt8](part)))
             // After the change: the last write before a crash may reach the disk, or not.
             try Self.countOperation(&state)
@@ -306,7 +328,11 @@ package final class FaultyFileSystem: FileSystem {
     fileprivate func truncate(_ id: Int, _ generation: Int, _ length: Int64) throws(FileError) {
         try attempt(generation) { (state) throws(FileError) in
             try Self.countOperation(&state)
-            if let live = state.inodes[id]?.live { state.inodes[id]?.live = Array(live.prefix(Int(length))) }
+            guard var inode = state.inodes[id] else { return }
+            inode.live = Array(inode.live.prefix(Int(length)))
+            inode.uncached = inode.uncached.map { Array($0.prefix(Int(length))) }
+            inode.recordedLength = nil
+            state.inodes[id] = inode
         }
     }
 
@@ -315,16 +341,32 @@ package final class FaultyFileSystem: FileSystem {
             try Self.countOperation(&state)
             if let left = state.plan.syncsUntilFailure {
                 state.plan.syncsUntilFailure = left - 1
-                if left <= 1 { throw FileError(errno: EIO) }
+                if left <= 1 {
+                    Self.failWriteback(of: id, &state)
+                    throw FileError(errno: EIO)
+                }
             }
             guard var inode = state.inodes.removeValue(forKey: id) else { return }
             for write in inode.unsynced {
                 write.bytes.withUnsafeBytes { inode.durable.overwrite(at: write.offset, with: $0) }
+                inode.recordedLength = inode.recordedLength.map { max($0, write.offset + write.bytes.count) }
             }
             inode.unsynced = []
             state.inodes[id] = inode
         }
     }
+
+    private static func failWriteback(of id: Int, _ state: inout State) {
+        guard var inode = state.inodes[id], !inode.unsynced.isEmpty else { return }
+        inode.recordedLength = inode.recordedLength ?? inode.durable.count
+        for write in inode.unsynced { tear(write, into: &inode, &state) }
+        inode.unsynced = []
+        let stored = Array(inode.durable.prefix(inode.live.count))
+        inode.uncached = stored + [UInt8](repeating: 0, count: inode.live.count - stored.count)
+        state.inodes[id] = inode
+    }
+
+    fileprivate func dropCache(_ id: Int) { state.withLock { $0.inodes[id]?.evict() } }
 
     fileprivate func isOpenElsewhere(_ id: Int) -> Bool { state.withLock { $0.opened[id, default: 0] > 1 } }
 
@@ -388,6 +430,15 @@ private final class FaultyFile: File {
 
     func read(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(FileError) -> Int {
         try fileSystem.read(inode, generation, buffer, offset)
+    }
+
+    func readDirectly(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(FileError) -> Int {
+        try fileSystem.read(inode, generation, buffer, offset, isDirect: true)
+    }
+
+    func dropCache() -> Bool {
+        fileSystem.dropCache(inode)
+        return true
     }
 
     func readIfCached(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(FileError) -> Int? {

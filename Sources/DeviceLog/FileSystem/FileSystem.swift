@@ -79,6 +79,8 @@ package protocol File: AnyObject, Sendable {
     func linkCount() throws(FileError) -> Int
     /// Drops its pages from the page cache. False if some stay, because a socket is still sending them.
     func dropCache() -> Bool
+    /// Syncs a file of which an earlier sync may have failed. Afterwards, what `readDirectly` sees is durable.
+    func syncAfterFailure() throws(FileError)
     /// The first `length` bytes in the page cache, where the file system has one. Never waits for the disk.
     func mapped(length: Int) -> MappedFile?
 }
@@ -102,6 +104,16 @@ extension File {
     package func linkCount() throws(FileError) -> Int { throw FileError(errno: EOPNOTSUPP) }
 
     package func dropCache() -> Bool { true }
+
+    package func syncAfterFailure() throws(FileError) { try syncLengthAndDropCache() }
+
+    func syncLengthAndDropCache() throws(FileError) {
+        // XFS does not record the new length after a write that reported an error, even if its bytes arrived.
+        try truncate(to: length())
+        try sync()
+        // The next write must not start from a page that the disk does not have.
+        _ = dropCache()
+    }
 
     package func mapped(length: Int) -> MappedFile? { nil }
 

@@ -237,6 +237,24 @@ private final class POSIXFile: File {
         guard fdatasync(descriptor) == 0 else { throw FileError(errno: errno) }
     }
 
+    /// ext4 may leave appended pages whose write has failed without blocks, and then fails every read of them with EIO
+    /// until it is mounted again. They become zeros. A bad sector has a block, and stays an error.
+    func syncAfterFailure() throws(FileError) {
+        try syncLengthAndDropCache()
+        for range in FileExtents.unallocated(in: descriptor) where !isReadable(at: range.lowerBound) {
+            for offset in stride(from: range.lowerBound, to: range.upperBound, by: Zeros.count) {
+                try write(Zeros.bytes.part(0, min(Zeros.count, Int(range.upperBound - offset))), at: offset)
+            }
+            try sync()
+        }
+    }
+
+    private func isReadable(at offset: Int64) -> Bool {
+        let page = UnsafeMutableRawBufferPointer.allocate(byteCount: directAlignment, alignment: directAlignment)
+        defer { page.deallocate() }
+        return (try? readDirectly(into: page, at: offset)) != nil
+    }
+
     func truncate(to length: Int64) throws(FileError) {
         guard ftruncate(descriptor, off_t(length)) == 0 else { throw FileError(errno: errno) }
     }

@@ -114,6 +114,10 @@ private final class WatchedFile: File {
 
     func sync() throws(FileError) { try watch.time(reachesDisk: true) { () throws(FileError) in try base.sync() } }
 
+    func syncAfterFailure() throws(FileError) {
+        try watch.time(reachesDisk: true) { () throws(FileError) in try base.syncAfterFailure() }
+    }
+
     func allocate(at offset: Int64, count: Int64) throws(FileError) {
         try watch.time { () throws(FileError) in try base.allocate(at: offset, count: count) }
     }

@@ -6,6 +6,8 @@ internal import Ring
 ///
 /// Batch N + 1 is written only after batch N was synced, so only the last batch can be torn: its records are verified
 /// wholly, and the first that fails ends the log. Damage before it is corruption; it is passed over and counted.
+///
+/// Seals and unsealed segments are read past the page cache, which may still show what a failed sync has not written.
 struct Recovery {
     /// What is behind the last flush may lie in three.
     private static let ordinarySegments = 3
@@ -41,8 +43,7 @@ struct Recovery {
         let replayed = segments.filter { $0 >= min(state.covered, state.unconfirmed).segment }
         try requireKnownFormat(replayed.dropLast(Self.checkedSegments))
         var replay = Replay(catalog: catalog, state: state, configuration: configuration)
-        let seals = try seals(of: replayed)
-        try sync(replayed.filter { seals[$0] == nil } + seals.keys.sorted().suffix(1))
+        let seals = try syncedSeals(of: replayed)
         try replay.walk(segments, seals: seals, files: files) { done, all in
             // An ordinary start reads a few.
             guard all > Self.ordinarySegments else { return }
@@ -87,19 +88,26 @@ struct Recovery {
         }
     }
 
-    private func seals(of segments: [UInt32]) throws(DeviceLogError) -> [UInt32: SegmentSeal] {
+    /// Reads the seals, and syncs what they do not cover. After a kill the last batch or the last seal may be in memory
+    /// only, and the replay writes an index that relies on them.
+    private func syncedSeals(of segments: [UInt32]) throws(DeviceLogError) -> [UInt32: SegmentSeal] {
+        func seal(of segment: UInt32) throws(FileError) -> SegmentSeal? {
+            try SegmentSeal.read(segment, from: files.openUncached(segment))
+        }
         var seals: [UInt32: SegmentSeal] = [:]
-        do {
-            for segment in segments { seals[segment] = try SegmentSeal.read(segment, from: files.file(segment)) }
+        do throws(FileError) {
+            for segment in segments {
+                // A failed sync may also have left the first page unreadable.
+                seals[segment] = try? seal(of: segment)
+                guard seals[segment] == nil else { continue }
+                try files.file(segment).syncAfterFailure()
+                seals[segment] = try seal(of: segment)
+            }
+            if let last = seals.keys.max() { try files.file(last).sync() }
         } catch {
             throw DeviceLogError(error)
         }
         return seals
-    }
-
-    /// After a kill the last batch or the last seal may be in memory only, and the replay writes an index that relies on them.
-    private func sync(_ segments: [UInt32]) throws(DeviceLogError) {
-        do { for segment in segments { try files.file(segment).sync() } } catch { throw DeviceLogError(error) }
     }
 
     /// Ends a segment where a crash left it: nothing is ever written behind a torn batch.

@@ -17,6 +17,8 @@ struct Replay {
     private let firstPosition: LogPosition
     private let changes: Changes
     private var files: SegmentFiles?
+    /// Reads the last batch a second time.
+    private var tail: SegmentScanner?
 
     private var batch: UInt64 = 0
     private var held: [Held] = []
@@ -59,8 +61,9 @@ struct Replay {
             progress(place, wanted.count)
             let isFirst = segment == firstPosition.segment && firstPosition.offset > 0
             do {
+                let file = try seals[segment] == nil ? files.openUncached(segment) : files.file(segment)
                 let scanner = try SegmentScanner(
-                    segment: segment, file: files.file(segment),
+                    segment: segment, file: file,
                     from: isFirst ? firstPosition.offset : UInt32(SegmentHeader.reserved), end: seals[segment]?.end,
                     minimumBatch: isFirst && covered <= firstPosition ? highestBatch + 1 : 0,
                     longest: configuration.longest)
@@ -147,29 +150,31 @@ struct Replay {
         catalog.memory.withLock { $0.counters.unidentifiedLosses += losses }
     }
 
-    private func isIntact(_ record: Held) throws(DeviceLogError) -> Bool {
+    private mutating func isIntact(_ record: Held) throws(DeviceLogError) -> Bool {
         guard record.content != nil else { return false }
         return try look(at: record.header.position) { (scanner) throws(FileError) in
             try scanner.content(of: record.header) != nil
         }
     }
 
-    private func hasChangedBit(at place: LogPosition) throws(DeviceLogError) -> Bool {
-        try look(at: place) { (scanner) throws(FileError) in
+    private mutating func hasChangedBit(at place: LogPosition) throws(DeviceLogError) -> Bool {
+        try look(at: place) { [highestBatch] (scanner) throws(FileError) in
             scanner.minimumBatch = highestBatch
             return try scanner.hasChangedBit(at: place.offset)
         }
     }
 
-    private func look(
+    private mutating func look(
         at place: LogPosition, _ body: (SegmentScanner) throws(FileError) -> Bool
     ) throws(DeviceLogError) -> Bool {
         guard let files else { return false }
         do throws(FileError) {
-            return try body(
-                SegmentScanner(
-                    segment: place.segment, file: files.file(place.segment), from: place.offset, end: nil,
-                    minimumBatch: 0))
+            if let tail, tail.segment == place.segment { return try body(tail) }
+            let scanner = try SegmentScanner(
+                segment: place.segment, file: files.openUncached(place.segment), from: place.offset, end: nil,
+                minimumBatch: 0)
+            tail = scanner
+            return try body(scanner)
         } catch {
             throw DeviceLogError(error)
         }

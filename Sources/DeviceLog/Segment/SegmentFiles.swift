@@ -60,6 +60,11 @@ final class SegmentFiles: Sendable {
     /// A file of its own for a segment, which keeps its bytes in view when the segment is given up.
     func openAnew(_ segment: UInt32) throws(FileError) -> any File { try fileSystem.open(path(segment), .read) }
 
+    /// For recovery, which cannot know whether a sync of the segment has failed.
+    func openUncached(_ segment: UInt32) throws(FileError) -> any File {
+        UncachedFile(try openAnew(segment))
+    }
+
     /// A file for a new segment, with its name durable: a spare one or a new one. EEXIST if the segment exists.
     func create(_ segment: UInt32) throws(FileError) -> any File {
         if state.withLock({ $0.created }) != segment {
