@@ -74,6 +74,9 @@ let package = Package(
         systemLibrary("CSQLite", "sqlite3", "libsqlite3-dev"),
         systemLibrary("CPostgreSQL", "libpq", "libpq-dev"),
         .target(name: "CKernel", path: "Sources/CSystem/CKernel"),
+        .target(
+            name: "CCrashReport", path: "Sources/CSystem/CCrashReport",
+            linkerSettings: [.unsafeFlags(["-Xlinker", "--wrap=pthread_create"])]),
         .target(name: "CNamespace", path: "Sources/CSystem/CNamespace"),
         .target(
             name: "CCertificates", path: "Sources/CSystem/CCertificates",
@@ -320,7 +323,7 @@ let package = Package(
             dependencies: [
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "ObjectServer",
                 "ContainerServer", "S3Protocol", "Proxy", "ClusterMap", "Storage", "PlatformKit", "Identity", "Images",
-                "SQL", "AMQP", "Messaging", "CKernel", "ErasureCoding",
+                "SQL", "AMQP", "Messaging", "CKernel", "CCrashReport", "ErasureCoding",
                 "Hypervisor", "ComputeHost", "HostAgent", "ServiceAPI",
                 "Membership",
                 "HTTPClient",

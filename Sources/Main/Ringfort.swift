@@ -65,7 +65,10 @@ struct Ringfort: ParsableCommand {
         do {
             var command = try parseWithEnvironment()
             // Before any thread is started: threads inherit the mask. Other commands end with Ctrl-C, as everybody expects.
-            if command is any ServingCommand { SignalWaiter.blockSignals() }
+            if command is any ServingCommand {
+                SignalWaiter.blockSignals()
+                CrashReport.install()
+            }
             try CommandAudit.run(&command)
         } catch { exit(withError: error) }
     }

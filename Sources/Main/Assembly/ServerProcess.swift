@@ -40,6 +40,7 @@ final class ServerProcess: Sendable {
         try clock.register(on: registry)
         group = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
         for eventLoop in group.makeIterator() { eventLoop.execute { EventLoopThread.mark() } }
+        CrashReport.crashIfAsked(on: group.next())
         try registry.counter("ringfort_event_loop_disk_calls_total", "Calls that could have blocked an event loop; a bug") {
             Double(EventLoopThread.blockingCalls)
         }

@@ -46,7 +46,8 @@ struct ServerOptions: ParsableArguments {
     }
 
     func makeLog() throws -> StructuredLog {
-        try StructuredLog.standardError(format: logFormat, level: logLevel.level)
+        CrashReport.use(logFormat)
+        return try StructuredLog.standardError(format: logFormat, level: logLevel.level)
     }
 }
 

@@ -11,7 +11,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import manual, s3
+from harness import crashes, manual, s3
 from harness.mode import full_only
 from harness.ringfort import BINARY, ROOT, Store, free_port
 
@@ -82,7 +82,7 @@ class PackageTests(unittest.TestCase):
         self.machine.run("test", "!", "-e", ROOT / "Makefile")
 
     def serves_objects(self, user, command, data):
-        """Starts `command` as `user`, and stores and reads an object."""
+        """Starts `command` as `user`, and stores and reads an object. A crash leaves a backtrace."""
         store = Store()
         self.addCleanup(store.remove)
         group = self.machine.run("id", "-g", user).strip()
@@ -99,6 +99,8 @@ class PackageTests(unittest.TestCase):
         client.put_object(Bucket="photos", Key="cat.jpg", Body=b"cat" * 500_000)
         self.assertEqual(store.client()("GET", "/photos/cat.jpg").body, b"cat" * 500_000)
         self.assertEqual(store.stop(), 0)
+        _, log = crashes.crash("overflow", command, store.prefix)
+        self.assertRegex(log, r'msg=Backtrace frame=\d function=".*CrashReport')
 
     def serves_objects_from(self, prefix):
         self.serves_objects("nobody", [f"{prefix}/bin/ringfort", "up"], "/var/tmp/ringfort-package-data")
