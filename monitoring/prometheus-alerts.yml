@@ -49,7 +49,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The auditor found corrupt data on device {{ $labels.device }} of {{ $labels.instance }}."
-          description: "It is repaired from other replicas. Replace the disk if this happens again."
+          description: "It is repaired from an intact replica; ringfort doctor fails if there is none. Replace the disk if this happens again."
       - alert: RingfortClockSkew
         expr: max by (node) (abs(ringfort_peer_clock_offset_seconds)) > 2
         for: 10m

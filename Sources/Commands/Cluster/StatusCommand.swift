@@ -37,7 +37,9 @@ struct StatusCommand: ParsableCommand {
             let capacity = Capacity(
                 map: map, nodes: nodes, localNode: try MemberFile.open(directory)?.node, directory: directory)
             let cloud = try HealthFile(directory).read(of: client.node)
-            let findings = ClusterHealth(map: map, nodes: nodes, data: options.data).findings + cloud.findings
+            let findings =
+                try ClusterHealth(map: map, nodes: nodes, data: options.data).findings
+                + LossHealth(client, in: directory, nodes: nodes).findings() + cloud.findings
             let problems = findings.filter(\.isProblem)
             if options.json {
                 showJSON(map, nodes, capacity, findings, cloud, process: client.node.process)

@@ -182,6 +182,7 @@ final class Member: Sendable {
         let users = try afterListener.start("users") {
             try UserService(store: directory.users(identity), map: self.map)
         } stop: { $0.close() }
+        LostObjectService.serve(on: calls.own, storage: storage, hasher: rings.now.hasher, group: process.group)
         door.open(storage.handler, users: users)
         try afterMap.start("workers") { try storage.start().wait() }
         let metrics = DeviceMetrics()

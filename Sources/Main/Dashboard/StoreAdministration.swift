@@ -72,9 +72,10 @@ final class StoreAdministration: ServiceAssembly {
         let directory = context.directory
         let nodes = try NodeView.all(map, client)
         let findings =
-            ClusterHealth(map: map, nodes: nodes, data: directory.path).findings
+            try ClusterHealth(map: map, nodes: nodes, data: directory.path).findings
+            + LossHealth(client, in: directory, nodes: nodes).findings()
             + MachineHealth(directory: directory, process: Int32(exactly: client.node.process)).findings(
-                member: try MemberFile.open(directory), devices: map.devices(of: context.nodeID))
+                member: MemberFile.open(directory), devices: map.devices(of: context.nodeID))
             + context.machine.health.report.findings
         let devices = nodes.flatMap { view in
             map.devices(of: view.node.id).map { device -> JSONValue in

@@ -43,6 +43,8 @@ final class Reconstructor: @unchecked Sendable {
         var placement: FragmentPlacement
         var primaries: [UInt16]
         var own: ObjectVersion
+        /// The object that the device's damaged fragment belongs to, if that can still be read.
+        var ownerOfDamaged: PathHash?
         /// A device that wants to give up its copy.
         var leavingDevice: UInt16?
 
@@ -63,6 +65,8 @@ final class Reconstructor: @unchecked Sendable {
     private var sightings: [ObjectKey: (first: NIODeadline, last: NIODeadline)] = [:]
 
     private var reported: Set<ObjectKey> = []
+    /// Bodies that had too few fragments, and the objects that they belong to.
+    private var incomplete: [ObjectKey: PathHash] = [:]
 
     private static let timeout = TimeAmount.seconds(5)
     private static let maximumSightings = 100_000
@@ -93,11 +97,15 @@ final class Reconstructor: @unchecked Sendable {
         else { return failed(.busy, "the storage policy is not known here yet") }
         let key = ObjectKey(policy: space, hash: version.hash)
         if version.kind == .tombstone { return write(.delete(key, timestamp: version.timestamp.rawValue), to: log) }
-        let read = log.workers.run(on: eventLoop, inBackground: false) { (try? log.version(of: key)) ?? .absent }
-        return read.assumeIsolated().flatMap { [self] own -> EventLoopFuture<Outcome> in
+        let read = log.workers.run(on: eventLoop, inBackground: false) { () -> (ObjectVersion, ByteBuffer?) in
+            let own = (try? log.version(of: key)) ?? .absent
+            return (own, own.kind == .quarantined ? try? log.quarantinedMetadata(key) : nil)
+        }
+        return read.assumeIsolated().flatMap { [self] own, damagedHead -> EventLoopFuture<Outcome> in
             let subject = Subject(
                 key: key, device: device, log: log, policy: policy, records: whole.replicas, placement: placement,
                 primaries: placement.primaries(of: key.hash), own: own,
+                ownerOfDamaged: damagedHead.flatMap(Fragment.object(ofHead:)),
                 leavingDevice: version.timestamp.rawValue == .max ? source : nil)
             if subject.leavingDevice != nil, own.kind == .tombstone || subject.hasOwnFragment {
                 return done(.stored(bytes: 0))
@@ -121,6 +129,7 @@ final class Reconstructor: @unchecked Sendable {
     private func examine(_ subject: Subject, _ survey: FragmentSurvey, isSuspect: Bool) -> EventLoopFuture<Outcome> {
         if survey.deletedAt != nil { return delete(subject, survey) }
         guard let object = survey.copies.first.flatMap({ Fragment.object(ofHead: $0.head) }) else {
+            if survey.isComplete, let owner = subject.ownerOfDamaged { noteIncomplete(subject.key, of: owner) }
             return survey.isComplete ? giveUp(subject) : failed(.unreachable, "no fragment is reachable")
         }
         if !isSuspect, survey.sealedAt != nil, subject.own.kind == .live || sources(subject, survey) != nil {
@@ -137,7 +146,7 @@ final class Reconstructor: @unchecked Sendable {
             let records = zip(replies, replicas).map { HeldObject($0, on: $1) }
             let use = BodyUse(of: subject.key.hash.low, records)
             if case .referenced = use {
-                reportIfLost(subject, survey, records)
+                reportIfLost(subject, survey, of: object, records)
                 if survey.sealedAt != nil { resetAge(of: subject.key) }
             }
             if use.isGarbage(sealedAt: survey.sealedAt, age: age, settings) { return delete(subject, survey) }
@@ -163,9 +172,46 @@ final class Reconstructor: @unchecked Sendable {
         sightings[key] = reported.contains(key) ? (eventLoop.now, eventLoop.now) : nil
     }
 
-    private func reportIfLost(_ subject: Subject, _ survey: FragmentSurvey, _ records: [HeldObject?]) {
+    /// The objects that still refer to a body that was found with too few fragments, and still has too few.
+    func lostObjects() -> EventLoopFuture<[LostObject]> {
+        let bodies = Array(incomplete)
+        var lost: [LostObject] = []
+        return BoundedTasks.run(bodies.count, width: Self.rebuildsAtOnce, on: eventLoop) { [self] index in
+            loss(of: bodies[index].key, of: bodies[index].value).assumeIsolated()
+                .map { if let object = $0 { lost.append(object) } }.nonisolated()
+        }.assumeIsolated().map { lost }.nonisolated()
+    }
+
+    private func loss(of body: ObjectKey, of object: PathHash) -> EventLoopFuture<LostObject?> {
+        guard let policy = Fragment.policy(ofSpace: body.policy), let whole = settings.placement(policy),
+            let placement = whole.fragments
+        else { return eventLoop.makeSucceededFuture(nil) }
+        let (holders, replicas) = (placement.holders(of: body.hash), whole.replicas.primaries(of: object).deviceIDs)
+        let records = ask(replicas, ObjectKey(policy: policy, hash: object), .body, isOwn: false)
+        return ask(holders, body, .head, isOwn: true).and(records).assumeIsolated().map { [self] fragments, records in
+            let survey = FragmentSurvey(Array(zip(holders, fragments)), scheme: placement.scheme)
+            let held = zip(records, replicas).map { HeldObject($0, on: $1) }
+            switch BodyUse(of: body.hash.low, held) {
+            case .referenced where Set(survey.copies.map(\.index)).count < placement.scheme.data:
+                return LostObject(object, head: held.lazy.compactMap { $0?.object?.head }.first)
+            case .referenced, .unreferenced: incomplete[body] = nil
+            case .unknown: break
+            }
+            return nil
+        }.nonisolated()
+    }
+
+    private func noteIncomplete(_ body: ObjectKey, of object: PathHash) {
+        if incomplete.count < LossSurvey.maxObjects { incomplete[body] = object }
+    }
+
+    private func reportIfLost(
+        _ subject: Subject, _ survey: FragmentSurvey, of object: PathHash, _ records: [HeldObject?]
+    ) {
         let found = Set(survey.copies.map(\.index)).count
-        guard survey.isComplete, found < subject.placement.scheme.data, reported.count < Self.maximumSightings,
+        guard survey.isComplete, found < subject.placement.scheme.data else { return }
+        noteIncomplete(subject.key, of: object)
+        guard reported.count < Self.maximumSightings,
             let head = records.lazy.compactMap({ $0?.object.flatMap { try? ObjectHead(decoding: $0.head) } }).first,
             reported.insert(subject.key).inserted
         else { return }

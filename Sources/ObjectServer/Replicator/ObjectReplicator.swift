@@ -59,6 +59,7 @@ package final class ObjectReplicator: @unchecked Sendable {
     private let passes: PassSchedule
     private let reclaim: TombstoneReclaim
     private let damage: DamageRepair
+    private let losses: LossSurvey
     private let fragments: FragmentSettings?
     private let fragmentScan: FragmentScan
     private let linkSweep: LinkSweep?
@@ -107,6 +108,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         linkSweep = fragments.map { LinkSweep(server, settings: $0, now: now, on: eventLoop) }
         reclaim = TombstoneReclaim(server, settling: reclaimAfter, now: now, on: eventLoop)
         damage = DamageRepair(fetcher, settling: reclaimAfter, logger: logger, rings: rings)
+        losses = LossSurvey(server, on: eventLoop, rings: rings)
     }
 
     package var figures: Figures { shared.withLock { $0 } }
@@ -394,7 +396,16 @@ package final class ObjectReplicator: @unchecked Sendable {
         // The note of the damage is on its way to the log.
         eventLoop.scheduleTask(in: .milliseconds(100)) { [self] in
             guard !passes.isStopped else { return }
+            losses.noteDamage(of: key, on: device)
             damage.repair(key, on: device).assumeIsolated().whenSuccess { [self] _ in publish() }
+        }
+    }
+
+    /// The objects with damage on this node that no reachable device can replace; one may come several times. From any
+    /// thread.
+    package func lostObjects() -> EventLoopFuture<[LostObject]> {
+        eventLoop.flatSubmit { [self] in
+            losses.run().and(fetcher.reconstructor?.lostObjects() ?? eventLoop.makeSucceededFuture([])).map { $0 + $1 }
         }
     }
 }

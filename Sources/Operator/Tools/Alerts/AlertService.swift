@@ -140,16 +140,19 @@ package final class AlertService: Sendable {
         } else {
             let views = try NodeView.all(map, ClusterClient(client: nodes, node: address))
             let others = zip(map.nodes, reports).filter { $0.number != own && $1 != nil }.map(\.0)
-            try notify(of: observe(map, views, reports), helpedBy: others, calls)
+            let losses = try LossHealth(calls, nodes: views, data: directory.path).findings()
+            try notify(of: observe(map, views, reports, losses: losses), helpedBy: others, calls)
         }
         guard !copies.isEmpty || store.state.digest != poll.digest else { return }
         _ = try calls.ask(all: map.nodes, AlertCalls.merge, store.state)
     }
 
-    private func observe(_ map: ClusterMap, _ views: [NodeView], _ reports: [AlertCalls.Report?]) -> Observation {
+    private func observe(
+        _ map: ClusterMap, _ views: [NodeView], _ reports: [AlertCalls.Report?], losses: [Finding]
+    ) -> Observation {
         let cluster = ClusterHealth(map: map, nodes: views, data: directory.path)
         var observation = Observation()
-        observation.add(cluster.sharedFindings + store.state.findings, from: .init(part: .cluster))
+        observation.add(cluster.sharedFindings + losses + store.state.findings, from: .init(part: .cluster))
         observation.add(replication.latest(), from: .init(part: .replication))
         for (view, report) in zip(views, reports) {
             observation.add(

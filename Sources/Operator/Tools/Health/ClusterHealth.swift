@@ -75,7 +75,8 @@ package struct ClusterHealth {
             }
             let corrupt = Finding.note(
                 "quarantined", "Device \(name) has quarantined \(report.quarantined) corrupt records.",
-                fix: "They are repaired from other replicas. If the number grows, run \(replace).")
+                fix: "Those with an intact replica elsewhere are repaired from it. If the number grows, run \(replace)."
+            )
             let state = finding(for: report, named: name, on: view.node.name, replace: replace)
             return [state, report.quarantined > 0 ? corrupt : nil].compactMap { $0?.about([device.name]) }
         }

@@ -1,0 +1,134 @@
+import DeviceLog
+import ErasureCoding
+import NIOCore
+package import Ring
+import StorageWire
+
+/// An object that no reachable device can serve.
+package struct LostObject: Equatable, Sendable {
+    package let hash: PathHash
+    /// `ACCOUNT/CONTAINER/OBJECT`; `nil` if its metadata is damaged too.
+    package let name: String?
+
+    init(_ hash: PathHash, head: ByteBuffer?) {
+        self.hash = hash
+        name = head.flatMap { try? ObjectHead(decoding: $0) }.flatMap { head in
+            let parts = [head.account, head.container, head.object].map { String(decoding: $0, as: UTF8.self) }
+            return head.account.isEmpty ? nil : parts.joined(separator: "/")
+        }
+    }
+}
+
+/// Finds the quarantined replicas on this node that no other device can replace. It changes nothing.
+///
+/// Unchecked: bound to its event loop.
+final class LossSurvey: @unchecked Sendable {
+    private struct Damaged: Sendable {
+        let key: ObjectKey
+        let timestamp: Timestamp
+        let head: ByteBuffer?
+    }
+
+    /// Of one device.
+    static let maxObjects = 1000
+    private static let objectsAtOnce = 16
+    private static let timeout = TimeAmount.seconds(3)
+
+    private let server: ObjectServer
+    private let eventLoop: any EventLoop
+    private let rings: @Sendable () -> [UInt8: Ring]
+    /// Keys that were found damaged. As long as they explain a device's count, its index need not be searched.
+    private var suspects: [UInt16: Set<ObjectKey>] = [:]
+    private var running: EventLoopFuture<[LostObject]>?
+
+    init(_ server: ObjectServer, on eventLoop: any EventLoop, rings: @escaping @Sendable () -> [UInt8: Ring]) {
+        self.server = server
+        self.eventLoop = eventLoop
+        self.rings = rings
+    }
+
+    func noteDamage(of key: ObjectKey, on device: UInt16) {
+        if suspects[device]?.count ?? 0 < Self.maxObjects { suspects[device, default: []].insert(key) }
+    }
+
+    /// Fails if a device with quarantined replicas cannot be searched. Callers share a survey that is under way.
+    func run() -> EventLoopFuture<[LostObject]> {
+        if let running { return running }
+        let result = survey()
+        running = result
+        result.whenComplete { [self] _ in running = nil }
+        return result
+    }
+
+    private func survey() -> EventLoopFuture<[LostObject]> {
+        let spaces = rings().keys.sorted()
+        let surveys = server.devices.filter { $1.recentStatistics.quarantined > 0 }.map { device, log in
+            log.workers.run(on: eventLoop, inBackground: false) { [known = suspects[device] ?? []] in
+                try Self.damaged(on: log, in: spaces, known: known)
+            }.flatMap { [self] damaged in
+                suspects[device] = Set(damaged.map(\.key))
+                // The reconstructor judges fragments.
+                return losses(among: damaged.filter { !Fragment.isSpace($0.key.policy) })
+            }
+        }
+        return EventLoopFuture.whenAllSucceed(surveys, on: eventLoop).map { Array($0.joined()) }
+    }
+
+    /// Blocks.
+    private static func damaged(on log: DeviceLog, in spaces: [UInt8], known: Set<ObjectKey>) throws -> [Damaged] {
+        let wanted = min(Int(log.recentStatistics.quarantined), maxObjects)
+        var found: [ObjectKey: UInt64] = [:]
+        for key in known {
+            let version = try log.version(of: key)
+            if version.kind == .quarantined { found[key] = version.timestamp }
+        }
+        for space in spaces where found.count < wanted {
+            try log.versions(policy: space, in: [.all]) { key, version in
+                if version.kind == .quarantined { found[key] = version.timestamp }
+                return found.count < wanted
+            }
+        }
+        return found.map {
+            Damaged(key: $0, timestamp: Timestamp(rawValue: $1), head: try? log.quarantinedMetadata($0))
+        }
+    }
+
+    private func losses(among damaged: [Damaged]) -> EventLoopFuture<[LostObject]> {
+        var lost: [LostObject] = []
+        return BoundedTasks.run(damaged.count, width: Self.objectsAtOnce, on: eventLoop) { [self] index in
+            loss(of: damaged[index]).assumeIsolated().map { if let object = $0 { lost.append(object) } }.nonisolated()
+        }.assumeIsolated().map { lost }.nonisolated()
+    }
+
+    private func loss(of damaged: Damaged) -> EventLoopFuture<LostObject?> {
+        let key = damaged.key
+        guard let ring = rings()[key.policy] else { return eventLoop.makeSucceededFuture(nil) }
+        let primaries = ring.primaries(of: key.hash).deviceIDs
+        return ask(primaries + ring.keepers(of: key.hash), key, .version).flatMap { [self] held in
+            let isReplaceable = held.contains { $0.timestamp >= damaged.timestamp }
+            // If a majority has never had the version, it is of a write that failed, and `DamageRepair` discards it.
+            let isDispensable = Quorum(replicas: primaries.count).isMajority(
+                held.count { primaries.contains($0.device) })
+            guard !isReplaceable, !isDispensable else { return eventLoop.makeSucceededFuture(nil) }
+            guard let owner = damaged.head.flatMap(BodyLink.init(head:))?.owner else {
+                return eventLoop.makeSucceededFuture(LostObject(key.hash, head: damaged.head))
+            }
+            return loss(ofCopy: ObjectKey(policy: key.policy, hash: owner), in: ring)
+        }
+    }
+
+    /// A link holds the body of a copy, which has the name.
+    private func loss(ofCopy key: ObjectKey, in ring: Ring) -> EventLoopFuture<LostObject?> {
+        ask(ring.primaries(of: key.hash).deviceIDs, key, .head).map { held in
+            held.max { $0.order < $1.order }?.object.map { LostObject(key.hash, head: $0.head) }
+        }
+    }
+
+    /// Damaged and unreachable replicas are left out.
+    private func ask(_ devices: [UInt16], _ key: ObjectKey, _ wanted: ReadObject.Wanted) -> EventLoopFuture<
+        [HeldObject]
+    > {
+        let replies = devices.map { server.ask($0, key, wanted, isOwn: true, within: Self.timeout, on: eventLoop) }
+        return EventLoopFuture.whenAllSucceed(replies, on: eventLoop).map { $0.compactMap { $0 } }
+    }
+}
