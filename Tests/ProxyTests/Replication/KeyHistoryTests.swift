@@ -70,6 +70,16 @@ import Testing
         #expect(transcript(shared) == ["forget 3"])
     }
 
+    @Test func onlyAPurgedKeyThatWasDeletedGetsAnotherMarker() {
+        let purged = KeyHistory(versions: [], orphans: [id(1): copied(3)])
+        let (copy, marker) = (RemoteVersion(id: "c3", isLatest: true), RemoteVersion(id: "m", isMarker: true))
+        #expect(purged.isRevived(in: [copy, marker]))
+        #expect(!purged.isRevived(in: [copy]))
+        #expect(!purged.isRevived(in: [RemoteVersion(id: "theirs", isLatest: true), RemoteVersion(id: "c3"), marker]))
+        #expect(!purged.isRevived(in: [RemoteVersion(id: "new", isMarker: true, isLatest: true), marker]))
+        #expect(!KeyHistory(versions: [version(2)], orphans: purged.orphans).isRevived(in: [copy, marker]))
+    }
+
     @Test func aSkippedVersionIsLookedAtAgainOnlyAfterAChange() {
         var history = KeyHistory(versions: [version(1, Receipt(state: .skipped)), version(2, Receipt(state: .failed))])
         #expect(transcript(history).isEmpty)
