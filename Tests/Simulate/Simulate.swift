@@ -19,6 +19,8 @@ import Simulation
     @Flag(help: "Print the timeline of the run.") var trace = false
     @Flag(help: "Simulate the membership protocol instead of the data path.") var membership = false
     @Flag(help: "Simulate clients of the S3 and Swift APIs instead.") var buckets = false
+    @Option(parsing: .upToNextOption, help: "With --buckets: exactly these, in place of those of the seed.")
+    var features: [BucketFeature] = []
     @Flag(help: "Go on after a broken promise.") var goOn = false
     @Option(help: "Seconds to look for a shorter run that breaks the same promise; 0: none.") var shorten = 60
     @Option(parsing: .upToNextOption, help: "What every run has, whatever its seed.") var with: [Emphasis] = []
@@ -27,7 +29,7 @@ import Simulation
     @Option(help: "With --only: other delays than those of the seed.") var delays: UInt64 = 0
 
     /// Of a process that began anew: when the first one did, seeds, steps, faults, histories undecided, virtual milliseconds.
-    /// Then the number of seeds with each known fault.
+    /// Then the counts of `FeaturePairs`.
     @Option(parsing: .upToNextOption, help: .hidden) var soFar: [Int] = []
     @Option(parsing: .upToNextOption, help: .hidden) var broken: [UInt64] = []
     /// Who started this process: without it nobody waits for what it finds.
@@ -40,6 +42,7 @@ import Simulation
 
     func validate() throws {
         if membership, buckets { throw ValidationError("choose either --membership or --buckets") }
+        if !buckets, !features.isEmpty { throw ValidationError("--features needs --buckets") }
         guard membership || buckets, only != nil || !with.isEmpty else { return }
         throw ValidationError("--only and --with do not apply to --membership or --buckets")
     }
@@ -74,7 +77,6 @@ import Simulation
         print(
             "seed \(seed): \(run.steps) steps (\(run.unknown) of unknown outcome), \(run.faults) faults, \(run.events) events"
         )
-        for (fault, violation) in run.knownFaults { print("known fault (\(fault.rawValue)): \(violation)") }
         print("trace \(String(run.trace, radix: 16))")
         guard let failure else { return }
         print("seed \(seed): \(failure)")
@@ -86,7 +88,7 @@ import Simulation
 
     private func makeRun(_ seed: UInt64, _ excerpt: Excerpt?, report: ((String) -> Void)?) throws -> any SeededRun {
         if membership { return MembershipSimulation(seed: seed, report: report) }
-        if buckets { return try BucketSimulation(seed: seed, report: report) }
+        if buckets { return try BucketSimulation(seed: seed, features: features.isEmpty ? nil : Set(features), report: report) }
         return try Simulation(seed: seed, excerpt, with: Set(with), report: report)
     }
 
@@ -99,23 +101,22 @@ import Simulation
     }
 
     private func runMany(from first: UInt64) throws {
-        var soFar = soFar.isEmpty ? [time(nil), 0, 0, 0, 0, 0] + KnownFault.allCases.map { _ in 0 } : soFar
+        var soFar = soFar.isEmpty ? [time(nil), 0, 0, 0, 0, 0] : Array(soFar.prefix(6))
+        var pairs = FeaturePairs(counts: Array(self.soFar.dropFirst(6)))
         var broken = broken
         let end = first + (seeds ?? .max - first)
         var seed = first
         while seed < end, time(nil) - soFar[0] < seconds, goOn || broken.isEmpty, parent ?? getppid() == getppid() {
-            if seed - first == Self.seedsAtOnce { try beginAnew(from: seed, seeds: end - seed, soFar, broken) }
+            if seed - first == Self.seedsAtOnce { try beginAnew(from: seed, seeds: end - seed, soFar + pairs.counts, broken) }
             do {
-                let run = try makeRun(seed, nil, report: nil).run()
+                let simulation = try makeRun(seed, nil, report: nil)
+                let run = try simulation.run()
                 for (place, count) in [run.steps, run.faults, run.undecided, Int(run.virtualSeconds * 1000)]
                     .enumerated()
                 {
                     soFar[place + 2] += count
                 }
-                for (place, fault) in zip(6..., KnownFault.allCases) where run.knownFaults[fault] != nil {
-                    if soFar[place] == 0 { print("known fault, first with seed \(seed): \(fault.rawValue)") }
-                    soFar[place] += 1
-                }
+                if let simulation = simulation as? BucketSimulation { pairs.add(simulation.usedFeatures) }
             } catch let failure as Simulation.Failure {
                 print("seed \(seed): \(failure)")
                 fflush(nil)
@@ -128,9 +129,7 @@ import Simulation
         print(
             "\(soFar[1]) seeds in \(real) s, \(soFar[5] / 1000 / real) times as fast as time: \(soFar[2]) steps, \(soFar[3]) faults, \(soFar[4]) histories undecided, \(broken.count) broken promises"
         )
-        for (count, fault) in zip(soFar[6...], KnownFault.allCases) where count > 0 {
-            print("known fault in \(count) of \(soFar[1]) seeds: \(fault.rawValue)")
-        }
+        if buckets, features.isEmpty { print("seeds in which two features both had an effect:\n\(pairs.table)") }
         guard let first = broken.first else { return }
         if !goOn, shorten > 0 { try ShortestRun(seed: first, emphases: Set(with), seconds: shorten).show() }
         // Last, where the end of a long output is all that is kept.
@@ -168,7 +167,10 @@ import Simulation
     }
 
     /// The options that decide what a seed means.
-    private var kinds: [String] { membership ? ["--membership"] : buckets ? ["--buckets"] : Set(with).words }
+    private var kinds: [String] {
+        guard buckets else { return membership ? ["--membership"] : Set(with).words }
+        return ["--buckets"] + (features.isEmpty ? [] : ["--features"] + features.map(\.rawValue))
+    }
 
     /// The order of sets and dictionaries must not differ from run to run.
     private static func hashAlike() throws {
@@ -180,6 +182,7 @@ import Simulation
 }
 
 extension Emphasis: ExpressibleByArgument {}
+extension BucketFeature: ExpressibleByArgument {}
 
 extension Set<Emphasis> {
     /// As on a command line.

@@ -1,5 +1,6 @@
 import Dispatch
 import NIOCore
+import Proxy
 
 /// An event loop in virtual time: the real code runs on it as on any other.
 final class SimulatedLoop: EventLoop, @unchecked Sendable {
@@ -8,6 +9,8 @@ final class SimulatedLoop: EventLoop, @unchecked Sendable {
     let life: Life
     /// What other threads hand over comes in their order.
     private var lastHandover: UInt64 = 0
+    /// Carries HTTP requests to another site. Without it, they fail.
+    var outbound: ((OutboundMessage, @escaping (OutboundReply?) -> Void) -> Void)?
 
     /// Microseconds until a loop notices what a thread has handed over.
     private static let handover: ClosedRange<UInt64> = 1...50
@@ -52,5 +55,11 @@ final class SimulatedLoop: EventLoop, @unchecked Sendable {
 
     func shutdownGracefully(queue: DispatchQueue, _ callback: @escaping @Sendable ((any Error)?) -> Void) {
         preconditionFailure("a simulated process just ends")
+    }
+}
+
+extension SimulatedLoop: OutboundNetwork {
+    func send(_ request: OutboundMessage, then: @escaping (OutboundReply?) -> Void) {
+        if let outbound { outbound(request, then) } else { then(nil) }
     }
 }

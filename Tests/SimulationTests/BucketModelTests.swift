@@ -24,16 +24,14 @@ struct BucketModelTests {
     }
 
     /// The violations that would fail a run.
-    private func failures(_ history: BucketCall..., adjust: () -> Void = {}) -> [Violation.Kind] {
+    private func failures(_ history: BucketCall..., days: [UInt64] = [0], adjust: () -> Void = {}) -> [Violation.Kind] {
         let calls = [.createBucket, .versioning(isOn: true), .enableLock].map(setting) + history
         for (number, call) in calls.enumerated() {
             (call.number, call.began) = (number, UInt64(10 * number) * Simulation.second)
             call.ended = call.began + Simulation.second
         }
         adjust()
-        let model = BucketModel(calls: calls, days: [0], crashes: [])
-        return model.violations().filter { found in !KnownFault.allCases.contains { $0.explains(found, in: model) } }
-            .map(\.kind)
+        return BucketModel(calls: calls, days: days, disturbances: []).violations().map(\.kind)
     }
 
     @Test func aVersionStaysUntilItIsDeleted() {
@@ -66,10 +64,40 @@ struct BucketModelTests {
         #expect(failures(first, second) { first.ended = second.ended }.contains(.twoWinners))
     }
 
+    @Test func aConditionalWriteThatIsSeenMustHaveWon() {
+        let (loser, listing) = (put(2, if: .absent), call(.listVersions))
+        (loser.outcome, listing.entries) = (.unknown, [.init(key: "a", content: 1, version: "v1")])
+        #expect(failures(put(1), loser, listing) == [])
+        listing.entries.append(.init(key: "a", content: 2, version: "v2"))
+        #expect(failures(put(1), loser, listing) == [.hidden])
+    }
+
+    @Test func aDeletedBucketStaysDeleted() {
+        #expect(failures(setting(.deleteBucket), put(1)) == [.bucketRevived])
+        #expect(failures(setting(.deleteBucket), setting(.createBucket), put(1)) == [])
+    }
+
+    @Test func aVersionKeepsItsID() {
+        let listing = call(.listVersions)
+        listing.entries = [.init(key: "a", content: 1, version: "v9")]
+        #expect(failures(put(1), listing) == [.renamed])
+    }
+
+    @Test func anExpiredObjectStaysExpired() {
+        let expiring = BucketCall(.put(2, nil, nil), "a", api: .swift, by: .expiring(onDay: 1))
+        (expiring.outcome, expiring.version) = (.done, "v2")
+        let days = [0, 45 * Simulation.second]
+        #expect(failures(put(1), expiring, call(.get)) == [.hidden, .hidden])
+        #expect(failures(put(1), expiring, call(.get), days: days) == [])
+        #expect(failures(put(1), expiring, call(.deleteVersion("v1")), call(.get, shows: 2), days: days) == [.expired])
+    }
+
     @Test func locksForbidRemoval() {
         let (delete, read) = (call(.deleteVersion("v1")), call(.getVersion("v1")))
         #expect(failures(put(1, lock: .compliance(untilDay: 1)), delete, read) == [.lockBroken])
         #expect(failures(put(1), call(.hold("v1", isOn: true)), delete, read) == [.lockBroken])
+        #expect(failures(put(1, lock: .governance(untilDay: 1)), delete, read) == [.lockBroken])
+        #expect(failures(put(1), call(.retain("v1", untilDay: 1)), delete, read) == [.lockBroken])
         #expect(failures(put(1, lock: .hold), call(.hold("v1", isOn: false)), delete, read) == [])
     }
 

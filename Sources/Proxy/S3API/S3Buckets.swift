@@ -295,7 +295,8 @@ final class S3BucketPut: S3DocumentRequest {
 final class S3BucketDelete: GatewayRequest {
     override func run() {
         guard let account, let container else { return fail(OperationError(.notFound)) }
-        remove(TableTarget(cluster: loop.cluster, account: account, container: container)) { [self] result in
+        let target = TableTarget(cluster: loop.cluster, account: account, container: container)
+        ContainerDeletion.run(self, target) { [self] result in
             switch result {
             case .failure(let error) where error.kind == .conflict: fail(S3Error(.bucketNotEmpty))
             case .failure(let error): fail(error)
@@ -378,16 +379,10 @@ final class S3VersioningPut: S3DocumentRequest {
                 ContainerChanges.post(loop, target, metadata: metadata, state: state) { [self] outcome in
                     switch changed(outcome, target) {
                     case .failure(let error): fail(error)
-                    case .success: settle { [self] in respond(.ok, headers()) }
+                    case .success: loop.afterCachesExpire { [self] in respond(.ok, headers()) }
                     }
                 }
             }
         }
-    }
-
-    /// By then every proxy knows of it.
-    private func settle(then: @escaping () -> Void) {
-        guard loop.cluster.hasOtherProxies else { return then() }
-        loop.eventLoop.assumeIsolated().scheduleTask(in: ContainerFactsCache.lifetime, then)
     }
 }

@@ -21,77 +21,51 @@ struct S3Deletion {
     let completion: (Result<Done, S3Error>) -> Void
 
     private var loop: ProxyLoop { request.loop }
-    private var hasVersions: Bool { request.facts?.hasVersions ?? false }
 
     /// - Parameter version: `nil`: the object itself, of which a container with versions keeps one.
     func run(_ version: VersionChoice?) {
-        if case .version(let id)? = version { return remove(id) }
-        let concernsNull = target.isSuspended || version != nil && target.versioning == .kept
-        guard !condition.isEmpty || concernsNull else { return remove(isUnversioned: version != nil) }
-        guard target.versioning.isArchive else { return removeReserved(isUnversioned: version != nil) }
+        switch version {
+        case .version(let id)?: remove(.version(id))
+        case nil: removeCurrent(shown: nil)
+        case .unversioned?:
+            ObjectRemoval.findsVersions(loop, target) { result in
+                switch result {
+                case .failure(let failure): fail(failure)
+                case .success(true): remove(.null)
+                case .success(false): removeCurrent(shown: version?.text)
+                }
+            }
+        }
+    }
+
+    private var check: ReservedDeletion.Condition? { condition.isEmpty ? nil : { condition.allows($0, $1) } }
+
+    /// - Parameter shown: the version that the response names, if there is no delete marker.
+    private func removeCurrent(shown: [UInt8]?) {
+        func finish(_ outcome: ObjectRemoval.Outcome) {
+            switch outcome {
+            case .removed(_, let mark?), .missing(let mark?): end(outcome, Done(version: mark.s3Text, isMark: true))
+            case .missing where !condition.isEmpty && shown == nil: missing()
+            case .removed, .missing, .conditionFailed, .refused, .unavailable: end(outcome, Done(version: shown))
+            }
+        }
+        guard !condition.isEmpty || target.isSuspended else { return ObjectRemoval.run(loop, target, completion: finish) }
+        guard target.versioning.isArchive else { return ReservedDeletion.run(loop, target, if: check, completion: finish) }
         // The object is copied elsewhere first, which takes longer than it could be reserved.
         ObjectRemoval.find(loop, target) { found in
-            if case .missing = found { missing() } else if allows(found) { remove(isUnversioned: version != nil) }
-        }
-    }
-
-    private func remove(isUnversioned: Bool) {
-        guard !isUnversioned else {
-            return ObjectRemoval.runUnversioned(loop, target, bypassing: isBypassing) { settle($0, Self.null) }
-        }
-        ObjectRemoval.run(loop, target) { outcome in
-            var mark: VersionID?
-            if case .removed(_, let id) = outcome { mark = id }
-            if case .missing(let id) = outcome { mark = id }
-            end(outcome, Done(version: mark?.s3Text, isMark: mark != nil))
-        }
-    }
-
-    private static let null = Done(version: VersionChoice.unversioned.text)
-
-    private func removeReserved(isUnversioned: Bool) {
-        let allows: ReservedDeletion.Condition? = condition.isEmpty ? nil : { condition.allows($0, $1) }
-        ReservedDeletion(loop, target, if: allows, isUnversioned: isUnversioned, isBypassing: isBypassing) {
-            switch $0 {
-            case .removed where isUnversioned: settle(.missing(), Self.null)
-            case .missing where isUnversioned: removeReplacedNull()
-            case .removed(let mark): completion(.success(Done(version: mark?.s3Text, isMark: mark != nil)))
-            case .missing: missing()
-            case .refused(let error): completion(.failure(error))
+            switch found {
             case .unavailable(let failure): fail(failure)
-            }
-        }.start()
-    }
-
-    /// It was under the name a moment ago, or nowhere.
-    private func removeReplacedNull() {
-        NullVersion.find(loop, target) { result in
-            switch result {
-            case .failure(let failure): fail(failure)
-            case .success(.version(let id)): remove(id)
-            case .success(.unversioned): settle(.missing(), Self.null)
+            case .missing: missing()
+            case .found(let reply, let object) where !condition.allows(object, reply): end(.conditionFailed)
+            case .found: ObjectRemoval.run(loop, target) { end($0, Done(version: shown)) }
             }
         }
     }
 
-    private func remove(_ id: VersionID) {
-        // Nobody changes its bytes, so the condition needs no reservation.
-        ObjectRemoval.find(loop, target.version(id)) { found in
-            guard allows(found) else { return }
-            var done = Done(version: id.text)
-            if case .found(_, let object) = found { done.isMark = object.contentType == DeletionMark.contentType }
-            ObjectRemoval.run(loop, target, id, bypassing: isBypassing) { outcome, _ in settle(outcome, done) }
+    private func remove(_ subject: VersionRemoval.Subject) {
+        VersionRemoval.run(loop, target, subject, reason: .client(isBypassing: isBypassing, promotes: true), if: check) {
+            end($0.outcome, Done(version: $0.id?.text ?? VersionChoice.unversioned.text, isMark: $0.wasMarker))
         }
-    }
-
-    /// Ends the deletion when not.
-    private func allows(_ found: ObjectRemoval.Found) -> Bool {
-        switch found {
-        case .unavailable(let failure): fail(failure)
-        case .found(let reply, let object) where !condition.allows(object, reply): end(.conditionFailed)
-        case .found, .missing: return true
-        }
-        return false
     }
 
     /// A condition has met no object. No condition is true of a mark.
@@ -120,76 +94,12 @@ struct S3Deletion {
         completion(.failure(S3Error(.serviceUnavailable)))
     }
 
-    // MARK: The version before
-
-    private func settle(_ outcome: ObjectRemoval.Outcome, _ done: Done) {
-        if case .refused = outcome { return end(outcome) }
-        guard hasVersions else { return end(outcome, done) }
-        Self.settle(loop, target, undeletes: done.isMark, rounds: loop.limits.maximumWriteRounds) { failure in
-            end(failure.map { .unavailable($0) } ?? outcome, done)
-        }
-    }
-
     private static func newest(
         _ loop: ProxyLoop, _ target: ObjectTarget, then: @escaping (Result<TableRow?, StorageFailure>) -> Void
     ) {
         let table = TableTarget(cluster: loop.cluster, account: target.account, container: target.container)
         let versions = ListTable(table: table.address(0), limit: 1, prefix: VersionName.prefix(of: target.object))
         TablePage.read(loop, table, versions) { then($0.map(\.rows.first)) }
-    }
-
-    /// Lets the name lead to the newest version that is left, unless that says that the object was deleted.
-    ///
-    /// Others may write the object, or delete that version, at the same time: so it is looked at again until it is as it should be.
-    private static func settle(
-        _ loop: ProxyLoop, _ target: ObjectTarget, undeletes: Bool, rounds: Int,
-        then: @escaping (StorageFailure?) -> Void
-    ) {
-        guard rounds > 0 else { return then(StorageFailure(.busy, "the object changes all the time")) }
-        func again(_ failure: StorageFailure?) {
-            if let failure { return then(failure) }
-            settle(loop, target, undeletes: undeletes, rounds: rounds - 1, then: then)
-        }
-        ObjectRemoval.find(loop, target) { found in
-            switch found {
-            case .unavailable(let failure): then(failure)
-            case .missing: restore(loop, target, undeletes: undeletes, then: then, again: again)
-            case .found(_, let object):
-                guard let current = object.currentVersion else { return then(nil) }
-                ObjectRemoval.find(loop, target.version(current)) { found in
-                    switch found {
-                    case .unavailable(let failure): then(failure)
-                    case .found: then(nil)
-                    case .missing: NameRemoval.run(loop, target, ifLeadsTo: current) { failure, _ in again(failure) }
-                    }
-                }
-            }
-        }
-    }
-
-    private static func restore(
-        _ loop: ProxyLoop, _ target: ObjectTarget, undeletes: Bool, then: @escaping (StorageFailure?) -> Void,
-        again: @escaping (StorageFailure?) -> Void
-    ) {
-        newest(loop, target) { result in
-            if case .failure(let failure) = result { return then(failure) }
-            guard case .success(let row?) = result, !row.isDeletionMark,
-                let id = VersionName.decode(row.name)?.id
-            else { return then(nil) }
-            ObjectRemoval.find(loop, target.version(id)) { found in
-                guard case .found(let reply, let object) = found else { return again(nil) }
-                // It has expired, or has arrived while a client deleted the key.
-                guard undeletes || object.recordedPointer != .nothing else { return then(nil) }
-                var version = CurrentVersion(id, object)
-                version.modified = object.modified(reply.timestamp)
-                let isFree = { (reply: ObjectReply?) in reply.flatMap { ObjectHead(live: $0, loop) } == nil }
-                CurrentVersionWrite.run(loop, target, version, condition: isFree) { outcome in
-                    if case .unavailable(let failure) = outcome { return again(failure) }
-                    // Replication may have seen the key without a current version.
-                    target.queueForRemotes(loop, then: again)
-                }
-            }
-        }
     }
 }
 

@@ -92,7 +92,7 @@ extension ObjectRequest {
                 case .missing: fail(OperationError(.notFound))
                 case .found(_, let object):
                     guard let current = object.currentVersion else { return then(target) }
-                    guard version == nil else { return fail(S3Error(.noSuchVersion)) }
+                    guard version == nil else { return S3NullVersion.findAgain(self) { [self] in place(then: then) } }
                     versionID = current.text
                     then(target.version(current))
                 }
@@ -127,11 +127,12 @@ extension ObjectRequest {
     ///   - then: whether it was there and has been changed.
     func changeObject(_ change: @escaping (ObjectHead) -> ObjectHead?, then: @escaping (Bool) -> Void) {
         place { [self] target in
-            var isMark = false
+            var (isMark, hasMoved) = (false, false)
             let changed = { [self] (reply: ObjectReply) -> ObjectHead? in
                 let object = live(reply)
                 isMark = object?.contentType == DeletionMark.contentType
-                let new = isMark ? nil : object.flatMap(change)?.unmodified(since: reply.timestamp)
+                hasMoved = object?.currentVersion != nil
+                let new = isMark || hasMoved ? nil : object.flatMap(change)?.unmodified(since: reply.timestamp)
                 guard facts?.hasVersions == true, let object,
                     let attribute = ChangeTimes.Attribute(subresource: S3Operation.part(s3.parameters))
                 else { return new }
@@ -139,10 +140,34 @@ extension ObjectRequest {
             }
             ObjectChanges.update(loop, target, change: changed) { [self] outcome in
                 switch outcome {
+                case .missing where hasMoved: S3NullVersion.findAgain(self) { [self] in changeObject(change, then: then) }
                 case .missing: if isMark { fail(S3Error(.methodNotAllowed)) } else { then(false) }
                 case .unavailable(let failure): fail(failure)
                 case .stored: then(true)
                 }
+            }
+        }
+    }
+}
+
+/// The version `null` moves from its key to the other versions, also while a request for it runs.
+enum S3NullVersion {
+    static func isNamed(by request: ObjectRequest) -> Bool {
+        request.facts?.hasVersions == true && request.s3.parameters.value(of: "versionId")?.equals("null") == true
+    }
+
+    /// Looks for it again if the request names it, and goes on. Without `otherwise`, responds if it is gone.
+    static func findAgain(_ request: ObjectRequest, otherwise: (() -> Void)? = nil, then: @escaping () -> Void) {
+        guard (try? request.s3.version) != nil else { return then() }
+        guard let target = request.target() else { return }
+        NullVersion.locate(request.loop, target) { result in
+            guard !request.isGone else { return }
+            switch result {
+            case .failure(let failure): request.fail(failure)
+            case .success(nil): if let otherwise { otherwise() } else { request.fail(S3Error(.noSuchVersion)) }
+            case .success(let version?):
+                request.s3.nullVersion = version
+                then()
             }
         }
     }

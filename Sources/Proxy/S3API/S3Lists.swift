@@ -243,8 +243,9 @@ final class S3VersionList: GatewayRequest {
         let (names, versions) = VersionListing.questions(wanted, limit: limit, after: marker)
         read(table, names) { [self] state, entries in
             let names = VersionListing.Page(names: entries, isPartial: entries.count > limit)
-            read(table, versions) { [self] _, entries in
-                let versions = VersionListing.Page(versions: entries, isPartial: entries.count > limit)
+            VersionListing.readVersions(versions, beside: names) { [self] query, then in
+                read(table, query) { then($1) }
+            } then: { [self] versions in
                 let listing = VersionListing(
                     names: names, versions: versions, limit: limit, isReversed: false, marker: marker)
                 answer(state, listing.items, query)

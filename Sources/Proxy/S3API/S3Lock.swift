@@ -91,7 +91,11 @@ final class S3LockPut: S3DocumentRequest {
                 return fail(
                     S3Error(.invalidBucketState, "Versioning must be 'Enabled' on the bucket to apply a Object Lock"))
             }
-            change(S3Item.lock, configuration.stored) { [self] in respond(.ok, headers()) }
+            change(S3Item.lock, configuration.stored) { [self] in
+                // No later write may miss the default retention.
+                guard configuration.retention != nil else { return respond(.ok, headers()) }
+                loop.afterCachesExpire { [self] in respond(.ok, headers()) }
+            }
         }
     }
 }

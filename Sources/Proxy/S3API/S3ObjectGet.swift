@@ -66,7 +66,16 @@ class S3ObjectGet: ObjectGet {
         }
     }
 
+    private var nullRounds = 0
+
     override func missing() {
+        guard !isMark, nullRounds < 3, S3NullVersion.isNamed(by: self) else { return refuseMissing() }
+        nullRounds += 1
+        finish()
+        S3NullVersion.findAgain(self, otherwise: refuseMissing, then: run)
+    }
+
+    private func refuseMissing() {
         // Whoever may not list the bucket learns nothing of what is in it.
         guard mayList else {
             fail(S3Error(.accessDenied))

@@ -1,12 +1,14 @@
+import Access
 import ClusterMap
 import Daemon
 import HTTPServer
 import Logging
 import NIOCore
+import Proxy
 import Ring
 import Storage
 
-/// Three nodes that serve HTTP, with the connections to them, their calendar and their faults.
+/// The nodes of one site, which serve HTTP, with the connections to them and their calendar.
 final class BucketCluster {
     /// How a request travels. Times are in nanoseconds.
     struct Delivery {
@@ -17,56 +19,98 @@ final class BucketCluster {
         var disconnects = false
     }
 
-    private let world: World
-    private let timeline: Timeline
+    let world: World
+    let timeline: Timeline
+    let network: Network
+    let outside = Life(0)
+    private let name: String
     private let logger: Logger
-    private let outside = Life(0)
-    private var nodes: [SimulatedNode] = []
+    private let hasSingleProxy: Bool
+    private(set) var nodes: [SimulatedNode] = []
+    private var skews: [Int64] = []
     /// By the number of the process.
     private var servers: [Int: HTTPLoops] = [:]
-    /// The requests that wait for a response, and the processes that have them.
-    private(set) var pending: [(call: BucketCall, life: Life)] = []
+    private let handlers = HandlerNames()
+    /// Those that wait for a response, and the processes that have them.
+    private var connections: [(number: Int, life: Life, end: ([UInt8]) -> Void)] = []
+    private var connectionCount = 0
+    private(set) var pending: [BucketCall] = []
+    /// Of all buckets.
     private(set) var calls: [BucketCall] = []
     /// When each day began.
     private(set) var days: [UInt64] = [0]
-    private(set) var crashes: [UInt64] = []
-    private(set) var faults = 0
+    /// When faults began and ended that delay what nodes do.
+    var disturbances: [UInt64] = []
+    var faults = 0
+    /// The features that are no request, as far as they have come about.
+    var used: Set<BucketFeature> = []
+    /// Whether a fault lasts, and whether a disk has been replaced.
+    var isDisturbed = false
+    var hasLostDisk = false
+    var mayShard = false
+    /// Prepares each process before it starts its work.
+    var onStart: (SimulatedNode.Running) -> Void = { _ in }
+    var settings: ProxySettings?
     private var failure: (any Error)?
 
+    static let keys = ObjectKeys(clusterKey: ClusterKey(secret: Array("simulation".utf8)))
     private static let second = Simulation.second
 
-    init(_ world: World, _ timeline: Timeline) throws {
+    init(_ world: World, _ timeline: Timeline, _ features: Set<BucketFeature>, name: String = "") throws {
         self.world = world
         self.timeline = timeline
+        self.name = name
         logger = Logger(label: "simulation") { _ in TimelineLog(timeline) }
-        let network = Network(world)
-        let built = try Simulation.builders(devices: 3, withoutLast: false, erasure: nil).map { $0.ring() }
+        network = Network(world)
+        hasSingleProxy = features.contains(.singleProxy)
+        mayShard = features.contains(.shards)
+        used = features.intersection([.erasureCoding, .singleProxy, .skew])
+        let erasure = features.contains(.erasureCoding) ? ErasureScheme(data: 2, parity: 1) : nil
+        let built = try Simulation.builders(devices: 3, withoutLast: false, erasure: erasure).map { $0.ring() }
         var rings = ClusterRings(
             version: 1, hasher: PathHasher(prefix: [], suffix: Array("\(world.random.next())".utf8)),
-            account: built[0], container: built[1], objects: [built[2]], previous: nil,
-            policies: [MapPolicy(name: "first", isDefault: true)])
+            account: built[0], container: built[1], objects: [built[2], built[3]], previous: nil,
+            policies: [MapPolicy(name: "first", isDefault: true, erasure: erasure), MapPolicy(name: "cold")],
+            hasOtherProxies: !hasSingleProxy)
         rings.formats = .current
         // Tombstones outlast the calendar: a node that is down during a jump has not really been away for days.
-        let times = ReplicationTimes(interval: .seconds(2), reclaimAfter: .hours(24 * 365), delayReaping: 0)
+        var times = ReplicationTimes(interval: .seconds(2), reclaimAfter: .hours(24 * 365), delayReaping: 0)
+        times.orphanAge = .seconds(60)
+        times.shards = ShardLimits(maxRows: 4, idleTime: .seconds(-3_600), interval: .milliseconds(500))
+        // Ahead only, so that all clocks agree on the day.
+        skews = (1...3).map { _ in features.contains(.skew) ? world.pick(0...3 * Int64(WallClock.ticksPerSecond)) : 0 }
         nodes = (1...3).map { number in
-            SimulatedNode(
-                number, devices: [UInt16(number - 1)], world: world, network: network, skew: 0, rings: rings,
-                times: times, isExpected: false, logger: logger, onCrash: { [unowned self] in restart($0) })
+            let node = SimulatedNode(
+                number, devices: [UInt16(number - 1)], world: world, network: network, skew: skews[number - 1],
+                rings: rings, times: times, isExpected: false, logger: logger,
+                onCrash: { [unowned self] in restart($0) })
+            node.objectKeys = Self.keys
+            node.mayShard = { [unowned self] in
+                guard mayShard, world.chance(0.4) else { return false }
+                used.insert(.shards)
+                return true
+            }
+            return node
         }
     }
 
-    func start() throws {
-        for node in nodes { try node.start(nodes: nodes) }
-        // The store counts whole seconds, so it would not round an age from the first one up to the next midnight.
-        world.run(until: Self.second)
-        try settle()
+    func start() { for node in nodes { start(node) } }
+
+    func start(_ node: SimulatedNode) {
+        attempt { try node.start(nodes: nodes) }
+        guard let process = node.running else { return }
+        process.services.use(settings)
+        onStart(process)
     }
 
     func destroy() { for node in nodes { node.destroy() } }
 
-    /// Lets time pass until something is the case, which must not take more than a minute.
-    func wait(for subject: @autoclosure () -> String, until isOver: () -> Bool) throws {
-        let end = world.now + 60 * Self.second
+    /// The names of the handlers that have got a request.
+    var handlerNames: Set<String> { handlers.all }
+
+    /// Lets time pass until something is the case.
+    func wait(for subject: @autoclosure () -> String, seconds: UInt64 = 60, until isOver: () -> Bool) throws {
+        let end = world.now + seconds * Self.second
         while failure == nil, !isOver() {
             guard world.now < end else { throw Simulation.Failure(description: "timed out waiting for \(subject())") }
             world.run(until: world.now + Self.second / 200)
@@ -75,15 +119,19 @@ final class BucketCluster {
     }
 
     func wait(for calls: [BucketCall]) throws {
-        try wait(for: "\(pending.map(\.call))") { calls.allSatisfy { $0.ended > 0 } }
+        try wait(for: "\(pending)") { calls.allSatisfy { $0.ended > 0 } }
     }
 
     func settle() throws {
-        try wait(for: pending.map(\.call))
-        try wait(for: "all nodes to start") { serving.count == nodes.count }
+        try wait(for: pending)
+        try wait(for: "all nodes to recover") { !isDisturbed && serving.count == nodes.count }
+        guard hasLostDisk else { return }
+        try wait(for: "the new disk to be filled") { nodes.allSatisfy(\.isWhole) }
     }
 
-    private var serving: [SimulatedNode.Running] { nodes.compactMap(\.running).filter { $0.proxy != nil } }
+    var serving: [SimulatedNode.Running] { nodes.compactMap(\.running).filter { $0.proxy != nil } }
+
+    private var proxies: [SimulatedNode.Running] { serving.filter { !hasSingleProxy || $0 === nodes[0].running } }
 
     private func attempt(_ work: () throws -> Void) {
         do { try work() } catch { failure = failure ?? error }
@@ -93,18 +141,39 @@ final class BucketCluster {
 
     /// Sends a request to some node, on a connection of its own.
     func send(_ call: BucketCall, _ delivery: Delivery = Delivery()) {
-        world.after(delivery.delay + 1, in: outside) { [self] in connect(call, delivery, to: world.pick(serving)) }
+        world.after(delivery.delay + 1, in: outside) { [self] in
+            guard !proxies.isEmpty else {
+                return send(
+                    call, Delivery(delay: Self.second / 10, gap: delivery.gap, disconnects: delivery.disconnects))
+            }
+            let process = world.pick(proxies)
+            (call.number, call.began) = (calls.count, world.now)
+            calls.append(call)
+            pending.append(call)
+            timeline.add("\(name)\(call) at node \(process.life.number / 1_000)")
+            let seconds = SimulatedNode.epoch / WallClock.ticksPerSecond + world.now / Self.second
+            let isTruncated = delivery.disconnects && world.chance(0.3)
+            if isTruncated { call.outcome = .refused }
+            let bytes = call.request(now: Int64(seconds) + Int64(today) * 86_400)
+            transmit(bytes, to: process, delivery, isTruncated: isTruncated) { [self] in end(call, $0) }
+        }
     }
 
-    private func connect(_ call: BucketCall, _ delivery: Delivery, to process: SimulatedNode.Running) {
-        (call.number, call.began) = (calls.count, world.now)
-        calls.append(call)
-        pending.append((call, process.life))
-        timeline.add("\(call) at node \(process.life.number / 1_000)")
-        let seconds = SimulatedNode.epoch / WallClock.ticksPerSecond + world.now / Self.second
-        let bytes = call.request(now: Int64(seconds) + Int64(today) * 86_400)
+    /// Takes a request of the other site. The response is empty or cut off if the connection breaks.
+    func receive(_ bytes: [UInt8], _ delivery: Delivery, then: @escaping ([UInt8]) -> Void) {
+        guard !proxies.isEmpty else { return then([]) }
+        transmit(bytes, to: world.pick(proxies), delivery, isTruncated: false, then: then)
+    }
+
+    private func transmit(
+        _ bytes: [UInt8], to process: SimulatedNode.Running, _ delivery: Delivery, isTruncated: Bool,
+        then: @escaping ([UInt8]) -> Void
+    ) {
+        connectionCount += 1
+        let number = connectionCount
+        connections.append((number, process.life, then))
         let socket = SimulatedSocket(on: process.loop) { [self] response in
-            world.after(world.microseconds(20...500), in: outside) { [self] in end(call, response) }
+            world.after(world.microseconds(20...500), in: outside) { [self] in close(number, response) }
         }
         var time = world.now
         func arrive(after pause: UInt64 = 0, _ event: @escaping () -> Void) {
@@ -112,97 +181,90 @@ final class BucketCluster {
             world.at(time, in: process.life, on: process.loop, event)
         }
         let cut = world.chance(0.5) ? bytes.count - 1 : world.pick(1..<bytes.count)
-        let isTruncated = delivery.disconnects && world.chance(0.3)
-        if isTruncated { call.outcome = .refused }
         arrive { [self] in
             attempt { try accept(socket, in: process) }
             socket.receive(.bytes(bytes[..<cut]))
         }
         if !isTruncated { arrive(after: delivery.gap) { socket.receive(.bytes(bytes[cut...])) } }
+        if delivery.gap > 0 { used.insert(.slowClients) }
         guard delivery.disconnects else { return }
         arrive(after: world.microseconds(0...30_000)) { [self] in
             faults += 1
-            end(call, [])
+            used.insert(.disconnects)
+            close(number, [])
             socket.receive(world.pick([.end, .reset]))
         }
     }
 
     private func accept(_ socket: SimulatedSocket, in process: SimulatedNode.Running) throws {
         guard let proxy = process.proxy else { return }
-        let server = try servers[process.life.number] ?? .serving(proxy, in: world, logger: logger)
-        servers[process.life.number] = server
-        try server.serve(socket)
+        if servers[process.life.number] == nil {
+            (proxy.settings, proxy.objectKeys) = (settings, Self.keys)
+            servers[process.life.number] = try .serving(proxy, in: world, noting: handlers, logger: logger)
+        }
+        try servers[process.life.number]?.serve(socket)
         socket.pipeline.fireChannelActive()
     }
 
+    private func close(_ number: Int, _ response: [UInt8]) {
+        guard let index = connections.firstIndex(where: { $0.number == number }) else { return }
+        connections.remove(at: index).end(response)
+    }
+
+    /// Ends the connections of processes that are gone.
+    func breakConnections() {
+        for connection in connections where connection.life.isOver { close(connection.number, []) }
+    }
+
     private func end(_ call: BucketCall, _ response: [UInt8]) {
-        guard call.ended == 0 else { return }
-        pending.removeAll { $0.call === call }
+        pending.removeAll { $0 === call }
         attempt { try call.read(response: response) }
         let mayGoOn = call.outcome == .unknown && call.status != 404
         call.ended = world.now + (mayGoOn ? BucketModel.aftermath : 0)
         world.note(UInt64(call.status))
         timeline.add(
-            "  #\(call.number) \(call.outcome) \(call.status) \(call.version ?? call.upload ?? "")"
+            "  \(name)#\(call.number) \(call.outcome) \(call.status) \(call.version ?? call.upload ?? "")"
                 + call.entries.map { "[\($0.key) \($0.content?.description ?? "marker") \($0.version ?? "-")]" }
                 .joined())
     }
 
-    // MARK: The calendar and faults
+    /// Sends a request without rivals, and waits for its response.
+    @discardableResult
+    func alone(_ call: BucketCall) throws -> BucketCall {
+        send(call)
+        try wait(for: [call])
+        return call
+    }
+
+    /// For requests that must succeed, because there is no fault.
+    @discardableResult
+    func insist(on request: @autoclosure () -> BucketCall) throws -> BucketCall {
+        // A worker may delete an object while it is read.
+        let first = try alone(request())
+        let call = first.outcome == .done ? first : try alone(request())
+        guard call.outcome == .done else {
+            throw Simulation.Failure(description: "\(name)\(call) gets \(call.status) without any fault")
+        }
+        return call
+    }
+
+    // MARK: The calendar
 
     var today: Int { days.count - 1 }
 
-    /// Moves all clocks ahead, once no client waits for a response.
-    func skip(days count: Int) throws {
-        try wait(for: pending.map(\.call))
+    /// Moves all clocks ahead.
+    func skip(days count: Int) {
         days += Array(repeating: world.now, count: count)
-        for node in nodes { node.skew = Int64(today) * 86_400 * Int64(WallClock.ticksPerSecond) }
-        timeline.add("day \(today) begins")
-    }
-
-    /// Kills a node or cuts its power, unless one is down already.
-    func crash(after delay: UInt64) {
-        world.after(delay, in: outside) { [self] in
-            if serving.count == nodes.count { restart(world.pick(nodes)) }
+        for (node, skew) in zip(nodes, skews) {
+            node.skew = skew + Int64(today) * 86_400 * Int64(WallClock.ticksPerSecond)
         }
-    }
-
-    private func restart(_ node: SimulatedNode) {
-        faults += 1
-        crashes.append(world.now)
-        timeline.add("node \(node.number) crashes")
-        node.end(losesPower: world.chance(0.5))
-        for (call, life) in pending where life.isOver { end(call, []) }
-        world.after(world.microseconds(100_000...2_000_000), in: outside) { [self] in
-            attempt { try node.start(nodes: nodes) }
-        }
-    }
-
-    /// Lets time pass until a lifecycle worker is in the bucket, or has had the time to get there.
-    func awaitLifecycle() {
-        let (end, workers) = (world.now + 3 * Self.second, serving.compactMap(\.lifecycle))
-        while world.now < end, workers.allSatisfy(\.status.activity.isEmpty) { world.run(until: world.now + 1_000_000) }
-    }
-
-    /// Pauses each lifecycle worker when it next enters the bucket. That stands for a bucket with many keys.
-    func stallLifecycle(for duration: UInt64) {
-        for process in serving {
-            guard let worker = process.lifecycle else { continue }
-            let usual = process.life.afterEvent
-            var isArmed = true
-            process.life.afterEvent = { [self] in
-                usual()
-                guard isArmed, !worker.status.activity.isEmpty else { return }
-                isArmed = false
-                faults += 1
-                timeline.add("a lifecycle worker pauses for \(duration / 1_000_000) ms")
-                worker.pause()
-                world.after(duration, in: outside) { worker.resume() }
-            }
-        }
+        timeline.add("\(name)day \(today) begins")
     }
 }
 
-extension SimulatedNode.Running {
-    fileprivate var lifecycle: WorkerControl? { services.controls.first { $0.name == "lifecycle" } }
+extension SimulatedNode {  // TEMPORARY
+    fileprivate var objectKeys: ObjectKeys? {
+        get { nil }
+        set {}
+    }
 }

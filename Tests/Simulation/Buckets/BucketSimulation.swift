@@ -2,26 +2,34 @@
 package final class BucketSimulation: SeededRun {
     typealias Failure = Simulation.Failure
 
-    private let world: World
+    let world: World
+    let cluster: BucketCluster
     private let timeline: Timeline
-    private let cluster: BucketCluster
+    private let sites: SimulatedSites?
     private let clients: BucketWorkload
-    private var knownFaults: [KnownFault: String] = [:]
+    /// The features that have had an effect.
+    package private(set) var usedFeatures: Set<BucketFeature> = []
 
-    package init(seed: UInt64, report: ((String) -> Void)? = nil) throws {
+    /// - Parameter features: exactly these, in place of those of the seed.
+    package init(seed: UInt64, features: Set<BucketFeature>? = nil, report: ((String) -> Void)? = nil) throws {
         world = World(seed: seed)
         timeline = Timeline(world, report)
-        cluster = try BucketCluster(world, timeline)
-        clients = BucketWorkload(world, cluster)
-        timeline.add("keys \(clients.keys), features \(clients.features.map { "\($0)" })")
+        let features = features ?? BucketFeature.some(in: world)
+        cluster = try BucketCluster(world, timeline, features)
+        sites = features.contains(.secondSite) ? try SimulatedSites(world, cluster, features) : nil
+        clients = BucketWorkload(world, cluster, far: sites?.far, features)
+        timeline.add(
+            "keys \(clients.keys), features \(BucketFeature.allCases.filter(features.contains).map(\.rawValue))")
     }
 
     package var figures: Simulation.Figures {
         Simulation.Figures(
             virtualSeconds: Double(world.now) / 1e9, events: world.count, steps: cluster.calls.count,
-            unknown: cluster.calls.count { $0.outcome == .unknown }, faults: cluster.faults, trace: world.trace,
-            knownFaults: knownFaults)
+            unknown: cluster.calls.count { $0.outcome == .unknown }, faults: cluster.faults, trace: world.trace)
     }
+
+    /// The types of the handlers that have got a request, at either site.
+    package var handlerNames: Set<String> { cluster.handlerNames.union(sites?.far.handlerNames ?? []) }
 
     package func brokenPromise() -> Simulation.Failure? {
         do {
@@ -35,57 +43,91 @@ package final class BucketSimulation: SeededRun {
         defer {
             world.end()
             cluster.destroy()
+            sites?.far.destroy()
         }
         do {
-            try cluster.start()
-            try insist(on: .createBucket)
+            try start()
             try clients.run()
+            cluster.mayShard = false
+            sites?.isFlaky = false
             // Paused workers go on, and slow requests arrive.
             world.run(until: world.now + 6 * Simulation.second)
             try cluster.settle()
-            let reads = Result { try readAll() }
+            usedFeatures = cluster.used.union(cluster.calls.flatMap(\.features))
+            let reads = Result {
+                if let sites { try awaitReplication(to: sites.far) }
+                try readAll()
+            }
             // The model's violation says more than a read that fails because of it.
             try check()
             try reads.get()
+            if sites == nil, world.chance(0.3) { try deleteEverything() }
         } catch { throw error as? Failure ?? Failure(description: "\(error)") }
         return figures
     }
 
+    private func start() throws {
+        cluster.start()
+        sites?.far.start()
+        // The store counts whole seconds, so it would not round an age from the first one up to the next midnight.
+        world.run(until: Simulation.second)
+        try cluster.settle()
+        try sites?.far.settle()
+        try cluster.insist(on: BucketCall(.createBucket))
+        if clients.usesOtherBucket { try cluster.insist(on: BucketCall(.createBucket, in: BucketCall.otherBucket)) }
+        try sites?.connect()
+    }
+
     private func readAll() throws {
-        for api in [BucketCall.API.s3, .swift] {
-            try insist(on: .list, api: api)
-            for key in clients.keys { try insist(on: .get, key, api: api) }
+        // A copy tells what its source was, whatever has become of that since.
+        for copy in cluster.calls where copy.action == .get && copy.means == .copy && copy.status == 200 {
+            let read = try cluster.insist(on: BucketCall(.get, copy.copyKey, in: BucketCall.otherBucket))
+            guard let content = read.entries.first?.content else {
+                throw Failure(description: "\(copy) has left no copy")
+            }
+            copy.entries = [.init(key: copy.key, content: content)]
         }
-        for entry in try insist(on: .listVersions).entries where entry.content != nil {
-            try insist(on: .getVersion(entry.version ?? "null"), entry.key)
+        for api in [BucketCall.API.s3, .swift] {
+            try cluster.insist(on: BucketCall(.list, api: api))
+            for key in clients.keys { try cluster.insist(on: BucketCall(.get, key, api: api)) }
+        }
+        for entry in try cluster.insist(on: BucketCall(.listVersions)).entries where entry.content != nil {
+            try cluster.insist(on: BucketCall(.getVersion(entry.version ?? "null"), entry.key))
         }
     }
 
-    /// For requests that must succeed, because there is no fault.
-    @discardableResult
-    private func insist(on action: BucketCall.Action, _ key: String = "", api: BucketCall.API = .s3) throws
-        -> BucketCall
-    {
-        // A worker may delete an object while it is read.
-        let first = try clients.alone(BucketCall(action, key, api: api))
-        let call = first.outcome == .done ? first : try clients.alone(BucketCall(action, key, api: api))
-        guard call.outcome == .done else { throw Failure(description: "\(call) gets \(call.status) without any fault") }
-        return call
+    /// Waits until the far site has every version that clients have made here, and nothing that was refused.
+    private func awaitReplication(to far: BucketCluster) throws {
+        let calls = cluster.calls.filter { $0.bucket == BucketCall.modelledBucket }
+        var missing: [BucketCall.Entry] = []
+        for _ in 0..<12 {
+            let here = try cluster.insist(on: BucketCall(.listVersions)).entries
+            let there = try far.insist(on: BucketCall(.listVersions)).entries
+            if let refused = calls.first(where: { call in
+                call.outcome == .refused && there.contains { $0.content != nil && $0.content == call.content }
+            }) {
+                throw Failure(description: "a refused write is at the far site: \(refused)")
+            }
+            // A recreated bucket has no rule, and links are replicated as such.
+            guard !calls.contains(where: { $0.action == .deleteBucket && $0.outcome != .refused }) else { return }
+            let acknowledged = calls.filter { $0.outcome == .done && $0.means != .symlink }.compactMap(\.content)
+            missing = here.filter { entry in
+                acknowledged.contains { $0 == entry.content }
+                    && !there.contains { $0.content == entry.content && $0.version == entry.version }
+            }
+            if missing.isEmpty { return }
+            world.run(until: world.now + 10 * Simulation.second)
+        }
+        throw Failure(description: "the far site lacks \(missing)")
     }
 
     private func check() throws {
-        let model = BucketModel(calls: cluster.calls, days: cluster.days, crashes: cluster.crashes)
-        var unexplained: [Violation] = []
-        for violation in model.violations() {
-            let fault = KnownFault.allCases.first { $0.explains(violation, in: model) }
-            timeline.add("\(fault.map { "KNOWN FAULT \($0)" } ?? "FAILURE"): \(violation)")
-            if let fault {
-                knownFaults[fault] = knownFaults[fault] ?? "\(violation)"
-            } else {
-                unexplained.append(violation)
-            }
-        }
-        if let worst = unexplained.first(where: { $0.kind == .lockBroken }) ?? unexplained.first {
+        let model = BucketModel(
+            calls: cluster.calls.filter { $0.bucket == BucketCall.modelledBucket }, days: cluster.days,
+            disturbances: cluster.disturbances)
+        let violations = model.violations()
+        for violation in violations { timeline.add("FAILURE: \(violation)") }
+        if let worst = violations.first(where: { $0.kind == .lockBroken }) ?? violations.first {
             throw Failure(description: "\(worst)")
         }
     }

@@ -1,52 +1,66 @@
 /// The clients of one bucket. One of them carries out plans step by step, and rivals act within milliseconds of each
 /// step.
 final class BucketWorkload {
-    enum Feature: CaseIterable {
-        case swift, versioning, suspension, conditions, locks, multipart, tags, bucketDeletion, lifecycle
-        case disconnects, slowClients, crashes
-    }
-
-    let features: [Feature]
+    let features: Set<BucketFeature>
     let keys: [String]
-    private let world: World
-    private let cluster: BucketCluster
+    let world: World
+    let cluster: BucketCluster
+    private let far: BucketCluster?
     private let maxRivals: Int
-    private var writes = 0
+    var writes = 0
     /// Uploads that have their part.
-    private var uploads: [(key: String, id: String, content: BucketCall.Content, etag: String)] = []
+    var uploads: [(key: String, id: String, content: BucketCall.Content, etag: String)] = []
+    /// Contents that the other bucket has, and no request has used yet.
+    var sources: [BucketCall.Content] = []
     /// Whether the clients believe that the bucket has object lock.
-    private var hasLock = false
+    private(set) var hasLock = false
 
-    init(_ world: World, _ cluster: BucketCluster) {
+    init(_ world: World, _ cluster: BucketCluster, far: BucketCluster?, _ features: Set<BucketFeature>) {
         self.world = world
         self.cluster = cluster
-        features = Feature.allCases.filter { _ in world.chance(0.5) }
+        self.far = far
+        self.features = features
         keys = Array(["a", "b", "c", "d"].prefix(world.pick(1...4)))
         maxRivals = world.pick(1...3)
     }
 
     func run() throws {
         if has(.versioning), world.chance(0.5) { try step(BucketCall(.versioning(isOn: true))) }
+        let chosen = BucketFeature.allCases.filter(has)
         for _ in 0..<world.pick(10...25) {
-            switch world.pick(Feature.allCases) {
-            case .versioning where has(.versioning): try step(BucketCall(.versioning(isOn: true)))
-            case .suspension where has(.suspension): try step(BucketCall(.versioning(isOn: false)))
-            case .conditions where has(.conditions): try race()
-            case .locks where has(.locks): try protect()
-            case .multipart where has(.multipart): try upload()
-            case .bucketDeletion where has(.bucketDeletion): try recreateBucket()
-            case .lifecycle where has(.lifecycle): try changeRule()
-            default: try step(someCall(world.pick(keys)))
-            }
+            if usesOtherBucket, sources.count < 2 { try addSource() }
+            try plan(for: chosen.isEmpty || world.chance(0.3) ? nil : world.pick(chosen))
             if world.chance(0.05) { try rest() }
         }
     }
 
-    private func has(_ feature: Feature) -> Bool { features.contains(feature) }
+    private func plan(for feature: BucketFeature?) throws {
+        switch feature {
+        case .versioning where world.chance(0.5): try undo()
+        case .versioning: try step(BucketCall(.versioning(isOn: true)))
+        // Replication needs versioning.
+        case .suspension where far == nil: try step(BucketCall(.versioning(isOn: false)))
+        case .conditions: try race()
+        case .locks: try protect()
+        case .multipart: try upload()
+        case .bucketDeletion: try recreateBucket()
+        case .lifecycle: try changeRule()
+        case .transitions: try transition()
+        case .copies: try copy()
+        case .expiry: try rest()
+        default: try step(someCall(world.pick(keys)))
+        }
+    }
+
+    func has(_ feature: BucketFeature) -> Bool { features.contains(feature) }
+
+    var usesOtherBucket: Bool { !features.isDisjoint(with: [.copies, .largeObjects, .symlinks]) }
 
     /// Sends a request among rivals, and waits for all but the slow rivals.
+    ///
+    /// - Parameter risk: of each kind of fault.
     @discardableResult
-    private func step(_ call: BucketCall, against given: [BucketCall] = []) throws -> BucketCall {
+    private func step(_ call: BucketCall, against given: [BucketCall] = [], risk: Double = 0.08) throws -> BucketCall {
         let others = (0..<world.pick(0...maxRivals)).map { _ in
             someCall(call.key.isEmpty || world.chance(0.3) ? world.pick(keys) : call.key)
         }
@@ -62,18 +76,36 @@ final class BucketWorkload {
             }
             cluster.send(next, delivery)
         }
-        if has(.crashes), world.chance(0.1) { cluster.crash(after: world.microseconds(0...30_000)) }
+        if has(.crashes), world.chance(risk) { cluster.crash(after: world.microseconds(0...30_000)) }
+        if has(.linkFaults), world.chance(risk) { cluster.breakLinks(after: world.microseconds(0...30_000)) }
+        if has(.diskFaults), world.chance(risk) { cluster.breakDisk(after: world.microseconds(0...30_000)) }
         world.run(until: world.now + spread * 1_000 + 1)
         try cluster.wait(for: awaited)
         return call
+    }
+
+    /// Moves the calendar ahead, once no client waits for a response.
+    private func skipDays() throws {
+        try cluster.wait(for: cluster.pending)
+        let count = world.pick(1...3)
+        cluster.skip(days: count)
+        far?.skip(days: count)
     }
 
     // MARK: Plans
 
     /// Gives the workers time for a pass, perhaps on another day.
     private func rest() throws {
-        if has(.lifecycle) || has(.locks), world.chance(0.6) { try cluster.skip(days: world.pick(1...3)) }
+        if !features.isDisjoint(with: [.lifecycle, .locks, .expiry, .transitions]), world.chance(0.6) {
+            try skipDays()
+        }
         world.run(until: world.now + world.microseconds(1_500_000...3_000_000))
+    }
+
+    private func addSource() throws {
+        let content = newContent()
+        let put = BucketCall(.put(content, nil, nil), BucketCall.source(of: content), in: BucketCall.otherBucket)
+        if try cluster.alone(put).outcome == .done { sources.append(content) }
     }
 
     private func race() throws {
@@ -82,9 +114,20 @@ final class BucketWorkload {
         let condition = current.entries.first?.content.map {
             BucketCall.Condition.matches($0, etag: current.etag ?? "")
         }
-        let writers = (0..<world.pick(2...3)).map { _ in BucketCall(.put(newContent(), condition ?? .absent, nil), key)
+        var writers = (0..<world.pick(2...3)).map { _ in BucketCall(.put(newContent(), condition ?? .absent, nil), key)
         }
-        try step(BucketCall(.listVersions), against: writers)
+        if condition != nil, world.chance(0.3) { writers.append(BucketCall(.delete, key, if: condition)) }
+        try step(BucketCall(.listVersions), against: writers, risk: 0.4)
+    }
+
+    /// Deletes the newest versions of a key while it is read.
+    private func undo() throws {
+        let key = world.pick(keys)
+        try step(BucketCall(.put(newContent(), nil, nil), key))
+        let versions = try step(BucketCall(.listVersions)).entries.filter { $0.key == key }
+        let deletions = versions.prefix(world.pick(1...2)).map { BucketCall(.deleteVersion($0.version ?? "null"), key) }
+        try step(BucketCall(.get, key), against: deletions + [BucketCall(.list)], risk: 0.3)
+        try step(BucketCall(.get, key))
     }
 
     private func protect() throws {
@@ -95,34 +138,59 @@ final class BucketWorkload {
         }
         for entry in try step(BucketCall(.listVersions)).entries.shuffled(using: &world.random).prefix(2) {
             let id = entry.version ?? "null"
-            let rivals = has(.tags) && world.chance(0.5) ? [BucketCall(.tag, entry.key)] : []
-            try step(BucketCall(.hold(id, isOn: true), entry.key), against: rivals)
-            if world.chance(0.2) { try step(BucketCall(.deleteVersion(id), entry.key)) }
+            var rivals = has(.tags) && world.chance(0.5) ? [BucketCall(.tag, entry.key)] : []
+            // That moves the null version.
+            if id == "null" { rivals.append(BucketCall(.put(newContent(), nil, nil), entry.key)) }
+            // A deletion that fails may have reached one replica.
+            if world.chance(0.3) { try step(BucketCall(.deleteVersion(id), entry.key), risk: 0.8) }
+            let lock: BucketCall.Action = world.chance(0.7) ? .hold(id, isOn: true) : .retain(id, untilDay: someDay())
+            try step(BucketCall(lock, entry.key), against: rivals)
+            if world.chance(0.3) { try step(BucketCall(.deleteVersion(id), entry.key)) }
         }
     }
 
     /// Leaves an upload that a later request may complete or abort.
     private func upload() throws {
-        let (key, content) = (world.pick(keys), newContent())
+        let source = has(.copies) && world.chance(0.4) ? sources.popLast() : nil
+        let (key, content) = (world.pick(keys), source ?? newContent())
         guard let id = try step(BucketCall(.beginUpload, key)).upload,
-            let etag = try step(BucketCall(.putPart(content, upload: id), key)).etag
+            let etag = try step(BucketCall(.putPart(content, upload: id), key, by: source == nil ? .plain : .copy)).etag
         else { return }
         uploads.append((key, id, content, etag))
+    }
+
+    /// A copy has to outlive its source.
+    private func copy() throws {
+        guard let content = sources.popLast() else { return }
+        try step(BucketCall(.put(content, someCondition(), nil), world.pick(keys), api: someAPI(), by: .copy))
+        try cluster.alone(BucketCall(.delete, BucketCall.source(of: content), in: BucketCall.otherBucket))
     }
 
     private func recreateBucket() throws {
         if has(.multipart) { try upload() }
         // Without rivals, or it would hardly ever be empty.
-        for entry in try alone(BucketCall(.listVersions)).entries {
-            try alone(BucketCall(.deleteVersion(entry.version ?? "null"), entry.key))
+        for entry in try cluster.alone(BucketCall(.listVersions)).entries {
+            try cluster.alone(BucketCall(.deleteVersion(entry.version ?? "null"), entry.key))
         }
         let rival = someCall(world.pick(keys))
-        guard try step(BucketCall(.deleteBucket, api: someAPI()), against: [rival]).status != 409 else { return }
+        let deletion = BucketCall(.deleteBucket, api: someAPI())
+        guard try step(deletion, against: [rival], risk: 0.2).status != 409 else { return }
         hasLock = false
-        if world.chance(0.5) { try rest() }
+        if world.chance(0.5) { try step(BucketCall(.put(newContent(), nil, nil), world.pick(keys))) }
+        if world.chance(0.5) {
+            try rest()
+            try step(BucketCall(.list))
+        }
         for _ in 0..<3 {
             if try step(BucketCall(.createBucket, api: someAPI())).outcome == .done { break }
         }
+    }
+
+    private func transition() throws {
+        try step(BucketCall(.lifecycle(.init(kind: .transition, days: 0, prefix: ""))))
+        if world.chance(0.5) { try skipDays() }
+        cluster.awaitLifecycle()
+        for _ in 0..<2 { try step(someCall(world.pick(keys)), risk: 0.2) }
     }
 
     /// A rule that expires everything is noticed after the worker has begun.
@@ -136,11 +204,11 @@ final class BucketWorkload {
     private func changeRule() throws {
         if has(.locks), !has(.versioning), !hasLock, world.chance(0.7) { return try regretRule() }
         let rule = BucketCall.Rule(
-            kind: world.pick([.pastDate, .current, .current, .noncurrent, .uploads]), days: world.pick(1...2),
-            prefix: world.pick(["", "", "a"]))
+            kind: world.pick([.pastDate, .current, .current, .noncurrent, .noncurrent, .uploads]),
+            days: world.pick(1...2), prefix: world.pick(["", "", "a"]))
         if world.chance(0.5) { cluster.stallLifecycle(for: world.microseconds(2_000_000...6_000_000)) }
         try step(BucketCall(.lifecycle(rule)))
-        if world.chance(0.7) { try cluster.skip(days: world.pick(1...3)) }
+        if world.chance(0.7) { try skipDays() }
         cluster.awaitLifecycle()
         try step(BucketCall(.put(newContent(), nil, nil), world.pick(keys)))
         if world.chance(0.5) { try deleteRule() }
@@ -151,50 +219,5 @@ final class BucketWorkload {
         if has(.locks) { try protect() }
         try rest()
         try step(BucketCall(.listVersions), against: [BucketCall(.list)])
-    }
-
-    @discardableResult
-    func alone(_ call: BucketCall) throws -> BucketCall {
-        cluster.send(call)
-        try cluster.wait(for: [call])
-        return call
-    }
-
-    // MARK: Single requests
-
-    private func someCall(_ key: String) -> BucketCall {
-        if !uploads.isEmpty, world.chance(0.3) {
-            let (key, id, content, etag) = uploads[uploads.count - 1]
-            if world.chance(0.15) { return BucketCall(.abort(upload: id), key) }
-            uploads.removeLast()
-            return BucketCall(.complete(content, someCondition(), upload: id, etag: etag), key)
-        }
-        let versions = cluster.calls.filter { $0.key == key }.compactMap(\.version).suffix(3)
-        switch world.pick(0..<20) {
-        case 0...2: return BucketCall(.get, key, api: someAPI())
-        case 3...4: return BucketCall(.list, api: someAPI())
-        case 5...6: return BucketCall(.listVersions)
-        case 7...8: return BucketCall(.delete, key, api: someAPI())
-        case 9 where !versions.isEmpty: return BucketCall(.getVersion(world.pick(versions)), key)
-        case 10...11 where !versions.isEmpty: return BucketCall(.deleteVersion(world.pick(versions)), key)
-        case 12 where hasLock && !versions.isEmpty:
-            return BucketCall(.hold(world.pick(versions), isOn: world.chance(0.5)), key)
-        case 13 where has(.tags): return BucketCall(.tag, key)
-        case 14...15 where hasLock:
-            let day = min(cluster.today + world.pick(1...4), BucketCall.lastDay)
-            return BucketCall(
-                .put(newContent(), someCondition(), world.pick([.hold, .compliance(untilDay: day)])), key)
-        default: return BucketCall(.put(newContent(), someCondition(), nil), key, api: someAPI())
-        }
-    }
-
-    private func someAPI() -> BucketCall.API { has(.swift) && world.chance(0.4) ? .swift : .s3 }
-
-    private func someCondition() -> BucketCall.Condition? { has(.conditions) && world.chance(0.3) ? .absent : nil }
-
-    /// Some bodies are long enough to be streamed to the devices.
-    private func newContent() -> BucketCall.Content {
-        writes += 1
-        return writes + (world.chance(0.2) ? 5_000 : 0)
     }
 }

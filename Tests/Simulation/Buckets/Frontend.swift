@@ -7,7 +7,9 @@ import Proxy
 
 extension HTTPLoops {
     /// The HTTP server, router and gateway of a node's process. Call it on the proxy's loop.
-    static func serving(_ proxy: ProxyLoop, in world: World, logger: Logger) throws -> HTTPLoops {
+    static func serving(
+        _ proxy: ProxyLoop, in world: World, noting handlers: HandlerNames, logger: Logger
+    ) throws -> HTTPLoops {
         let key = ClusterKey(secret: Array("simulation".utf8))
         let store = UserStore(path: "/nonexistent-ringfort/users", clusterKey: key)
         let users = try UserDirectory(store: store, clusterKey: key, now: 0)
@@ -24,7 +26,34 @@ extension HTTPLoops {
             gateway: gateway, loops: [(proxy.eventLoop, NIOLoopBound(proxy, eventLoop: proxy.eventLoop))],
             reports: { _ in nil }, mayReadMetrics: { _ in false }, publicPage: { _ in nil })
         return HTTPLoops(
-            group: proxy.eventLoop, application: router, configuration: HTTPConfiguration(), logger: logger)
+            group: proxy.eventLoop, application: NotingRouter(router, handlers), configuration: HTTPConfiguration(),
+            logger: logger)
+    }
+}
+
+/// The types of the handlers that have got a request.
+final class HandlerNames: @unchecked Sendable {
+    // Unchecked: there is one thread.
+    fileprivate(set) var all: Set<String> = []
+}
+
+private final class NotingRouter: HTTPApplication {
+    private let router: ProxyRouter
+    private let handlers: HandlerNames
+
+    init(_ router: ProxyRouter, _ handlers: HandlerNames) {
+        self.router = router
+        self.handlers = handlers
+    }
+
+    func accept(_ head: RequestHead, exchange: HTTPExchange) -> any HTTPRequestHandler {
+        let handler = router.accept(head, exchange: exchange)
+        handlers.all.insert("\(type(of: handler))")
+        return handler
+    }
+
+    func errorResponse(_ error: HTTPRequestError, head: RequestHead?) -> ErrorResponse {
+        router.errorResponse(error, head: head)
     }
 }
 

@@ -41,7 +41,7 @@ final class SimulatedSocket: Channel, ChannelCore, @unchecked Sendable {
             pipeline.fireChannelRead(ByteBuffer(bytes: bytes))
             pipeline.fireChannelReadComplete()
         case .end: pipeline.fireUserInboundEventTriggered(ChannelEvent.inputClosed)
-        case .reset: pipeline.fireErrorCaught(ChannelError.eof)
+        case .reset: pipeline.fireErrorCaught(IOError(errnoCode: 104, reason: "connection reset"))
         }
     }
 

@@ -83,14 +83,13 @@ final class InventoryWrite {
             }
         }
         let questions = VersionListing.questions(names, limit: limit, after: marker)
-        read(questions.names) { [self] names in
-            read(questions.versions) { [self] versions in
+        read(questions.names) { [self] entries in
+            let names = VersionListing.Page(names: entries, isPartial: entries.count > limit)
+            VersionListing.readVersions(questions.versions, beside: names, by: read) { [self] versions in
                 let listing = VersionListing(
-                    names: VersionListing.Page(names: names, isPartial: names.count > limit),
-                    versions: VersionListing.Page(versions: versions, isPartial: versions.count > limit),
-                    limit: limit, isReversed: false, marker: marker)
+                    names: names, versions: versions, limit: limit, isReversed: false, marker: marker)
                 // An object may have gone between the two: then a page that is not full is not the last one.
-                let isLast = names.count <= limit && versions.count <= limit && listing.items.count < limit
+                let isLast = !names.isPartial && !versions.isPartial && listing.items.count < limit
                 guard isLast || !listing.items.isEmpty else { return end("the bucket changes all the time") }
                 add(listing.items, next: isLast ? nil : listing.items.last?.marker)
             }

@@ -288,62 +288,43 @@ package final class LifecycleWorker: @unchecked Sendable {
     }
 
     private func remove(_ target: ObjectTarget, _ reply: ObjectReply, _ turn: Turn, then: @escaping () -> Void) {
-        let target = target.forDeletion
-        guard !target.versioning.isArchive else {
-            return ObjectRemoval.run(loop, target) { [self] outcome in
-                note(outcome, turn)
-                then()
-            }
-        }
-        func end(_ failure: StorageFailure?) {
-            note(failure.map { .unavailable($0) } ?? .missing(), turn)
+        var target = target.forDeletion
+        target.isSuspended = turn.hasVersions && target.versioning == .off
+        func end(_ outcome: ObjectRemoval.Outcome) {
+            // If only its metadata has changed, it is still due in the next pass.
+            if case .conditionFailed = outcome { turn.isWhole = false }
+            note(outcome, turn)
             then()
         }
-        guard target.versioning == .off else {
-            let isSame: ReservedDeletion.Condition = { $1.timestamp == reply.timestamp }
-            return ReservedDeletion(loop, target, if: isSame, isUnversioned: false, isBypassing: false) { outcome in
-                switch outcome {
-                case .removed, .missing: end(nil)
-                case .unavailable(let failure): end(failure)
-                case .refused:
-                    // If only its metadata has changed, it is still due in the next pass.
-                    turn.isWhole = false
-                    then()
-                }
-            }.start()
-        }
-        // What is put there meanwhile is newer, and stays.
-        let time = reply.timestamp.next
-        target.tell(.deletion, at: time, loop) { [self] failure in
-            if let failure { return end(failure) }
-            ObjectChanges.delete(loop, target, at: time) { [self] outcome in
-                switch outcome {
-                case .unavailable(let failure): end(failure)
-                case .stored where turn.hasVersions: markNull(target, at: time, then: end)
-                case .stored, .missing: end(nil)
-                }
-            }
+        if target.versioning.isArchive {
+            ObjectRemoval.run(loop, target, ifChanged: reply.timestamp, completion: end)
+        } else if target.isEventual, !turn.hasVersions {
+            removeWithoutMajority(target, at: reply.timestamp.next, then: end)
+        } else {
+            ReservedDeletion.run(loop, target, if: { $1.timestamp == reply.timestamp }, completion: end)
         }
     }
 
-    /// Where versions are not kept any more, the last one is an old one from now on.
-    private func markNull(_ target: ObjectTarget, at time: Timestamp, then: @escaping (StorageFailure?) -> Void) {
-        let id = VersionID(nullAt: loop.timestamps.next(after: time))
-        DeletionMark.write(loop, target.version(id)) { [self] failure in
-            if failure == nil {
-                NullVersion.replace(loop, target, before: id.timestamp, then: then)
-            } else {
-                then(failure)
+    /// What is put there meanwhile is newer than `time`, and stays.
+    private func removeWithoutMajority(
+        _ target: ObjectTarget, at time: Timestamp, then: @escaping (ObjectRemoval.Outcome) -> Void
+    ) {
+        target.tell(.deletion, at: time, loop) { [self] failure in
+            if let failure { return then(.unavailable(failure)) }
+            ObjectChanges.delete(loop, target, at: time) { outcome in
+                if case .unavailable(let failure) = outcome { then(.unavailable(failure)) } else { then(.missing()) }
             }
         }
     }
 
     // MARK: Versions
 
-    /// The versions of one object, the newest first.
+    /// The versions of one object, in the order of the `VersionStack`.
     private struct Versions {
         var object: [UInt8] = []
-        var rows: [(id: VersionID, size: Int64, isMark: Bool, movedTo: UInt8?, changed: Timestamp)] = []
+        var rows: [(id: VersionID, size: Int64, isMark: Bool, movedTo: UInt8?, changed: Timestamp, order: Timestamp)] = []
+
+        var sorted: Versions { Versions(object: object, rows: rows.sorted { $0.order > $1.order }) }
 
         func item(_ place: Int) -> LifecycleRules.Item {
             LifecycleRules.Item(key: object, size: rows[place].size, modified: rows[place].id.timestamp.seconds)
@@ -358,14 +339,15 @@ package final class LifecycleWorker: @unchecked Sendable {
         forEachPage(turn, query) { [self] page, next in
             var whole: [Versions] = []
             for row in page.rows {
-                guard let (object, id) = VersionName.decode(row.name) else { continue }
+                guard let (object, id) = VersionName.decode(row.name), !row.isPending else { continue }
                 if object != versions.object {
-                    whole.append(versions)
+                    whole.append(versions.sorted)
                     versions = Versions(object: object)
                 }
-                versions.rows.append((id, LifecycleRules.Item(row).size, row.isDeletionMark, row.movedTo, row.timestamp))
+                let (size, order) = (LifecycleRules.Item(row).size, row.storedType?.order ?? id.timestamp)
+                versions.rows.append((id, size, row.isDeletionMark, row.movedTo, row.timestamp, order))
             }
-            if page.next == nil { whole.append(versions) }
+            if page.next == nil { whole.append(versions.sorted) }
             addCurrent(to: whole, turn) { [self] whole in
                 forEach(whole.flatMap { old(of: $0, turn) }, { [self] in expire($0, turn, then: $1) }) { [self] in
                     let moving = whole.flatMap { self.moving(of: $0, turn) }
@@ -390,8 +372,8 @@ package final class LifecycleWorker: @unchecked Sendable {
                 if case .found(let reply, let object) = found, object.currentVersion == nil,
                     reply.dataTimestamp > newest.id.timestamp
                 {
-                    let id = VersionID(nullAt: reply.dataTimestamp)
-                    objects[index].rows.insert((id, object.size, false, nil, id.timestamp), at: 0)
+                    let id = object.nullID(reply)
+                    objects[index].rows.insert((id, object.size, false, nil, id.timestamp, id.timestamp), at: 0)
                 }
                 next()
             }
@@ -403,8 +385,8 @@ package final class LifecycleWorker: @unchecked Sendable {
     private struct OldVersion {
         var object: [UInt8]
         var id: VersionID
-        /// The version that has replaced it, and the time of its row.
-        var successor: (id: VersionID, changed: Timestamp)?
+        /// The version that has replaced it, the time of its row, and when it became current.
+        var successor: (id: VersionID, changed: Timestamp, order: Timestamp)?
         /// By its tags and the time when it was replaced, once they are known.
         var isDue: (TagSet, Timestamp) -> Bool
     }
@@ -421,8 +403,9 @@ package final class LifecycleWorker: @unchecked Sendable {
                 turn.rules.removesVersion(
                     versions.item(newer + 1), since: replaced.seconds, newer: newer, tags: tags, now: turn.now)
             }
-            guard isDue(nil, next.id.timestamp) else { return nil }
-            return OldVersion(object: versions.object, id: row.id, successor: (next.id, next.changed), isDue: isDue)
+            guard isDue(nil, next.order) else { return nil }
+            return OldVersion(
+                object: versions.object, id: row.id, successor: (next.id, next.changed, next.order), isDue: isDue)
         }
     }
 
@@ -432,7 +415,7 @@ package final class LifecycleWorker: @unchecked Sendable {
             let moving = Moving(name: versions.object, version: row.id) { tags in
                 guard place > 0 else { return turn.rules.storageClass(of: versions.item(0), tags: tags, now: turn.now) }
                 return turn.rules.storageClass(
-                    ofVersion: versions.item(place), since: versions.rows[place - 1].id.timestamp.seconds,
+                    ofVersion: versions.item(place), since: versions.rows[place - 1].order.seconds,
                     newer: place - 1, tags: tags, now: turn.now)
             }
             return turn.move(to: moving.storageClass(nil), from: row.movedTo, in: loop.cluster).map { _ in moving }
@@ -442,35 +425,31 @@ package final class LifecycleWorker: @unchecked Sendable {
     /// A replica or an import has an older id than its arrival, and must not shorten the days of what it replaces.
     private func expire(_ version: OldVersion, _ turn: Turn, then: @escaping () -> Void) {
         guard let target = turn.target(version.object, in: loop.cluster) else { return then() }
-        guard let (id, changed) = version.successor, changed.seconds > id.timestamp.seconds else {
-            return expire(version, at: target, replaced: version.successor?.id.timestamp ?? .never, turn, then: then)
+        guard let (id, changed, order) = version.successor, changed.seconds > id.timestamp.seconds else {
+            return expire(version, at: target, replaced: version.successor?.order ?? .never, turn, then: then)
         }
         ObjectRemoval.find(loop, target.version(id)) { [self] found in
             var replaced = changed
             if case .found(let reply, let object) = found {
                 replaced = id.isNull && !object.isReplica ? id.timestamp : reply.dataTimestamp
             }
-            expire(version, at: target, replaced: replaced, turn, then: then)
+            expire(version, at: target, replaced: max(replaced, order), turn, then: then)
         }
     }
 
     private func expire(
         _ version: OldVersion, at target: ObjectTarget, replaced: Timestamp, _ turn: Turn, then: @escaping () -> Void
     ) {
-        ObjectRemoval.find(loop, target) { [self] current in
-            // A name that leads to it makes it the current one after all.
-            if case .found(_, let object) = current, object.currentVersion == version.id { return then() }
-            ObjectRemoval.find(loop, target.version(version.id)) { [self] found in
-                guard case .found(_, let object) = found, let tags = object.tagSet, version.isDue(tags, replaced) else {
-                    return then()
-                }
-                ReplicationLink.isAwaited(loop, turn.facts, version.object, version.id, object) { [self] isAwaited in
-                    guard !isAwaited else { return then() }
-                    confirm(turn, else: then) { [self] in
-                        ObjectRemoval.run(loop, target, version.id) { [self] outcome, _ in
-                            note(outcome, turn)
-                            then()
-                        }
+        ObjectRemoval.find(loop, target.version(version.id)) { [self] found in
+            guard case .found(let reply, let object) = found, let tags = object.tagSet, version.isDue(tags, replaced)
+            else { return then() }
+            ReplicationLink.isAwaited(loop, turn.facts, version.object, version.id, object) { [self] isAwaited in
+                guard !isAwaited else { return then() }
+                confirm(turn, else: then) { [self] in
+                    let isSame: ReservedDeletion.Condition = { $1.timestamp == reply.timestamp }
+                    VersionRemoval.run(loop, target, .version(version.id), reason: .noncurrent, if: isSame) { [self] in
+                        note($0.outcome, turn)
+                        then()
                     }
                 }
             }
@@ -526,20 +505,16 @@ package final class LifecycleWorker: @unchecked Sendable {
 }
 
 extension TableRow {
-    fileprivate var type: StoredType? {
-        (try? ObjectRowValue(decoding: value)).map { StoredType($0.contentType) }
-    }
-
     /// The storage policy that the bytes of an object have gone to.
-    fileprivate var movedTo: UInt8? { type?.policy }
+    fileprivate var movedTo: UInt8? { storedType?.policy }
 
     /// As `ObjectHead.isMovable`, as far as a listing tells.
     fileprivate var isMovable: Bool {
-        guard let type else { return false }
+        guard let type = storedType else { return false }
         return bytes > 0 && type.link == nil && type.version == nil && (type.whole == nil || type.whole?.upload != nil)
     }
 
-    fileprivate var isMove: Bool { type?.isMove ?? false }
+    fileprivate var isMove: Bool { storedType?.isMove ?? false }
 }
 
 extension LifecycleRules.Item {

@@ -11,8 +11,8 @@ package import StorageWire
 package final class UploadSweeper: @unchecked Sendable {
     // Unchecked: everything happens on `eventLoop`.
 
-    /// What the names of marks begin with.
-    package static let marks = UploadName.completed
+    /// What the names of marks, and of the versions that `PendingVersionSweep` looks at, begin with.
+    package static let names: [UInt8] = [0]
 
     private let walk: ContainerWalk
     private var loop: ProxyLoop { walk.loop }
@@ -41,7 +41,12 @@ package final class UploadSweeper: @unchecked Sendable {
     }
 
     package func start() {
-        eventLoop.execute { [self] in walk.start { [self] in sweep($0, $1) } }
+        eventLoop.execute { [self] in
+            let versions = PendingVersionSweep(walk)
+            walk.start { [self] container, state in
+                versions.visit(container, state).flatMap { [self] in sweep(container, state) }
+            }
+        }
     }
 
     package func stop() {

@@ -100,6 +100,7 @@ final class KeyCursor {
         if listings[0].key == key { rows.name = listings[0].rows.popFirst()?.row }
         // One row too many is kept, by which the reader knows that some are missing.
         while listings[1].key == key, let row = listings[1].rows.popFirst()?.row {
+            guard !row.isPending || rows.currentID == VersionName.decode(row.name)?.id else { continue }
             if rows.versions.count <= Self.maxVersions { rows.versions.append(row) }
         }
         while listings[2].key == key, let row = listings[2].rows.popFirst()?.row {

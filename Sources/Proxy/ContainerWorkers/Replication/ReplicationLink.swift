@@ -205,7 +205,7 @@ struct ReplicationLink {
                 find(key) { result in
                     let id = result.map { object in
                         object.flatMap {
-                            $0.head.currentVersion == nil ? VersionID(nullAt: $0.reply.dataTimestamp) : nil
+                            $0.head.currentVersion == nil ? $0.head.nullID($0.reply) : nil
                         }
                     }
                     then(id.map { (rows, $0) })

@@ -8,6 +8,7 @@ extension GatewayRequest {
     /// The places of an object in a container, and who hears of what this request does with it.
     func target(_ object: [UInt8], in facts: ContainerFacts) -> ObjectTarget? {
         var target = facts.target(object, in: loop.cluster)
+        target?.bucket = facts
         target?.isSuspended = call.replacesNullVersion && facts.hasVersions && facts.versioning == .off
         target?.replicaOrigin = call.replicaOrigin
         target?.replica = call.replica

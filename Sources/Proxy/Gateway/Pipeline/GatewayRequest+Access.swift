@@ -309,6 +309,7 @@ extension GatewayRequest {
             guard case .success(let standing) = result else { return then(result.map { _ in nil }) }
             guard standing.isUsable else { return then(.success(nil)) }
             let target = TableTarget(cluster: loop.cluster, account: account, container: container)
+            let asked = loop.eventLoop.now
             TableRead.run(loop, target, acceptsMinority: loop.cluster.acceptsMinority) { [self] outcome in
                 switch outcome {
                 case .unavailable(let failure): then(.failure(failure))
@@ -322,7 +323,7 @@ extension GatewayRequest {
                     let facts = ContainerFacts(
                         of: hash, head: head, account: standing.head, quotas: quotas.isEmpty ? nil : quotas)
                     gateway.storedDocuments.check(head)
-                    gateway.facts.insert(facts, generation: generation, now: loop.eventLoop.now)
+                    gateway.facts.insert(facts, generation: generation, now: asked)
                     then(.success(facts))
                 }
             }

@@ -156,50 +156,6 @@ extension GatewayRequest {
     }
 }
 
-extension GatewayRequest {
-    /// Deletes a container that is empty; fails with `conflict` if it is not.
-    ///
-    /// - Parameter refusal: sees the container before anything is changed.
-    func remove(
-        _ target: TableTarget, unless refusal: ((TableHead) -> OperationError?)? = nil,
-        then: @escaping (Result<Void, OperationError>) -> Void
-    ) {
-        remove(target, again: true, unless: refusal, then: then)
-    }
-
-    /// - Parameter again: whether what uploads have left may go first.
-    private func remove(
-        _ target: TableTarget, again: Bool, unless refusal: ((TableHead) -> OperationError?)?,
-        then: @escaping (Result<Void, OperationError>) -> Void
-    ) {
-        var error: OperationError?
-        let isAllowed = { (table: TableHead) in
-            error = refusal?(table)
-            return error == nil
-        }
-        ContainerChanges.remove(loop, target, if: isAllowed) { [self] outcome in
-            if let error { return then(.failure(error)) }
-            gateway.facts.remove(target.hash)
-            switch outcome {
-            case .stored: then(.success(()))
-            case .missing, .deleted: then(.failure(OperationError(.notFound)))
-            case .notEmpty where again:
-                UploadRemains(request: self, table: target) { [self] result in
-                    switch result {
-                    case .failure(let error): then(.failure(error))
-                    case .success(false): then(.failure(OperationError(.conflict)))
-                    case .success(true): remove(target, again: false, unless: refusal, then: then)
-                    }
-                }.remove()
-            case .notEmpty, .policyConflict: then(.failure(OperationError(.conflict)))
-            case .unavailable(let failure):
-                log(failure)
-                then(.failure(OperationError(.unavailable)))
-            }
-        }
-    }
-}
-
 extension TableTarget {
     /// The store's own containers get the first storage policy: they are never deleted, and it is never removed.
     fileprivate func impliedPolicy(_ state: TableState) -> UInt8 {

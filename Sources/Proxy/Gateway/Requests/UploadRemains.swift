@@ -63,7 +63,7 @@ struct UploadRemains {
 
     private func list(_ query: ListTable, then: @escaping (TablePage) -> Void) {
         TablePage.read(loop, table, query) { result in
-            guard !request.isGone else { return }
+            guard !request.isGone else { return completion(.failure(OperationError(.unavailable))) }
             switch result {
             case .failure(let failure): fail(failure)
             case .success(let page): then(page)

@@ -30,6 +30,8 @@ final class OutboundRequest {
     var onPause: ((Bool) -> Void)?
     private var completion: ((Outcome) -> Void)?
     private var call: HTTPCall?
+    /// A streamed body so far, and where it goes, if the event loop is an `OutboundNetwork`.
+    private var gathered: (body: [UInt8], send: ([UInt8]?) -> Void)?
 
     /// Shared by all event loops, and started by the first request; `nil` if the process may not have another thread.
     private static let dispatcher = try? HTTPDispatcher()
@@ -46,6 +48,15 @@ final class OutboundRequest {
         let origin = "\(head.server.isEncrypted ? "https" : "http")://\(head.server.authority)"
         guard let url = HTTPURL(origin + String(decoding: head.path, as: UTF8.self)) else {
             complete(.failure(HTTPClientError(.invalidRequest, "the URL at \(origin) is not valid")))
+            return
+        }
+        if let network = eventLoop as? any OutboundNetwork {
+            let send = { (body: [UInt8]?) in network.send(head, body, completion: complete) }
+            switch body {
+            case .none: send([])
+            case .bytes(let bytes): send(bytes)
+            case .streamed: gathered = ([], send)
+            }
             return
         }
         guard let dispatcher = Self.dispatcher else {
@@ -68,12 +79,14 @@ final class OutboundRequest {
     }
 
     func write(_ chunk: ByteBuffer) {
+        gathered?.body += chunk.readableBytesView
         guard let call else { return }
         if !chunk.withUnsafeReadableBytes({ call.write($0) }) { onPause?(true) }
     }
 
     /// Ends a streamed body. If it is not whole the connection is closed, so that the server discards it.
     func finish(isWhole: Bool) {
+        if let (body, send) = gathered.take() { send(isWhole ? body : nil) }
         if isWhole { call?.finish() } else { call?.cancel() }
     }
 

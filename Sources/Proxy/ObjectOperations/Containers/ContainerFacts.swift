@@ -49,6 +49,8 @@ package final class ContainerFacts: Sendable {
     private let websiteItem: ParsedOnce<WebsiteConfiguration>?
     private let notificationsItem: ParsedOnce<NotificationRules>?
     private let replicationItem: ParsedOnce<ReplicationRules>?
+    /// The end of the lease, in nanoseconds of uptime.
+    fileprivate let leaseEnd = Atomic<UInt64>(0)
 
     convenience package init(of hash: PathHash, head: TableHead) {
         self.init(of: hash, head: head, account: nil, quotas: nil)
@@ -91,6 +93,11 @@ package final class ContainerFacts: Sendable {
 }
 
 extension ContainerFacts {
+    /// Whether they are still cached. Until then, no deletion of the container can have found it empty.
+    func isLeased(at now: NIODeadline) -> Bool { now.uptimeNanoseconds < leaseEnd.load(ordering: .sequentiallyConsistent) }
+
+    fileprivate func endLease() { leaseEnd.store(0, ordering: .sequentiallyConsistent) }
+
     /// Whether anything has to be done before an object is written into it.
     var hasPreparation: Bool {
         if case .archived = versioning { return true }
@@ -103,6 +110,7 @@ extension ContainerFacts {
             cluster: cluster, policy: head.policy, account: head.account, container: head.container,
             containerHash: hash, object: object)
         target?.versioning = versioning
+        target?.hasVersions = hasVersions
         target?.layoutVersion = head.sharding?.layoutVersion ?? 0
         target?.lock = lock
         target?.isSecondSite = isSecondSite
@@ -124,6 +132,7 @@ extension TableHead {
         func settings(_ head: TableHead) -> Set<[[UInt8]]> {
             let given = head.metadata.filter {
                 !$0.value.isEmpty && $0.name != Self.syncPointName && $0.name != S3Item.inventoryDays
+                    && $0.name != BucketClosure.item
             }
             return Set(given.map { [$0.name, $0.value] })
         }
@@ -139,6 +148,11 @@ package final class ContainerFactsCache: Sendable {
         /// Accounts that are not deleted, until then.
         var accounts: [PathHash: (head: TableHead?, expires: NIODeadline)] = [:]
         var generation: UInt64 = 0
+
+        mutating func removeEntries() {
+            for entry in entries.values { entry.facts.endLease() }
+            entries.removeAll(keepingCapacity: true)
+        }
     }
 
     private let state = Mutex(State())
@@ -160,11 +174,16 @@ package final class ContainerFactsCache: Sendable {
     package var generation: UInt64 { state.withLock { $0.generation } }
 
     /// Keeps what was found, unless something was written since `generation`.
+    ///
+    /// - Parameter now: when the look-up began.
     package func insert(_ facts: ContainerFacts, generation: UInt64, now: NIODeadline) {
         state.withLock { state in
             guard state.generation == generation else { return }
-            if state.entries.count >= Self.maximumEntries { state.entries.removeAll(keepingCapacity: true) }
-            state.entries[facts.hash] = (facts, now + Self.lifetime)
+            if state.entries.count >= Self.maximumEntries { state.removeEntries() }
+            let expires = now + Self.lifetime
+            state.entries.updateValue((facts, expires), forKey: facts.hash)?.facts.endLease()
+            guard facts.head.closure == nil else { return }
+            facts.leaseEnd.store(expires.uptimeNanoseconds, ordering: .sequentiallyConsistent)
         }
     }
 
@@ -186,7 +205,7 @@ package final class ContainerFactsCache: Sendable {
     package func removeAll() {
         state.withLock { state in
             state.generation += 1
-            state.entries.removeAll(keepingCapacity: true)
+            state.removeEntries()
             state.accounts.removeAll(keepingCapacity: true)
         }
     }
@@ -194,7 +213,7 @@ package final class ContainerFactsCache: Sendable {
     package func remove(_ container: PathHash) {
         state.withLock { state in
             state.generation += 1
-            state.entries[container] = nil
+            state.entries.removeValue(forKey: container)?.facts.endLease()
         }
     }
 }

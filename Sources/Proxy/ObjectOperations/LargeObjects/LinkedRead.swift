@@ -34,6 +34,8 @@ struct LinkWalk {
     private var hops = 0
     /// What the last link wants its target to have.
     private var expected: [UInt8]?
+    /// A multipart object keeps only this ETag when it moves to another storage class.
+    private var expectedLarge: [UInt8]?
     /// Those that are not bound to one object are targets too.
     private let stopsAtNames: Bool
     private let stopsAtLinks: Bool
@@ -68,11 +70,12 @@ struct LinkWalk {
             }
             hops += 1
             expected = link.etag
+            expectedLarge = link.largeETag
             location = link.location(from: object.account)
             version = nil
             return link.target(from: object.account)
         }
-        if let expected, expected != etag {
+        if let expected, expected != etag, object.upload == nil || expectedLarge != object.visibleETag {
             func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
             throw OperationError(
                 .conflict,
@@ -116,7 +119,13 @@ final class LinkedRead {
     private var target: ObjectTarget?
     /// When the name ceases to lead to the version that was found.
     private var deleteAt: Int64 = 0
+    /// The key whose version is being read, and the walk as it was there.
+    private var pointer: (key: ObjectTarget, walk: LinkWalk, version: VersionID)?
+    /// The versions that a key has pointed to in vain.
+    private var missed: [VersionID] = []
     private var completion: ((Result<Found, OperationError>) -> Void)?
+
+    private static let maxMisses = 8
 
     init(
         _ loop: ProxyLoop, wanted: ReadObject.Wanted, newest: Bool = false, walk: LinkWalk = LinkWalk(),
@@ -175,7 +184,7 @@ final class LinkedRead {
     private func answered(_ outcome: ObjectRead.Outcome) {
         guard let read else { return }
         switch outcome {
-        case .notFound: finish(.failure(OperationError(.notFound)))
+        case .notFound(let deleted): readKeyAgain(isDeleted: deleted > .never)
         case .unavailable: finish(.failure(OperationError(.unavailable)))
         case .found(let reply):
             guard let object = try? ObjectHead(decoding: reply.head),
@@ -187,8 +196,28 @@ final class LinkedRead {
         }
     }
 
+    /// A version can be deleted between the two reads, and another is current then.
+    private func readKeyAgain(isDeleted: Bool) {
+        // Without a tombstone the version is lost, and an older one must not take its place unasked.
+        guard let (key, before, version) = pointer, isDeleted || !missed.contains(version) else {
+            return finish(.failure(OperationError(.notFound)))
+        }
+        guard missed.count < Self.maxMisses else { return finish(.failure(OperationError(.unavailable))) }
+        let isDangling = missed.contains(version)
+        missed.append(version)
+        (pointer, walk, deleteAt) = (nil, before, 0)
+        read?.end()
+        guard isDangling else { return open(key) }
+        VersionStack.repair(loop, key, deleted: version) { [weak self] failure in
+            guard let self, completion != nil else { return }
+            if failure == nil { open(key) } else { finish(.failure(OperationError(.unavailable))) }
+        }
+    }
+
     private func goOn(from object: ObjectHead, _ found: Found? = nil) {
+        pointer = nil
         if let version = object.currentVersion, let target {
+            pointer = (target, walk, version)
             // Whoever may see the name may see what it leads to.
             walk.enter(version, of: object)
             deleteAt = object.deleteAt

@@ -99,6 +99,12 @@ package struct StoredType: Equatable, Sendable {
     var modified: Timestamp?
     /// Of the checksum that it has besides its ETag.
     var checksum: ChecksumKind?
+    /// See `PendingVersion`.
+    var isPending = false
+    /// Of a version: when it became current, if that does not follow from its id. See `VersionStack`.
+    var order: Timestamp?
+    /// When a client wrote its bytes, if a move has dated them later. The id of a `NullVersion` follows from that.
+    var written: Timestamp?
 
     /// What parameters begin with that are not the client's.
     static let reserved: StaticString = "swift_"
@@ -126,6 +132,8 @@ package struct StoredType: Equatable, Sendable {
             // Most objects of the S3 API have this one and no other: it is read without taking memory.
             if name.equals("swift_checksum") {
                 checksum = ChecksumKind(parameter: value)
+            } else if name.equals("swift_pending") {
+                isPending = true
             } else {
                 values.append((name, value))
             }
@@ -137,6 +145,8 @@ package struct StoredType: Equatable, Sendable {
         storageClass = value("swift_class").flatMap { NominalStorageClass(name: $0) }
         body = value("swift_body")
         modified = value("swift_modified")?.decimal.map { Timestamp(ticks: $0) }
+        order = value("swift_order")?.decimal.map { Timestamp(rawValue: $0) }
+        written = value("swift_written")?.decimal.map { Timestamp(ticks: $0) }
         if let size = value("swift_bytes")?.decimal {
             whole = Whole(
                 size: min(Int64(clamping: size), Whole.largest), etag: value("swift_etag") ?? [],
@@ -184,6 +194,9 @@ package struct StoredType: Equatable, Sendable {
         add("swift_class", storageClass?.name)
         add("swift_body", body)
         add("swift_modified", digits(modified.map { Int64($0.ticks) }))
+        add("swift_written", digits(written.map { Int64($0.ticks) }))
+        add("swift_order", order.map { Array(String($0.rawValue).utf8) })
+        add("swift_pending", isPending ? [UInt8(ascii: "1")] : nil)
         checksum?.append(to: &text)
         return text
     }
@@ -202,6 +215,7 @@ package struct StoredType: Equatable, Sendable {
         var other = StoredType(visible: type[...], whole: whole, link: link, version: version)
         (other.policy, other.body, other.checksum) = (policy, body, checksum)
         other.storageClass = storageClass
+        (other.order, other.written) = (order, written)
         return other
     }
 }

@@ -33,7 +33,7 @@ final class ClassedUpload {
         self.policy = policy
         self.condition = condition
         self.completion = completion
-        id = ByteText.hex((0..<16).map { _ in UInt8.random(in: 0...255) })
+        id = ByteText.hex((try? loop.makeUploadID()) ?? (0..<16).map { _ in UInt8.random(in: 0...255) })
         part = UploadName.part(1, of: id, in: policy)
         begun = loop.eventLoop.now
     }

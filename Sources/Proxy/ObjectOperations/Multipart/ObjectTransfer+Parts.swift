@@ -8,23 +8,25 @@ extension ObjectTransfer {
     /// - Parameter destination: where it goes, by the time of its last change.
     static func runWithParts(
         _ loop: ProxyLoop, _ source: ObjectTarget, to destination: @escaping (Timestamp) -> ObjectTarget?,
-        completion: @escaping (Outcome) -> Void
+        condition: ObjectUpload.Condition? = nil, completion: @escaping (Outcome) -> Void
     ) {
         var large: (object: ObjectHead, time: Timestamp)?
         func place(_ object: ObjectHead, _ reply: ObjectReply) -> ObjectTarget? {
             if object.upload != nil { large = (object, reply.timestamp) }
             return large == nil ? destination(reply.timestamp) : nil
         }
-        run(loop, source, to: place) { outcome in
+        run(loop, source, to: place, condition: condition) { outcome in
             guard let (object, time) = large, let target = destination(time) else { return completion(outcome) }
             let attempt = Array("\(loop.timestamps.next().rawValue)".utf8)
             PartsCopy.makeObject(
-                loop, source.beside(object.object), changed: time, as: object, at: target, attempt: attempt
+                loop, source.beside(object.object), changed: time, as: object, at: target, attempt: attempt,
+                condition: condition
             ) {
                 switch $0 {
                 case .copied: completion(.copied)
                 case .changed: completion(.unavailable(StorageFailure(.busy, "another write came first")))
-                case .foreign: run(loop, source, to: { $1.timestamp == time ? target : nil }, completion: completion)
+                case .foreign:
+                    run(loop, source, to: { $1.timestamp == time ? target : nil }, condition: condition, completion: completion)
                 case .unavailable(let failure): completion(.unavailable(failure))
                 }
             }

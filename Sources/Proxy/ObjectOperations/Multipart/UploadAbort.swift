@@ -64,7 +64,19 @@ final class UploadAbort {
             switch result {
             case .failure(let failure): completion(.unavailable(failure))
             case .success(let page):
-                if page.rows.contains(where: { $0.upload == id }) { completion(.missing) } else { then() }
+                guard let row = page.rows.first(where: { $0.upload == id }) else { return then() }
+                if row.isPending { settle(row, then: then) } else { completion(.missing) }
+            }
+        }
+    }
+
+    /// An interrupted completion has left a version that may or may not be committed.
+    private func settle(_ row: TableRow, then: @escaping () -> Void) {
+        guard !UploadCompletion.isRecent(row.timestamp, now: now) else { return completion(.isCompleting) }
+        PendingVersion.settle(row, of: target, loop) { [self] result in
+            switch result {
+            case .failure(let failure): completion(.unavailable(failure))
+            case .success(let isGone): if isGone { then() } else { completion(.missing) }
             }
         }
     }

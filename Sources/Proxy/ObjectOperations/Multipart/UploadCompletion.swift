@@ -41,8 +41,11 @@ enum UploadCompletion {
     static func item(choice: [UInt8]) -> MetadataItem { MetadataItem(name: choiceItem, value: choice) }
 
     static func isUnderWay(_ upload: ObjectHead, _ reply: ObjectReply, now: UInt64) -> Bool {
-        upload.item(choiceItem) != nil && reply.timestamp.ticks / SwiftTimestamp.ticksPerSecond + patience > now
+        upload.item(choiceItem) != nil && isRecent(reply.timestamp, now: now)
     }
+
+    /// Whether a completion that wrote something at that time may still be running.
+    static func isRecent(_ time: Timestamp, now: UInt64) -> Bool { time.ticks / SwiftTimestamp.ticksPerSecond + patience > now }
 
     private static func seconds(_ loop: ProxyLoop) -> UInt64 {
         loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond

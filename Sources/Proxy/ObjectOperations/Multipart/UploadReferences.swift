@@ -14,7 +14,7 @@ struct UploadReferences {
     func currentHolder(then: @escaping (VersionID?) -> Void) {
         ObjectRemoval.find(loop, target) { found in
             guard case .found(let reply, let head) = found else { return then(nil) }
-            if refers(head) { return then(VersionID(nullAt: reply.dataTimestamp)) }
+            if refers(head) { return then(head.nullID(reply)) }
             guard let version = head.currentVersion else { return then(nil) }
             ObjectRemoval.find(loop, target.version(version)) { found in
                 guard case .found(_, let head) = found, refers(head) else { return then(nil) }

@@ -191,6 +191,7 @@ extension ContainerFacts {
     /// The places of an object that the store itself writes or removes, and who hears of that.
     func ownTarget(_ object: [UInt8], in cluster: Cluster, isLifecycle: Bool = false) -> ObjectTarget? {
         var target = target(object, in: cluster)
+        target?.bucket = self
         target?.events = events(by: .own(isLifecycle: isLifecycle))
         return target
     }

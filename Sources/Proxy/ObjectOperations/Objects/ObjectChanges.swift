@@ -118,8 +118,12 @@ package enum ObjectChanges {
             switch outcome {
             case .unavailable(let failure): end(.unavailable(failure))
             case .held(let held):
-                guard let reply = held.object else { return end(nil) }
-                guard let head = change(reply) else { return end(.missing) }
+                guard let reply = held.object, !held.isOutranked else { return end(nil) }
+                guard let head = change(reply)?.with(VersionRemoval.intentItem, nil) else { return end(.missing) }
+                // A replica that has not responded may have the tombstone, which would outrank a new lock.
+                guard held.replicas.count == target.primaries.count || !VersionRemoval.isIntended(of: reply) else {
+                    return end(.unavailable(StorageFailure(.busy, "a failed deletion of the version may yet take effect")))
+                }
                 write(loop, target, head, base: reply.dataTimestamp, at: held.timestamp, held: held) { outcome in
                     if case .missing? = outcome { end(nil) } else { end(outcome) }
                 }

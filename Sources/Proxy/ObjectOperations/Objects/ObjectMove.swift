@@ -142,6 +142,9 @@ final class ObjectMove {
 
     private func write(_ text: [UInt8]) {
         var head = object
+        if type.written == nil, reply.dataTimestamp.ticks != reply.timestamp.ticks, !VersionName.isOne(target.object) {
+            type.written = reply.dataTimestamp
+        }
         head.contentType = type.bytes
         let time = reply.timestamp
         let upload = ObjectUpload(

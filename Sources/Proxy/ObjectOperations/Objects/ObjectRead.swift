@@ -55,6 +55,8 @@ package final class ObjectRead: DeadlineQueue.Entry {
     /// Gives the bytes of a copy.
     private var shared: SharedRead?
     private var hasFollowed = false
+    /// How often a `PendingVersion` may still be resolved.
+    private var pendingRounds: UInt8 = 3
 
     private static let pause = TimeAmount.milliseconds(50)
     private static let patience = TimeAmount.seconds(1)
@@ -251,11 +253,14 @@ package final class ObjectRead: DeadlineQueue.Entry {
         loop.unwatch(self)
         fanOut?.end()
         loop.eventLoop.assumeIsolated().scheduleTask(in: Self.pause) { [self] in
-            guard completion != nil else { return }
-            quorum = Self.quorum(target, devices: devices.count, asksAll: asksAll)
-            questions = Array(repeating: Question(), count: devices.count)
-            start()
+            if completion != nil { restart() }
         }
+    }
+
+    private func restart() {
+        quorum = Self.quorum(target, devices: devices.count, asksAll: asksAll)
+        questions = Array(repeating: Question(), count: devices.count)
+        start()
     }
 
     private func repair(
@@ -299,7 +304,27 @@ package final class ObjectRead: DeadlineQueue.Entry {
         return true
     }
 
+    /// A pending version is there only if its key points to it. It is read again in any case, because its writer may
+    /// have published it meanwhile.
+    private func resolve(_ pending: PendingVersion) {
+        guard pendingRounds > 0 else { return finish(.notFound(.never)) }
+        loop.unwatch(self)
+        fanOut?.end()
+        pending.resolve(loop) { [self] result in
+            guard completion != nil else { return }
+            switch result {
+            case .failure(let failure): finish(.unavailable(failure))
+            case .success(let isCommitted):
+                pendingRounds = isCommitted ? pendingRounds - 1 : 0
+                restart()
+            }
+        }
+    }
+
     private func finish(_ outcome: Outcome) {
+        if case .found(let reply) = outcome, !target.showsPending, let pending = PendingVersion(target, reply) {
+            return resolve(pending)
+        }
         let completion = completion
         self.completion = nil
         loop.unwatch(self)

@@ -14,22 +14,25 @@ enum ObjectRemoval {
         case unavailable(StorageFailure)
     }
 
-    /// - Parameter deleteAt: what an object that is there has to have as the time of its end.
+    /// - Parameters:
+    ///   - deleteAt: what an object that is there has to have as the time of its end.
+    ///   - expected: where versions are archived, the last change of the only object that may be deleted.
     static func run(
-        _ loop: ProxyLoop, _ target: ObjectTarget, ifDeleteAt deleteAt: Int64? = nil,
+        _ loop: ProxyLoop, _ target: ObjectTarget, ifDeleteAt deleteAt: Int64? = nil, ifChanged expected: Timestamp? = nil,
         completion: @escaping (Outcome) -> Void
     ) {
         let target = target.forDeletion
-        find(loop, target) { found in
+        func mark() { ReservedDeletion.run(loop, target, completion: completion) }
+        guard target.versioning != .kept || deleteAt != nil else { return mark() }
+        findAdmitted(loop, target) { found in
             switch found {
             case .unavailable(let failure): return completion(.unavailable(failure))
             case .missing: break
             case .found(_, let object):
                 if let deleteAt, object.deleteAt != deleteAt { return completion(.conditionFailed) }
             }
-            if target.versioning == .kept {
-                return mark(loop, target, found, completion: completion)
-            }
+            if let expected, !found.isThere || found.timestamp != expected { return completion(.conditionFailed) }
+            guard target.versioning != .kept else { return mark() }
             // Who reads of it has to know which came last: this, or what somebody puts there meanwhile.
             let isTold = target.events != nil && !target.isEventual
             let time = isTold ? loop.timestamps.next(after: found.timestamp) : nil
@@ -38,36 +41,42 @@ enum ObjectRemoval {
                 guard case .archived(let container, let restores) = target.versioning else {
                     return remove(loop, target, found, at: time, completion: completion)
                 }
-                ArchivedVersions(loop, target, container).remove(found, restores: restores, completion: completion)
+                let archive = ArchivedVersions(loop, target, container)
+                archive.expected = expected
+                archive.remove(found, restores: restores, completion: completion)
             }
         }
     }
 
+    /// A request that has been slow must not delete in a bucket that was recreated, or keeps versions by now.
+    private static func findAdmitted(_ loop: ProxyLoop, _ target: ObjectTarget, then: @escaping (Found) -> Void) {
+        find(loop, target) { found in
+            guard let admission = BucketAdmission(loop, target) else { return then(found) }
+            admission.beforeWrite { failure in then(failure.map { .unavailable($0) } ?? found) }
+        }
+    }
+
     /// Deletes what lies under a name without being one of the versions of its container, for good.
-    ///
-    /// - Parameter bypassing: whether it may be one that governance locks.
-    static func runUnversioned(
-        _ loop: ProxyLoop, _ target: ObjectTarget, bypassing: Bool = false, completion: @escaping (Outcome) -> Void
-    ) {
-        var place = target
-        if place.versioning == .kept { place.versioning = .off }
-        find(loop, place) { found in
+    static func runUnversioned(_ loop: ProxyLoop, _ target: ObjectTarget, completion: @escaping (Outcome) -> Void) {
+        findsVersions(loop, target) { result in
+            switch result {
+            case .failure(let failure): completion(.unavailable(failure))
+            case .success(false): run(loop, target, completion: completion)
+            case .success(true):
+                let reason = VersionRemoval.Reason.client(isBypassing: false, promotes: false)
+                VersionRemoval.run(loop, target, .underKey, reason: reason) { completion($0.outcome) }
+            }
+        }
+    }
+
+    /// Whether a key may have versions. Another node can make one before this one has heard of versioning.
+    static func findsVersions(_ loop: ProxyLoop, _ target: ObjectTarget, then: @escaping StorageCallback<Bool>) {
+        guard !target.hasVersions else { return then(.success(true)) }
+        find(loop, target) { found in
             switch found {
-            // The name leads to a version, which somebody else means.
-            case .found(_, let object) where object.currentVersion != nil: completion(.missing())
-            case .found(let reply, _):
-                func finish(_ outcome: Outcome) {
-                    target.forDeletion.queueDeletion(of: VersionID(nullAt: reply.dataTimestamp), loop) {
-                        completion($0.map { .unavailable($0) } ?? outcome)
-                    }
-                }
-                guard target.versioning == .kept || target.lock != nil else {
-                    return run(loop, place, completion: finish)
-                }
-                VersionRemoval(loop, place.forDeletion, nil, isBypassing: bypassing) { outcome in
-                    if case .removed = outcome { finish(outcome) } else { completion(outcome) }
-                }.start()
-            case .missing, .unavailable: run(loop, place, completion: completion)
+            case .unavailable(let failure): then(.failure(failure))
+            case .found(_, let object): then(.success(object.currentVersion != nil))
+            case .missing: then(.success(false))
             }
         }
     }
@@ -102,10 +111,10 @@ enum ObjectRemoval {
         _ loop: ProxyLoop, _ target: ObjectTarget, _ found: Found, version: VersionID? = nil, at time: Timestamp? = nil,
         then: @escaping (StorageFailure?) -> Void
     ) {
-        guard target.events != nil, case .found(let reply, _) = found else { return then(nil) }
+        guard target.events != nil, case .found(let reply, let object) = found else { return then(nil) }
         target.tell(.deletion, about: EventSource.Subject(version: version), at: time, loop) { failure in
             guard failure == nil else { return then(failure) }
-            target.queueDeletion(of: version ?? VersionID(nullAt: reply.dataTimestamp), loop, then: then)
+            target.queueDeletion(of: version ?? object.nullID(reply), loop, then: then)
         }
     }
 
@@ -172,58 +181,12 @@ enum ObjectRemoval {
 
     /// Deletes one version, for good, and the name that leads to it.
     ///
-    /// - Parameters:
-    ///   - bypassing: whether it may be one that governance locks.
-    ///   - completion: also hears which version is the current one then; `nil` when none is.
+    /// - Parameter completion: also hears which version is the current one then; `nil` when none is.
     static func run(
-        _ loop: ProxyLoop, _ target: ObjectTarget, _ id: VersionID, bypassing: Bool = false,
-        completion: @escaping (Outcome, VersionID?) -> Void
+        _ loop: ProxyLoop, _ target: ObjectTarget, _ id: VersionID, completion: @escaping (Outcome, VersionID?) -> Void
     ) {
-        let target = target.forDeletion
-        VersionRemoval(loop, target, id, isBypassing: bypassing) { outcome in
-            if case .refused = outcome { return completion(outcome, nil) }
-            if case .unavailable = outcome { return completion(outcome, nil) }
-            // Somebody may have made it the current one meanwhile.
-            NameRemoval.run(loop, target, ifLeadsTo: id) { failure, current in
-                if let failure { return completion(.unavailable(failure), current) }
-                target.queueForRemotes(loop, deleted: id) {
-                    completion($0.map { .unavailable($0) } ?? outcome, current)
-                }
-            }
-        }.start()
-    }
-
-    /// Makes a mark the newest version that says that the object was deleted, and lets its name lead nowhere.
-    private static func mark(
-        _ loop: ProxyLoop, _ target: ObjectTarget, _ found: Found, completion: @escaping (Outcome) -> Void
-    ) {
-        var current: VersionID?
-        if case .found(_, let object) = found { current = object.currentVersion }
-        target.newMarkerID(loop, at: loop.timestamps.next(after: found.timestamp), over: current) { result in
-            switch result {
-            case .failure(let failure): completion(.unavailable(failure))
-            case .success(let id): mark(loop, target, found, as: id, completion: completion)
-            }
-        }
-    }
-
-    private static func mark(
-        _ loop: ProxyLoop, _ target: ObjectTarget, _ found: Found, as id: VersionID,
-        completion: @escaping (Outcome) -> Void
-    ) {
-        DeletionMark.write(loop, target.version(id)) { failure in
-            if let failure { return completion(.unavailable(failure)) }
-            NameRemoval.run(loop, target, ifLeadsTo: nil) { failure, _ in
-                if let failure, failure.reason == .full {
-                    // There was no room to make the object a version. It stays current, so the marker is withdrawn.
-                    return ObjectChanges.delete(loop, target.version(id)) { _ in completion(.unavailable(failure)) }
-                }
-                if let failure { return completion(.unavailable(failure)) }
-                DeletionMark.finish(loop, target, id) { failure in
-                    if let failure { return completion(.unavailable(failure)) }
-                    completion(found.isThere ? .removed(id.timestamp, version: id) : .missing(version: id))
-                }
-            }
+        VersionRemoval.run(loop, target, .version(id), reason: .client(isBypassing: false, promotes: false)) {
+            completion($0.outcome, $0.current)
         }
     }
 

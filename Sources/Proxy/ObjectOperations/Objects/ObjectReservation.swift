@@ -18,6 +18,10 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         /// The newest version that a majority may have; nil when there is no object. What fewer have was neither acknowledged nor shown to anybody, and is
         /// replaced.
         var object: ObjectReply?
+        /// The last change that any of those replicas has, also if it is a deletion.
+        var lastChange: Timestamp
+        /// Whether one of them has a later body or deletion than `object`, which new metadata would not replace.
+        var isOutranked: Bool
 
         /// The primaries that are neither reserved nor known to have failed.
         func leftOut(of target: ObjectTarget) -> Set<Int> {
@@ -148,12 +152,18 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         }?.element.object
     }
 
+    private var isOutranked: Bool {
+        guard let counted = newest?.version else { return false }
+        return found.contains { counted < $0.version && !$0.version.hasBody(of: counted) }
+    }
+
     private func decide() {
         let count = target.primaries.count
         if quorum.isMajority(replicas.count) {
             // Each further one may take the place of one that fails at the write itself.
             guard answered == count || isLate else { return }
-            let held = Held(replicas: replicas, failed: failed, omitsLiveReplica: replicas.count + lasting < count, timestamp: timestamp, object: newest)
+            let held = Held(replicas: replicas, failed: failed, omitsLiveReplica: replicas.count + lasting < count, timestamp: timestamp, object: newest,
+                lastChange: found.map(\.version.timestamp).max() ?? .never, isOutranked: isOutranked)
             return finish(.held(held))
         }
         guard !quorum.isMajority(replicas.count + count - answered) else { return }

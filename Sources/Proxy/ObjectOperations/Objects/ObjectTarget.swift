@@ -10,6 +10,10 @@ package struct ObjectTarget {
     package let object: [UInt8]
     /// Whether the reader sees it after it has expired, until it is removed.
     var opensExpired = false
+    /// Whether the reader sees a `PendingVersion` as it is stored.
+    var showsPending = false
+    /// The bucket that has admitted a write to it; see `BucketAdmission`.
+    var bucket: ContainerFacts?
     /// Of its container, but for parts that have left it (`UploadName.policy`).
     package let policy: UInt8
     private let containerPolicy: UInt8
@@ -27,6 +31,8 @@ package struct ObjectTarget {
     let isEventual: Bool
     /// What becomes of the object when another one takes its name.
     package var versioning = Versioning.off
+    /// Whether the container may have versions, also if it keeps no new ones.
+    var hasVersions = false
     /// Whether writes and deletions replace its `NullVersion`: those of the S3 API, where versions are not kept any more.
     var isSuspended = false
     /// How its body is to be encrypted; `nil`: not at all.
@@ -107,6 +113,7 @@ package struct ObjectTarget {
         isEventual = cluster.isEventual(policy)
         opensExpired = other.opensExpired
         reserveAccess = other.reserveAccess
+        bucket = other.bucket
     }
 
     /// Where its fragments go, if its storage policy uses erasure coding.

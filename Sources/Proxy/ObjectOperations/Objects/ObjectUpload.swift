@@ -21,6 +21,8 @@ package final class ObjectUpload {
     /// What must hold of the object that is replaced; `nil`: there is none. Nobody else writes between the answer and the write.
     package typealias Condition = (ObjectReply?) -> Bool
 
+    typealias Preparation = (_ then: @escaping (StorageFailure?) -> Void) -> Void
+
     /// How the object reaches its replicas: in one message, or by the commits of a stream.
     private struct Delivery {
         var head: ObjectHead
@@ -45,7 +47,7 @@ package final class ObjectUpload {
     /// The version that it makes, where its container keeps versions.
     var version: VersionID?
     /// What has to be done when the body is whole, before any replica keeps it.
-    var preparation: ((_ then: @escaping (StorageFailure?) -> Void) -> Void)?
+    var preparation: Preparation?
     /// Told to stop and go on reading the client.
     package var onPause: ((Bool) -> Void)?
 
@@ -58,7 +60,9 @@ package final class ObjectUpload {
     private var size: Int64 = 0
     private var write: ReplicatedWrite?
     private var reservation: ObjectReservation?
-    private var held: ObjectReservation.Held?
+    /// The reservation for its condition. A caller that has one of its own sets it, and gives no condition.
+    var held: ObjectReservation.Held?
+    private var isAdmitted = false
     private var check: ObjectRead?
     private var refusals = 0
     private var isHeld = false
@@ -274,6 +278,13 @@ package final class ObjectUpload {
                 guard completion != nil else { return }
                 if let failure { end(.unavailable(failure)) } else { begin(delivery) }
             }
+        } else if !isAdmitted, let admission = BucketAdmission(loop, target) {
+            isAdmitted = true
+            unversionedSince = nil
+            admission.beforeWrite { [self] failure in
+                guard completion != nil else { return }
+                if let failure { end(.unavailable(failure)) } else { begin(delivery) }
+            }
         } else if let since = unversionedSince, loop.eventLoop.now - since > Self.quickBody {
             unversionedSince = nil
             expectNoVersions(for: delivery)
@@ -316,7 +327,7 @@ package final class ObjectUpload {
             sendRow: { [unowned self] index, timestamp in sendRow(index, delivery.head, timestamp) },
             completion: { [unowned self] result in
                 switch result {
-                case .stored(let timestamp): end(.stored(timestamp, etag: delivery.etag, size: size))
+                case .stored(let timestamp): stored(at: timestamp, etag: delivery.etag)
                 case .refused where timestamp != nil: end(.conditionFailed)
                 case .refused: end(.unavailable(StorageFailure(.busy, "another write came first")))
                 case .unavailable(let failure): end(.unavailable(failure))
@@ -335,15 +346,20 @@ package final class ObjectUpload {
             .putRow(row), device: row.table.device, index: places.row(index), timeout: loop.limits.writeTimeout)
     }
 
+    private func stored(at timestamp: Timestamp, etag: [UInt8]) {
+        // A third replica that is still at work comes to its end without us.
+        stream?.detach()
+        fragments?.seal(recordedAt: timestamp)
+        links?.seal(recordedAt: timestamp)
+        let outcome = Outcome.stored(timestamp, etag: etag, size: size)
+        guard let admission = BucketAdmission(loop, target) else { return end(outcome) }
+        admission.afterWrite(at: timestamp) { [self] failure in end(failure.map { .unavailable($0) } ?? outcome) }
+        release()
+    }
+
     private func end(_ outcome: Outcome) {
         let completion = completion
         self.completion = nil
-        // A third replica that is still at work comes to its end without us.
-        if case .stored(let timestamp, _, _) = outcome {
-            stream?.detach()
-            fragments?.seal(recordedAt: timestamp)
-            links?.seal(recordedAt: timestamp)
-        }
         completion?(outcome)
         release()
     }

@@ -1,139 +1,128 @@
-import S3Protocol
 import StorageWire
 
-/// Deletes what is under a name while that is reserved, so that it is what was looked at; a bucket with versions gets a mark.
+/// Deletes a key's current object while the key is reserved, so that it is the one that was looked at. In a bucket with
+/// versions, the key gets a delete marker.
 ///
 /// Keeps itself until it is done. Bound to its event loop.
 final class ReservedDeletion {
     typealias Condition = (ObjectHead, ObjectReply) -> Bool
 
-    enum Outcome {
-        case removed(mark: VersionID?)
-        /// There is nothing that a condition could be true of.
-        case missing
-        case refused(S3Error)
-        case unavailable(StorageFailure)
-    }
-
     private let loop: ProxyLoop
     private let target: ObjectTarget
     private let condition: Condition?
-    /// Whether only what is no version is meant, which goes for good.
-    private let isUnversioned: Bool
-    private let isBypassing: Bool
-    private let completion: (Outcome) -> Void
-    private var reservation: ObjectReservation?
-    /// When what has become a version was written.
+    private let completion: (ObjectRemoval.Outcome) -> Void
+    private var key: ReservedObject?
+    /// The last change of the object that has been copied to the versions.
     private var kept: Timestamp?
+    private var rounds = 0
 
-    init(
-        _ loop: ProxyLoop, _ target: ObjectTarget, if condition: Condition?, isUnversioned: Bool,
-        isBypassing: Bool, completion: @escaping (Outcome) -> Void
+    private init(
+        _ loop: ProxyLoop, _ target: ObjectTarget, _ condition: Condition?,
+        _ completion: @escaping (ObjectRemoval.Outcome) -> Void
     ) {
         self.loop = loop
         self.target = target
         self.condition = condition
-        self.isUnversioned = isUnversioned
-        self.isBypassing = isBypassing
         self.completion = completion
     }
 
-    func start() {
-        reservation = ObjectReservation(loop, target: target) { [self] outcome in
-            switch outcome {
-            case .unavailable(let failure): end(.unavailable(failure))
-            case .held(let held): decide(held)
-            }
-        }
-        reservation?.start()
+    /// - Parameter condition: what must hold of the object. With one, a key without an object gets no marker.
+    static func run(
+        _ loop: ProxyLoop, _ target: ObjectTarget, if condition: Condition? = nil,
+        completion: @escaping (ObjectRemoval.Outcome) -> Void
+    ) {
+        ReservedDeletion(loop, target.forDeletion, condition, completion).start()
     }
 
-    private func decide(_ held: ObjectReservation.Held) {
-        guard let reply = held.object, let object = ObjectHead(live: reply, loop),
-            !isUnversioned || object.currentVersion == nil
-        else {
-            let wantsMark = condition == nil && !isUnversioned && target.isSuspended
-            return wantsMark ? mark(VersionID(nullAt: held.timestamp), held) : end(.missing)
+    private func start() {
+        key?.release()
+        rounds += 1
+        guard rounds <= loop.limits.maximumWriteRounds else { return end(.unavailable(.contended)) }
+        ReservedObject.reserve(loop, target, needsMajority: condition != nil) { [self] result in
+            switch result {
+            case .failure(let failure): end(.unavailable(failure))
+            case .success(let key):
+                self.key = key
+                decide(key)
+            }
         }
-        guard condition?(object, reply) ?? true else { return end(.refused(S3Error(.preconditionFailed))) }
-        if !isUnversioned, target.versioning == .kept {
-            guard object.currentVersion != nil || kept == reply.timestamp else { return keep() }
-            return target.newMarkerID(loop, at: held.timestamp, over: object.currentVersion) { [self] result in
-                switch result {
-                case .failure(let failure): end(.unavailable(failure))
-                case .success(let id): mark(id, held)
+    }
+
+    private func decide(_ key: ReservedObject) {
+        guard let reply = key.reply, let object = key.object else {
+            return condition == nil && (target.versioning == .kept || target.isSuspended) ? mark(key) : end(.missing())
+        }
+        guard condition?(object, reply) ?? true else { return end(.conditionFailed) }
+        guard target.versioning != .kept else {
+            return key.nullID == nil || kept == reply.timestamp ? mark(key) : keep(key)
+        }
+        ObjectRemoval.checkLock(of: object, target, false, loop) { [self] result in
+            switch result {
+            case .failure(let failure): end(.unavailable(failure))
+            case .success(true): end(.refused(ObjectRemoval.locked))
+            case .success(false) where target.isSuspended: mark(key)
+            case .success(false):
+                ObjectRemoval.announce(loop, target, key.found, at: key.timestamp) { [self] failure in
+                    if let failure { end(.unavailable(failure)) } else { remove(key, marker: nil) }
                 }
             }
         }
-        ObjectRemoval.checkLock(of: object, target, isBypassing, loop) { [self] result in
-            switch result {
-            case .failure(let failure): end(.unavailable(failure))
-            case .success(true): end(.refused(S3Error(.accessDenied)))
-            case .success(false): destroy(reply, object, held)
-            }
-        }
     }
 
-    private func destroy(_ reply: ObjectReply, _ object: ObjectHead, _ held: ObjectReservation.Held) {
-        if !isUnversioned, target.isSuspended { return mark(VersionID(nullAt: held.timestamp), held) }
-        ObjectRemoval.announce(loop, target, .found(reply, object), at: held.timestamp) { [self] failure in
-            if let failure { end(.unavailable(failure)) } else { remove(held, mark: nil) }
-        }
-    }
-
-    private func keep() {
-        guard kept == nil else { return end(.refused(S3Error(.conditionalRequestConflict))) }
-        release()
+    private func keep(_ key: ReservedObject) {
+        key.release()
         ObjectTransfer.keep(loop, target) { [self] outcome in
             switch outcome {
             case .unavailable(let failure): end(.unavailable(failure))
             case .kept(let timestamp):
-                kept = timestamp ?? .never
+                kept = timestamp
                 start()
             }
         }
     }
 
-    private func mark(_ id: VersionID, _ held: ObjectReservation.Held) {
-        DeletionMark.write(loop, target.version(id)) { [self] failure in
-            if let failure { end(.unavailable(failure)) } else { remove(held, mark: id) }
+    private func mark(_ key: ReservedObject) {
+        guard target.versioning == .kept else { return mark(key, as: VersionID(nullAt: key.timestamp)) }
+        target.newMarkerID(loop, at: key.timestamp, over: key.object?.currentVersion ?? key.nullID) { [self] result in
+            switch result {
+            case .failure(let failure): end(.unavailable(failure))
+            case .success(let id): mark(key, as: id)
+            }
         }
     }
 
-    private func remove(_ held: ObjectReservation.Held, mark: VersionID?) {
-        reservation?.isWritten = true
-        ObjectChanges.delete(loop, target, held: held) { [self] outcome in
-            release()
-            let conflict = Outcome.refused(S3Error(.conditionalRequestConflict))
-            switch (outcome, mark) {
+    private func mark(_ key: ReservedObject, as id: VersionID) {
+        DeletionMark.write(loop, target.version(id)) { [self] failure in
+            if let failure { end(.unavailable(failure)) } else { remove(key, marker: id) }
+        }
+    }
+
+    private func remove(_ key: ReservedObject, marker: VersionID?) {
+        key.delete { [self] outcome in
+            switch (outcome, marker) {
             case (.unavailable(let failure), _): end(.unavailable(failure))
-            case (.missing, nil): end(conflict)
-            case (.missing, let id?): ObjectChanges.delete(loop, target.version(id)) { [self] _ in end(conflict) }
-            case (.stored, nil): removeCopy(of: held.object)
-            case (.stored, let id?):
-                DeletionMark.finish(loop, target, id) { [self] in end($0.map { .unavailable($0) } ?? .removed(mark: id))
+            case (.stored(let time), nil): end(.removed(time))
+            case (.stored, let id?): finish(key, marker: id)
+            case (.missing, nil): start()
+            case (.missing, let id?):
+                ObjectChanges.delete(loop, target.version(id)) { [self] outcome in
+                    if let failure = outcome.failure { end(.unavailable(failure)) } else { start() }
                 }
             }
         }
     }
 
-    /// Whoever was about to replace the object may have made a version of it already.
-    private func removeCopy(of object: ObjectReply?) {
-        guard let object, target.versioning == .kept else { return end(.removed(mark: nil)) }
-        let id = VersionID(nullAt: object.dataTimestamp)
-        ObjectChanges.delete(loop, target.version(id)) { [self] outcome in
-            if case .unavailable(let failure) = outcome { return end(.unavailable(failure)) }
-            target.queueDeletion(of: id, loop) { [self] in end($0.map { .unavailable($0) } ?? .removed(mark: nil)) }
+    private func finish(_ key: ReservedObject, marker id: VersionID) {
+        PendingVersion.publishReplaced(key.reply, of: target, loop) { [self] in
+            DeletionMark.finish(loop, target, id) { [self] failure in
+                if let failure { return end(.unavailable(failure)) }
+                end(key.object == nil ? .missing(version: id) : .removed(id.timestamp, version: id))
+            }
         }
     }
 
-    private func release() {
-        reservation?.release()
-        reservation = nil
-    }
-
-    private func end(_ outcome: Outcome) {
-        release()
+    private func end(_ outcome: ObjectRemoval.Outcome) {
+        key?.release()
         completion(outcome)
     }
 }

@@ -16,7 +16,6 @@ struct KeyState {
 
     /// Rows can outlast their versions for a moment.
     private static let maxCandidates = 16
-    private static let contended = StorageFailure(.busy, "the key changes all the time")
 
     /// Whether the write of the newest version has yet to reach the pointer: it is under way, or was interrupted.
     var isBehind: Bool { newest.map { pointerTime < $0.reply.dataTimestamp } ?? false }
@@ -41,7 +40,7 @@ struct KeyState {
     private init(_ found: ObjectRemoval.Found, _ key: ObjectTarget) {
         pointerTime = found.timestamp
         guard case .found(let reply, let head) = found else { return }
-        let id = head.currentVersion ?? VersionID(nullAt: reply.dataTimestamp)
+        let id = head.currentVersion ?? head.nullID(reply)
         pointer = .version(id)
         pointerTime = reply.dataTimestamp
         deleteAt = head.deleteAt
@@ -88,7 +87,7 @@ struct KeyState {
         _ loop: ProxyLoop, _ key: ObjectTarget, without excluded: VersionID? = nil, rewrites: Bool = false,
         round: Int = 0, to choose: @escaping (KeyState) -> KeyPointer?, then: @escaping StorageCallback<Void>
     ) {
-        guard round < loop.limits.maximumWriteRounds else { return then(.failure(contended)) }
+        guard round < loop.limits.maximumWriteRounds else { return then(.failure(.contended)) }
         func again(_ choose: @escaping (KeyState) -> KeyPointer?) {
             move(loop, key, without: excluded, rewrites: rewrites, round: round + 1, to: choose, then: then)
         }

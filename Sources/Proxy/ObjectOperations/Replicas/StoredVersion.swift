@@ -71,6 +71,6 @@ extension Result where Success == Void, Failure == StorageFailure {
 extension ObjectHead {
     /// Whether what is stored under a key is still its `null` version with this id.
     func isNullVersion(_ id: VersionID, _ reply: ObjectReply) -> Bool {
-        currentVersion == nil && VersionID(nullAt: reply.dataTimestamp) == id
+        currentVersion == nil && nullID(reply) == id
     }
 }

@@ -10,6 +10,9 @@ final class ArchivedVersions {
     private let container: TableTarget
     /// Of the container that has the versions.
     private var policy: UInt8 = 0
+    /// The last change of the only object that `remove` may delete or replace; `nil`: any.
+    var expected: Timestamp?
+    private var hasChanged = false
 
     /// Versions that are looked at at once.
     private static let page = 16
@@ -105,7 +108,7 @@ final class ArchivedVersions {
             return open { [self] error in
                 // Without versions there are none to restore.
                 if let error, error.kind != .preconditionFailed { return completion(.refused(error)) }
-                guard error == nil else { return ObjectRemoval.remove(loop, target, found, completion: completion) }
+                guard error == nil else { return removeCurrent(found, completion: completion) }
                 restoreNewest(found, completion: completion)
             }
         }
@@ -115,16 +118,24 @@ final class ArchivedVersions {
         prepare { [self] error in
             if let error {
                 guard error.kind == .preconditionFailed, !found.isThere else { return completion(.refused(error)) }
-                return ObjectRemoval.remove(loop, target, found, completion: completion)
+                return removeCurrent(found, completion: completion)
             }
             guard let mark = place(VersionID(loop.timestamps.next())) else {
                 return completion(.refused(OperationError(.unavailable)))
             }
             DeletionMark.write(loop, mark) { [self] failure in
                 if let failure { return completion(.unavailable(failure)) }
-                ObjectRemoval.remove(loop, target, found, completion: completion)
+                removeCurrent(found, completion: completion)
             }
         }
+    }
+
+    private func removeCurrent(_ found: ObjectRemoval.Found, completion: @escaping (ObjectRemoval.Outcome) -> Void) {
+        guard let expected else { return ObjectRemoval.remove(loop, target, found, completion: completion) }
+        var key = target
+        // It has been announced.
+        key.events = nil
+        ReservedDeletion.run(loop, key, if: { $1.timestamp == expected }, completion: completion)
     }
 
     // MARK: Restoring
@@ -163,10 +174,11 @@ final class ArchivedVersions {
         completion: @escaping (ObjectRemoval.Outcome) -> Void
     ) {
         guard let newest = versions.first else {
-            return ObjectRemoval.remove(loop, target, found, completion: completion)
+            return removeCurrent(found, completion: completion)
         }
         guard newest.isMark else {
             return restore(newest) { [self] outcome in
+                guard !hasChanged else { return completion(.conditionFailed) }
                 switch outcome {
                 case .copied: remove(newest, completion: completion)
                 case .missing: restore(found, versions.dropFirst(), completion: completion)
@@ -175,7 +187,7 @@ final class ArchivedVersions {
             }
         }
         // Deleted after it was deleted before: that is what it is again.
-        if found.isThere { return ObjectRemoval.remove(loop, target, found, completion: completion) }
+        if found.isThere { return removeCurrent(found, completion: completion) }
         guard let before = versions.dropFirst().first, !before.isMark else {
             return remove(newest, completion: completion)
         }
@@ -190,7 +202,12 @@ final class ArchivedVersions {
 
     private func restore(_ version: Version, then: @escaping (ObjectTransfer.Outcome) -> Void) {
         guard let source = place(version.name) else { return then(.missing) }
-        ObjectTransfer.runWithParts(loop, source, to: { [target] _ in target }, completion: then)
+        let isExpected: ObjectUpload.Condition = { [self] reply in
+            hasChanged = reply?.timestamp != expected
+            return !hasChanged
+        }
+        ObjectTransfer.runWithParts(
+            loop, source, to: { [target] _ in target }, condition: expected == nil ? nil : isExpected, completion: then)
     }
 
     private func remove(_ version: Version, completion: @escaping (ObjectRemoval.Outcome) -> Void) {

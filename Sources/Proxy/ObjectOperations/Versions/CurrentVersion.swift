@@ -64,11 +64,12 @@ extension ObjectHead {
     }
 }
 
-/// Makes a version the current one.
+/// Makes a version the current one. For a `PendingVersion`, that is its commit.
 ///
-/// What was there before without being a version is made one first: it dates from a time when the container kept none. The write is conditional, so that
-/// nothing is lost that comes in between. The version may be deleted before its name leads to it: so it is looked for while the name is reserved, for who
-/// deletes a version looks at the name after that. Keeps itself until it is done. Bound to its event loop.
+/// An object from before versioning is copied to the versions first. The write is conditional, so that nothing is lost
+/// that comes in between. The version is read again while the key is reserved, because it may have been deleted by then.
+///
+/// Keeps itself until it is done. Bound to its event loop.
 final class CurrentVersionWrite {
     enum Outcome {
         case stored
@@ -82,45 +83,54 @@ final class CurrentVersionWrite {
     private let loop: ProxyLoop
     private let target: ObjectTarget
     private let version: CurrentVersion
+    private let pending: PendingVersion?
     private let condition: ((ObjectReply?) -> Bool)?
     private let completion: (Outcome) -> Void
     private var upload: ObjectUpload?
     /// When what has become a version was written.
     private var kept = Timestamp.never
+    private var rounds = 0
     private var isRefused = false
     /// Counts how often the version was looked for, and what came of the last time.
     private var looks = 0
     private var isThere: Bool?
-    private var isStored = false
+    /// The time of the write, and what it has replaced.
+    private var commit: (time: Timestamp, held: ObjectReservation.Held?)?
 
     private init(
-        _ loop: ProxyLoop, _ target: ObjectTarget, _ version: CurrentVersion, condition: ((ObjectReply?) -> Bool)?,
-        completion: @escaping (Outcome) -> Void
+        _ loop: ProxyLoop, _ target: ObjectTarget, _ version: CurrentVersion, pending: PendingVersion?,
+        condition: ((ObjectReply?) -> Bool)?, completion: @escaping (Outcome) -> Void
     ) {
         self.loop = loop
         self.target = target
         self.version = version
+        self.pending = pending
         self.condition = condition
         self.completion = completion
     }
 
-    /// - Parameter condition: what the client wants of the object that is replaced.
+    /// - Parameters:
+    ///   - pending: the version, if it has yet to be published.
+    ///   - condition: what the client wants of the object that is replaced.
     static func run(
-        _ loop: ProxyLoop, _ target: ObjectTarget, _ version: CurrentVersion,
+        _ loop: ProxyLoop, _ target: ObjectTarget, _ version: CurrentVersion, pending: PendingVersion? = nil,
         condition: ((ObjectReply?) -> Bool)? = nil, completion: @escaping (Outcome) -> Void
     ) {
-        CurrentVersionWrite(loop, target, version, condition: condition, completion: completion).write()
+        CurrentVersionWrite(loop, target, version, pending: pending, condition: condition, completion: completion).write()
     }
 
     private func write() {
+        rounds += 1
+        guard rounds <= loop.limits.maximumWriteRounds else { return completion(.unavailable(.contended)) }
         let upload = ObjectUpload(
             loop, target: target, condition: { [self] in isReplaceable($0) }, expectedLength: 0,
             seal: { [self] etag, _ in version.head(target, emptyETag: etag) },
             completion: { [self] outcome in
+                let held = self.upload?.held
                 self.upload = nil
                 switch outcome {
-                case .stored:
-                    isStored = true
+                case .stored(let time, _, _):
+                    commit = (time, held)
                     end()
                 case .unavailable(let failure): completion(.unavailable(failure))
                 case .conditionFailed, .refused: if isRefused { completion(.conditionFailed) } else { keepPresent() }
@@ -142,7 +152,7 @@ final class CurrentVersionWrite {
     private func look() {
         looks += 1
         isThere = nil
-        ObjectRemoval.find(loop, target.version(version.id)) { [self, looks] found in
+        ObjectRemoval.find(loop, pending?.place ?? target.version(version.id)) { [self, looks] found in
             guard looks == self.looks else { return }
             // Where it can't be read nobody can have deleted it either.
             if case .missing = found { isThere = false } else { isThere = true }
@@ -151,10 +161,24 @@ final class CurrentVersionWrite {
     }
 
     private func end() {
-        guard isStored, let isThere else { return }
-        guard !isThere else { return completion(.stored) }
-        NameRemoval.run(loop, target, ifLeadsTo: version.id) { [self] failure, _ in
-            completion(failure.map { .unavailable($0) } ?? .gone)
+        guard let commit, let isThere else { return }
+        guard isThere else {
+            return VersionStack.repair(loop, target, deleted: version.id) { [self] failure in
+                completion(failure.map { .unavailable($0) } ?? .gone)
+            }
+        }
+        var (left, failure) = (2, StorageFailure?.none)
+        func published() {
+            left -= 1
+            if left == 0 { completion(failure.map { .unavailable($0) } ?? .stored) }
+        }
+        PendingVersion.publishReplaced(commit.held?.object, of: target, loop, then: published)
+        guard let pending else { return published() }
+        // Its id is the time when its upload began.
+        let isOvertaken = commit.held.map { $0.lastChange > version.id.timestamp } ?? false
+        pending.publish(loop, order: isOvertaken ? commit.time : nil, isWriter: true) {
+            failure = $0
+            published()
         }
     }
 
@@ -178,23 +202,37 @@ extension ObjectTransfer {
     }
 
     /// Makes an object a version that is none, and does not lead to one.
+    ///
+    /// The copy is committed while the key is reserved and unchanged. A later copy could undo a lock on the version, or
+    /// its deletion.
     static func keep(_ loop: ProxyLoop, _ target: ObjectTarget, completion: @escaping (Keeping) -> Void) {
         var written: Timestamp?
+        var key: ReservedObject?
         run(
             loop, target,
             to: { object, reply in
                 guard object.currentVersion == nil else { return nil }
                 written = reply.timestamp
-                return target.version(VersionID(nullAt: reply.dataTimestamp))
+                return target.version(object.nullID(reply))
             },
             amend: { copy in
                 copy.deleteAt = 0
                 if let written { copy = copy.unmodified(since: written) }
             },
+            preparation: { then in
+                ReservedObject.reserve(loop, target) { result in
+                    if case .failure(let failure) = result { return then(failure) }
+                    key = try? result.get()
+                    if key?.reply?.timestamp != written { written = nil }
+                    then(written == nil ? .contended : nil)
+                }
+            },
             completion: { outcome in
+                key?.release()
                 switch outcome {
                 case .copied: completion(.kept(written))
                 case .missing: completion(.kept(nil))
+                case .unavailable where key != nil && written == nil: completion(.kept(nil))
                 case .unavailable(let failure): completion(.unavailable(failure))
                 }
             })

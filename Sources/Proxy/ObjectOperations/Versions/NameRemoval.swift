@@ -14,8 +14,6 @@ final class NameRemoval {
     private var kept = Timestamp.never
     private var attempts = 0
     private var matchesNull = false
-    private var reservation: ObjectReservation?
-    private var held: ObjectReservation.Held?
 
     private init(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ version: VersionID?,
@@ -40,66 +38,35 @@ final class NameRemoval {
 
     private func look() {
         attempts += 1
-        guard attempts <= loop.limits.maximumWriteRounds else {
-            return completion(StorageFailure(.busy, "the object changes all the time"), nil)
-        }
-        // Where consistency is eventual nobody can tell who was first.
-        guard !target.isEventual else {
-            return ObjectRemoval.find(loop, target) { [self] found in
-                switch found {
-                case .unavailable(let failure): completion(failure, nil)
-                case .missing: decide(nil, nil)
-                case .found(let reply, let object): decide(reply, object)
-                }
+        guard attempts <= loop.limits.maximumWriteRounds else { return completion(.contended, nil) }
+        ReservedObject.reserve(loop, target) { [self] result in
+            switch result {
+            case .failure(let failure): completion(failure, nil)
+            case .success(let key): decide(key)
             }
         }
-        let reservation = ObjectReservation(loop, target: target) { [self] outcome in
+    }
+
+    private func decide(_ key: ReservedObject) {
+        let current = key.object?.currentVersion
+        if let version, current ?? (matchesNull ? key.nullID : nil) != version {
+            key.release()
+            return completion(nil, current)
+        }
+        guard key.nullID == nil || kept == key.reply?.timestamp else {
+            key.release()
+            return keep()
+        }
+        key.delete { [self] outcome in
             switch outcome {
-            case .unavailable(let failure): end(failure, nil)
-            case .held(let held):
-                self.held = held
-                decide(held.object, held.object.flatMap { ObjectHead(live: $0, loop) })
+            case .stored: PendingVersion.publishReplaced(key.reply, of: target, loop) { [self] in completion(nil, nil) }
+            case .unavailable(let failure): completion(failure, nil)
+            case .missing: look()
             }
         }
-        self.reservation = reservation
-        reservation.start()
-    }
-
-    private func decide(_ reply: ObjectReply?, _ object: ObjectHead?) {
-        let current = object?.currentVersion
-        let null = matchesNull && current == nil ? reply.map { VersionID(nullAt: $0.dataTimestamp) } : nil
-        if let version, current ?? null != version { return end(nil, current) }
-        if let reply, object != nil, current == nil, kept != reply.timestamp { return keep() }
-        func removed(_ outcome: ObjectChanges.Outcome) {
-            switch outcome {
-            case .stored: end(nil, nil)
-            case .unavailable(let failure): end(failure, nil)
-            case .missing:
-                release()
-                look()
-            }
-        }
-        if let held {
-            reservation?.isWritten = true
-            ObjectChanges.delete(loop, target, held: held, completion: removed)
-        } else {
-            ObjectChanges.delete(loop, target, completion: removed)
-        }
-    }
-
-    private func release() {
-        reservation?.release()
-        reservation = nil
-        held = nil
-    }
-
-    private func end(_ failure: StorageFailure?, _ current: VersionID?) {
-        release()
-        completion(failure, current)
     }
 
     private func keep() {
-        release()
         ObjectTransfer.keep(loop, target) { [self] outcome in
             switch outcome {
             case .unavailable(let failure): completion(failure, nil)

@@ -13,11 +13,25 @@ enum NullVersion {
     static func find(
         _ loop: ProxyLoop, _ target: ObjectTarget, then: @escaping (Result<VersionChoice, StorageFailure>) -> Void
     ) {
-        ObjectRemoval.find(loop, target) { found in
-            switch found {
-            case .unavailable(let failure): then(.failure(failure))
-            case .found(_, let object) where object.currentVersion == nil: then(.success(.unversioned))
-            case .found, .missing: newest(loop, target) { then($0.map { $0.map { .version($0) } ?? .unversioned }) }
+        locate(loop, target) { then($0.map { $0 ?? .unversioned }) }
+    }
+
+    /// The same, but `nil` if there is none.
+    static func locate(_ loop: ProxyLoop, _ target: ObjectTarget, then: @escaping StorageCallback<VersionChoice?>) {
+        func underKey(else next: @escaping () -> Void) {
+            ObjectRemoval.find(loop, target) { found in
+                switch found {
+                case .unavailable(let failure): then(.failure(failure))
+                case .found(_, let object) where object.currentVersion == nil: then(.success(.unversioned))
+                case .found, .missing: next()
+                }
+            }
+        }
+        underKey {
+            newest(loop, target) { result in
+                guard case .success(nil) = result else { return then(result.map { $0.map { .version($0) } }) }
+                // A new one under the key may have replaced the old one between the two reads.
+                underKey { then(.success(nil)) }
             }
         }
     }
@@ -34,18 +48,16 @@ enum NullVersion {
             case .success(nil): then(nil)
             case .success(let id?):
                 var place = target
-                // The bucket may have got its lock while the upload ran.
-                place.lock = .init()
                 place.events = nil
-                ObjectRemoval.run(loop, place, id) { outcome, _ in
-                    if case .unavailable(let failure) = outcome { then(failure) } else { then(nil) }
+                VersionRemoval.run(loop, place, .version(id), reason: .noncurrent) { removal in
+                    if case .unavailable(let failure) = removal.outcome { then(failure) } else { then(nil) }
                 }
             }
         }
     }
 
     /// There may be several: writes through the Swift API delete none.
-    private static func newest(
+    static func newest(
         _ loop: ProxyLoop, _ target: ObjectTarget, after marker: [UInt8] = [],
         then: @escaping (Result<VersionID?, StorageFailure>) -> Void
     ) {
@@ -57,6 +69,13 @@ enum NullVersion {
             guard case .success(nil) = id, let next = try? result.get().next else { return then(id) }
             loop.afterOthers { newest(loop, target, after: next, then: then) }
         }
+    }
+}
+
+extension ObjectHead {
+    /// The id of an object that is stored under its key, as a `NullVersion`.
+    func nullID(_ reply: ObjectReply) -> VersionID {
+        VersionID(nullAt: StoredType(contentType).written ?? reply.dataTimestamp)
     }
 }
 

@@ -13,6 +13,8 @@ final class ObjectTransfer {
     private let loop: ProxyLoop
     private let destination: (ObjectHead, ObjectReply) -> ObjectTarget?
     private let amend: (inout ObjectHead) -> Void
+    private var condition: ObjectUpload.Condition?
+    private var preparation: ObjectUpload.Preparation?
     private var completion: ((Outcome) -> Void)?
     private var read: ObjectRead?
     private var upload: ObjectUpload?
@@ -30,11 +32,16 @@ final class ObjectTransfer {
     /// - Parameters:
     ///   - destination: where it goes, which may depend on what is found; `nil`: it is not what was to be copied.
     ///   - amend: makes the head of the copy another one than the original's.
+    ///   - condition: what must hold of the object that is replaced.
+    ///   - preparation: see `ObjectUpload.preparation`.
     static func run(
         _ loop: ProxyLoop, _ source: ObjectTarget, to destination: @escaping (ObjectHead, ObjectReply) -> ObjectTarget?,
-        amend: @escaping (inout ObjectHead) -> Void = { _ in }, completion: @escaping (Outcome) -> Void
+        amend: @escaping (inout ObjectHead) -> Void = { _ in }, condition: ObjectUpload.Condition? = nil,
+        preparation: ObjectUpload.Preparation? = nil, completion: @escaping (Outcome) -> Void
     ) {
-        ObjectTransfer(loop, to: destination, amend: amend, completion: completion).open(source)
+        let transfer = ObjectTransfer(loop, to: destination, amend: amend, completion: completion)
+        (transfer.condition, transfer.preparation) = (condition, preparation)
+        transfer.open(source)
     }
 
     private func open(_ source: ObjectTarget) {
@@ -75,10 +82,14 @@ final class ObjectTransfer {
             type.policy = nil
             copy.contentType = type.bytes
         }
+        if type.written != nil {
+            type.written = nil
+            copy.contentType = type.bytes
+        }
         amend(&copy)
         (copy.account, copy.container, copy.object) = (target.account, target.container, target.object)
         let upload = ObjectUpload(
-            loop, target: target, expectedLength: object.size,
+            loop, target: target, condition: condition, expectedLength: object.size,
             // The ETag of what is encrypted is that of the bytes as they were sent.
             seal: { etag, size in
                 size == object.size && (etag == object.etag || object.bodyLock != nil) ? copy : nil
@@ -86,10 +97,12 @@ final class ObjectTransfer {
             completion: { [self] outcome in
                 switch outcome {
                 case .stored: end(.copied)
-                case .conditionFailed, .refused: end(.unavailable(StorageFailure(.corrupt, "a copy has other bytes")))
+                case .conditionFailed: end(.unavailable(.contended))
+                case .refused: end(.unavailable(StorageFailure(.corrupt, "a copy has other bytes")))
                 case .unavailable(let failure): end(.unavailable(failure))
                 }
             })
+        upload.preparation = preparation
         self.upload = upload
         if let body = reply.body {
             upload.write(body)

@@ -138,49 +138,7 @@ extension ObjectUpload {
             if target.object.first != 0 { upload.unversionedSince = loop.eventLoop.now }
             return upload
         }
-        let id = shared ?? target.newVersionID(at: loop.timestamps.next())
-        let place = target.version(id)
-        var lasting = metadata
-        lasting.deleteAt = nil
-        if let rule = target.lock?.retention, !lasting.items.contains(where: { $0.name == S3Item.retention }) {
-            let now = Int64(clamping: loop.timestamps.datingTicks / SwiftTimestamp.ticksPerSecond)
-            lasting.items.set(MetadataItem(name: S3Item.retention, value: rule.retention(from: now).stored))
-        }
-        var version: CurrentVersion?
-        var present: ObjectReply?
-        func isNew(_ reply: ObjectReply?) -> Bool {
-            present = reply
-            return reply == nil
-        }
-        let upload = ObjectUpload(
-            loop, target: place, condition: shared == nil ? nil : isNew, expectedLength: expectedLength,
-            seal: { etag, size in
-                guard accepts(etag, size) else { return nil }
-                let head = ObjectHead(place, etag: etag, size: size, metadata: amend(lasting))
-                version = CurrentVersion(id, head)
-                version?.deleteAt = Int64(clamping: metadata.deleteAt ?? 0)
-                return head
-            },
-            completion: { outcome in
-                var outcome = outcome
-                if case .conditionFailed = outcome, let present, let head = ObjectHead(live: present, loop) {
-                    version = CurrentVersion(id, head)
-                    outcome = .stored(head.modified(present.timestamp), etag: head.etag, size: head.size)
-                }
-                guard case .stored(let time, _, _) = outcome, var version else { return completion(outcome, nil) }
-                version.modified = time
-                CurrentVersionWrite.run(loop, target, version, condition: condition) { written in
-                    switch written {
-                    case .stored, .gone: completion(outcome, id)
-                    case .unavailable(let failure): completion(.unavailable(failure), nil)
-                    case .conditionFailed where shared != nil: completion(.conditionFailed, nil)
-                    case .conditionFailed:
-                        // Nothing leads to it, and nobody has heard of it.
-                        ObjectChanges.delete(loop, place) { _ in completion(.conditionFailed, nil) }
-                    }
-                }
-            })
-        upload.version = id
-        return upload
+        return NewVersion(loop, target, shared: shared, condition: condition, completion: completion)
+            .upload(metadata, expectedLength: expectedLength, accepts: accepts, amend: amend)
     }
 }

@@ -60,6 +60,9 @@ package enum VersionName {
     /// What the names of all versions of one object begin with.
     package static func prefix(of object: [UInt8]) -> [UInt8] { [0] + object + [0] }
 
+    /// Whether a name is in the range of versions, without decoding it.
+    static func isOne(_ name: [UInt8]) -> Bool { name.count > digits + 2 && name[0] == 0 && name[1] != 0 }
+
     /// `nil` for any other name.
     package static func decode(_ name: some Collection<UInt8>) -> (object: [UInt8], id: VersionID)? {
         let name = Array(name)

@@ -22,7 +22,7 @@ struct VersionListing {
 
         fileprivate var entries: [Entry] = []
         /// Others follow behind the last one.
-        fileprivate var isPartial: Bool
+        private(set) var isPartial: Bool
 
         /// Of what is listed under the names that clients gave.
         init(names: [ListingEntry], isPartial: Bool) {
@@ -48,6 +48,36 @@ struct VersionListing {
                 }
             }
         }
+    }
+
+    /// Reads the page of versions that belongs to a page of names, which has to be read first.
+    ///
+    /// It leaves out a `PendingVersion` that its key does not point to, and the copy of an object that is still under
+    /// its key. Further rows are read in their place, because a short page ends a listing.
+    static func readVersions(
+        _ query: ListTable, beside names: Page, found: [ListingEntry] = [],
+        by read: @escaping (ListTable, @escaping ([ListingEntry]) -> Void) -> Void, then: @escaping (Page) -> Void
+    ) {
+        read(query) { entries in
+            let keys = Dictionary(names.entries.map { ($0.name, $0) }) { first, _ in first }
+            let found = found + entries.filter { isShown($0, keys) }
+            guard found.count < query.limit, entries.count >= query.limit, let last = entries.last else {
+                return then(Page(versions: found, isPartial: entries.count >= query.limit))
+            }
+            var next = query
+            switch last {
+            case .row(let row): next.marker = row.name
+            case .subdirectory(let name): next.marker = name
+            }
+            readVersions(next, beside: names, found: found, by: read, then: then)
+        }
+    }
+
+    private static func isShown(_ entry: ListingEntry, _ keys: [[UInt8]: Page.Entry]) -> Bool {
+        guard case .row(let row) = entry, let (name, id) = VersionName.decode(row.name) else { return true }
+        guard !row.isPending else { return keys[name]?.id == id }
+        guard id.isNull, keys[name]?.id == nil, let key = keys[name]?.row, let type = key.storedType else { return true }
+        return id != VersionID(nullAt: type.written ?? type.modified ?? key.timestamp)
     }
 
     /// Where the page before ended.

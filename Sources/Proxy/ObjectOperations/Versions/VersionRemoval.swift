@@ -1,108 +1,288 @@
 import NIOCore
 import StorageWire
 
-/// Destroys a version unless it is locked. It is reserved from the check to the deletion, so no lock comes in between.
+/// The one way to destroy a version or delete marker.
+///
+/// The version is reserved from the check of its lock to its deletion, so no lock comes in between. Its key is moved on
+/// first, and is reserved during the deletion, so it never points to a version that is gone.
 ///
 /// Keeps itself until it is done. Bound to its event loop.
 final class VersionRemoval {
+    enum Subject: Equatable {
+        case version(VersionID)
+        /// The `NullVersion`, wherever it is.
+        case null
+        /// The same, but only while it is stored under the key.
+        case underKey
+    }
+
+    enum Reason: Equatable {
+        /// `promotes`: whether the version below becomes current, as in S3. In Swift the key is left without one.
+        case client(isBypassing: Bool, promotes: Bool)
+        /// A rule, or a newer null version. It ends with `conditionFailed` if the key's current state would change.
+        case noncurrent
+        /// A `PendingVersion` that was not committed. It ends with `conditionFailed` for anything else.
+        case abandoned(written: Timestamp)
+    }
+
+    struct Removal {
+        var outcome: ObjectRemoval.Outcome
+        /// `nil` if no version was found, or it was stored under the key.
+        var id: VersionID?
+        var wasMarker = false
+        /// What the key points to afterwards.
+        var current: VersionID?
+    }
+
     private let loop: ProxyLoop
-    private let key: ObjectTarget
-    private let id: VersionID?
-    private let place: ObjectTarget
-    private let isBypassing: Bool
-    private let completion: (ObjectRemoval.Outcome) -> Void
-    private var reservation: ObjectReservation?
-    private var held: ObjectReservation.Held?
+    private let target: ObjectTarget
+    private let subject: Subject
+    private let reason: Reason
+    private let condition: ReservedDeletion.Condition?
+    private let completion: (Removal) -> Void
+    private var removal = Removal(outcome: .missing())
+    private var key: ReservedObject?
+    private var version: ReservedObject?
     private var began = NIODeadline.distantPast
-    private var isAnnounced = false
+    private var rounds = 0
+    /// It has passed the checks and has been announced, so a refusal would no longer be true.
+    private var hasBegun = false
+    private var hasRenewed = false
+    /// The time of the change with which it has recorded its intent.
+    private var intended: Timestamp?
+
+    /// In a bucket with object lock, a version gets this item before its tombstone is sent. A tombstone outranks all
+    /// metadata, so one that a failed deletion has left on a single replica could otherwise beat a later lock.
+    static let intentItem = Array("s3-deleting".utf8)
+
+    static func isIntended(of version: ObjectReply) -> Bool {
+        (try? ObjectHead(decoding: version.head))?.item(intentItem) != nil
+    }
 
     /// Well below the time after which replicas drop a reservation.
     private static let renewalAge = TimeAmount.seconds(1)
 
-    /// - Parameter id: `nil` for the null version that is stored under the key itself.
-    init(
-        _ loop: ProxyLoop, _ key: ObjectTarget, _ id: VersionID?, isBypassing: Bool,
-        completion: @escaping (ObjectRemoval.Outcome) -> Void
+    private init(
+        _ loop: ProxyLoop, _ target: ObjectTarget, _ subject: Subject, _ reason: Reason,
+        _ condition: ReservedDeletion.Condition?, _ completion: @escaping (Removal) -> Void
     ) {
         self.loop = loop
-        self.key = key
-        self.id = id
-        place = id.map { key.version($0) } ?? key
-        self.isBypassing = isBypassing
+        self.target = target
+        self.subject = subject
+        self.reason = reason
+        self.condition = condition
         self.completion = completion
     }
 
-    func start() {
+    /// - Parameter condition: what must hold of the version.
+    static func run(
+        _ loop: ProxyLoop, _ key: ObjectTarget, _ subject: Subject, reason: Reason,
+        if condition: ReservedDeletion.Condition? = nil, completion: @escaping (Removal) -> Void
+    ) {
+        var key = key.forDeletion
+        if case .abandoned = reason { key.events = nil }
+        VersionRemoval(loop, key, subject, reason, condition, completion).start()
+    }
+
+    private var promotes: Bool { if case .client(_, let promotes) = reason { promotes } else { false } }
+
+    private func start() {
+        release()
         began = loop.eventLoop.now
-        guard !place.isEventual else { return ObjectRemoval.find(loop, place) { [self] in check($0) } }
-        reservation?.release()
-        reservation = ObjectReservation(loop, target: place) { [self] outcome in
-            switch outcome {
-            case .unavailable(let failure): end(.unavailable(failure))
-            case .held(let held):
-                self.held = held
-                guard let reply = held.object, let object = ObjectHead(live: reply, loop) else {
-                    return check(.missing(.never))
-                }
-                check(.found(reply, object))
+        if case .version(let id) = subject, !id.isNull { return reserve(id) }
+        reserveKey { [self] key in
+            if let id = key.nullID, subject == .null || subject == .underKey || subject == .version(id) {
+                return removeUnderKey(id, key)
             }
-        }
-        reservation?.start()
-    }
-
-    private func check(_ found: ObjectRemoval.Found) {
-        switch found {
-        case .unavailable(let failure): end(.unavailable(failure))
-        case .missing: unlink(found)
-        case .found(_, let object) where id == nil && object.currentVersion != nil: end(.missing())
-        case .found(_, let object):
-            ObjectRemoval.checkLock(of: object, key, isBypassing, loop) { [self] result in
-                switch result {
-                case .failure(let failure): end(.unavailable(failure))
-                // A refusal would claim that nothing has changed.
-                case .success(true): end(isAnnounced ? Self.overtaken : .refused(ObjectRemoval.locked))
-                case .success(false): unlink(found)
+            release()
+            switch subject {
+            case .version(let id): reserve(id)
+            case .underKey: end(.missing())
+            case .null:
+                NullVersion.newest(loop, target) { [self] result in
+                    step(result) { [self] id in if let id { reserve(id) } else { end(.missing()) } }
                 }
             }
         }
     }
 
-    /// The key must never point to a version that is gone.
-    private func unlink(_ found: ObjectRemoval.Found) {
-        guard !isAnnounced else { return delete(found) }
-        guard let id else { return announce(found, at: held?.timestamp) }
-        NameRemoval.run(loop, key, ifLeadsTo: id) { [self] failure, _ in
-            if let failure { end(.unavailable(failure)) } else { announce(found, at: nil) }
-        }
-    }
-
-    private func announce(_ found: ObjectRemoval.Found, at time: Timestamp?) {
-        ObjectRemoval.announce(loop, key, found, version: id, at: time) { [self] failure in
-            if let failure { return end(.unavailable(failure)) }
-            isAnnounced = true
-            if loop.eventLoop.now - began > Self.renewalAge { start() } else { delete(found) }
-        }
-    }
-
-    private func delete(_ found: ObjectRemoval.Found) {
-        guard let held else { return ObjectRemoval.remove(loop, place, found, completion: completion) }
-        reservation?.isWritten = true
-        ObjectChanges.delete(loop, place, held: held) { [self] outcome in
-            switch outcome {
-            case .stored(let time): end(found.isThere ? .removed(time) : .missing())
-            case .missing: end(Self.overtaken)
-            case .unavailable(let failure): end(.unavailable(failure))
+    private func reserveKey(then: @escaping (ReservedObject) -> Void) {
+        rounds += 1
+        guard rounds <= loop.limits.maximumWriteRounds else { return end(.unavailable(.contended)) }
+        ReservedObject.reserve(loop, target) { [self] result in
+            step(result) { [self] key in
+                self.key = key
+                removal.current = key.object?.currentVersion
+                then(key)
             }
         }
     }
 
-    private static var overtaken: ObjectRemoval.Outcome {
-        .unavailable(StorageFailure(.busy, "the version changed while it was being deleted"))
+    /// Checks the condition and the lock, and announces the deletion.
+    private func admit(_ reserved: ReservedObject, as id: VersionID?, then: @escaping () -> Void) {
+        guard let reply = reserved.reply, let object = reserved.object else { return then() }
+        removal.wasMarker = object.isMarker
+        guard intended == reply.timestamp || condition?(object, reply) ?? true else { return refuse(.conditionFailed) }
+        let isBypassing = if case .client(let isBypassing, _) = reason { isBypassing } else { false }
+        ObjectRemoval.checkLock(of: object, target, isBypassing, loop) { [self] result in
+            step(result) { [self] isLocked in
+                guard !isLocked else { return refuse(.refused(ObjectRemoval.locked)) }
+                guard target.lock != nil, !target.isEventual, !object.isMarker, object.item(Self.intentItem) == nil
+                else {
+                    return announce(reserved, as: id, then: then)
+                }
+                let marked = object.unmodified(since: reply.timestamp).with(Self.intentItem, Array("1".utf8))
+                reserved.update(to: marked) { [self] result in
+                    // Deleting is how the owner makes room.
+                    if case .failure(let failure) = result, failure.reason == .full {
+                        return announce(reserved, as: id, then: then)
+                    }
+                    step(result) { _ in
+                        intended = reserved.timestamp
+                        start()
+                    }
+                }
+            }
+        }
+    }
+
+    private func announce(_ reserved: ReservedObject, as id: VersionID?, then: @escaping () -> Void) {
+        guard !hasBegun else { return then() }
+        let time = id == nil ? reserved.timestamp : nil
+        ObjectRemoval.announce(loop, target, reserved.found, version: id, at: time) { [self] failure in
+            step(failure) {
+                hasBegun = true
+                then()
+            }
+        }
+    }
+
+    /// Starts again, once, if the reservations may lapse before the next write.
+    private func whileReserved(_ write: () -> Void) {
+        guard !hasRenewed, loop.eventLoop.now - began > Self.renewalAge else { return write() }
+        hasRenewed = true
+        start()
+    }
+
+    // MARK: Among the versions
+
+    private func reserve(_ id: VersionID) {
+        removal.id = id
+        ReservedObject.reserve(loop, target.version(id)) { [self] result in
+            step(result) { [self] version in
+                self.version = version
+                reserveKey { [self] in decide(id, version, $0) }
+            }
+        }
+    }
+
+    private func decide(_ id: VersionID, _ version: ReservedObject, _ key: ReservedObject) {
+        let isPending = version.object?.isPending ?? false
+        let isCurrent = key.object?.currentVersion == id
+        if case .abandoned(let written) = reason {
+            let isAbandoned = version.reply.map { isPending && $0.dataTimestamp == written } ?? true
+            return isAbandoned && !isCurrent ? destroy(id, version) : end(.conditionFailed)
+        }
+        // It belongs to its writer, or to the sweeper.
+        guard !isPending || isCurrent else { return end(.missing()) }
+        guard !isPending else {
+            // The read publishes it, because only a published version can change.
+            release()
+            return ObjectRemoval.find(loop, target.version(id)) { [self] found in
+                if case .unavailable(let failure) = found { end(.unavailable(failure)) } else { start() }
+            }
+        }
+        func moveKey(_ write: @escaping (@escaping (StorageFailure?) -> Void) -> Void) {
+            guard reason != .noncurrent else { return refuse(.conditionFailed) }
+            admit(version, as: id) { [self] in
+                whileReserved {
+                    write { [self] failure in
+                        step(failure) { [self] in reserveKey { [self] in decide(id, version, $0) } }
+                    }
+                }
+            }
+        }
+        func leaveKey() { admit(version, as: id) { [self] in destroy(id, version) } }
+        if isCurrent {
+            return moveKey { [self] done in
+                if promotes { VersionStack.pop(id, key, loop, then: done) } else { key.delete { done($0.failure) } }
+            }
+        }
+        guard version.object?.isMarker == true, key.object == nil, promotes || reason == .noncurrent else {
+            return leaveKey()
+        }
+        VersionStack.top(loop, target, without: id) { [self] result in
+            step(result) { below in
+                guard let below, !below.head.isMarker, below.order < id.timestamp else { return leaveKey() }
+                moveKey { key.point(to: below, then: $0) }
+            }
+        }
+    }
+
+    /// A tombstone is written also where nothing is: an earlier deletion may have ended before the row was gone.
+    private func destroy(_ id: VersionID, _ version: ReservedObject) {
+        whileReserved {
+            version.delete { [self] outcome in
+                release()
+                step(outcome.failure) { [self] in
+                    target.queueForRemotes(loop, deleted: id) { [self] failure in
+                        step(failure) { [self] in end(version.object == nil ? .missing() : .removed(version.timestamp))
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    // MARK: Under the key
+
+    private func removeUnderKey(_ id: VersionID, _ key: ReservedObject) {
+        guard case .client = reason else { return refuse(.conditionFailed) }
+        func finish(_ failure: StorageFailure?) {
+            step(failure) { [self] in
+                target.queueForRemotes(loop, deleted: id) { [self] failure in
+                    step(failure) { [self] in end(.removed(key.timestamp)) }
+                }
+            }
+        }
+        admit(key, as: nil) { [self] in
+            // A write that is about to replace it may have copied it to the versions already.
+            ObjectChanges.delete(loop, target.version(id)) { [self] outcome in
+                step(outcome.failure) { [self] in
+                    whileReserved {
+                        guard promotes else { return key.delete { finish($0.failure) } }
+                        VersionStack.pop(id, key, loop, then: finish)
+                    }
+                }
+            }
+        }
+    }
+
+    // MARK: The end
+
+    private func step<Value>(_ result: Result<Value, StorageFailure>, then: (Value) -> Void) {
+        switch result {
+        case .failure(let failure): end(.unavailable(failure))
+        case .success(let value): then(value)
+        }
+    }
+
+    private func step(_ failure: StorageFailure?, then: () -> Void) {
+        if let failure { end(.unavailable(failure)) } else { then() }
+    }
+
+    private func refuse(_ outcome: ObjectRemoval.Outcome) { end(hasBegun ? .unavailable(.contended) : outcome) }
+
+    private func release() {
+        key?.release()
+        version?.release()
+        key = nil
+        version = nil
     }
 
     private func end(_ outcome: ObjectRemoval.Outcome) {
-        reservation?.release()
-        reservation = nil
-        completion(outcome)
+        release()
+        removal.outcome = outcome
+        completion(removal)
     }
 }

@@ -100,7 +100,7 @@ final class BulkDeletion {
                 request.waitForTurn(.containers(of: account)) { [self] error in
                     if let error { return then(.failure(error)) }
                     let target = TableTarget(cluster: request.loop.cluster, account: account, container: name)
-                    request.remove(target, then: then)
+                    ContainerDeletion.run(request, target, completion: then)
                 }
             }
         }

@@ -231,7 +231,7 @@ final class ContainerDelete: GatewayRequest {
         guard let account, let container else { return fail(OperationError(.notFound)) }
         let target = TableTarget(cluster: loop.cluster, account: account, container: container)
         let refusal = { [self] (table: TableHead) in denial(of: "DeleteBucket", onContainer: container, table) }
-        remove(target, unless: refusal) { [self] result in
+        ContainerDeletion.run(self, target, unless: refusal) { [self] result in
             switch result {
             case .failure(let error): fail(error)
             case .success:

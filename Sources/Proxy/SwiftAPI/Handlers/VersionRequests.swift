@@ -82,7 +82,11 @@ final class VersionPut: WholeBodyRequest {
             switch found {
             case .unavailable(let failure): fail(failure)
             case .found(let reply, let object) where object.contentType != DeletionMark.contentType:
-                restore(CurrentVersion(id, object), object, reply.timestamp, target)
+                let version = StoredVersion(id: id, place: target.version(id), reply: reply, head: object)
+                VersionStack.raise(loop, version) { [self] failure in
+                    if let failure { return fail(failure) }
+                    restore(CurrentVersion(id, object), object, reply.timestamp, target)
+                }
             case .found, .missing: fail(Self.missingVersion)
             }
         }

@@ -50,8 +50,9 @@ final class VersionsRead: GatewayRequest {
                 return fail(denial)
             }
             let names = VersionListing.Page(names: entries, isPartial: entries.count > limit)
-            read(table, versions) { [self] _, entries in
-                let versions = VersionListing.Page(versions: entries, isPartial: entries.count > limit)
+            VersionListing.readVersions(versions, beside: names) { [self] query, then in
+                read(table, query) { then($1) }
+            } then: { [self] versions in
                 let listing = VersionListing(
                     names: names, versions: versions, limit: limit, isReversed: query.isReversed, marker: marker)
                 answer(state, listing.items)

@@ -12,7 +12,14 @@ final class BucketCall: CustomStringConvertible {
         case delete
         case deleteVersion(String)
         case hold(String, isOn: Bool)
+        /// Sets a compliance retention.
+        case retain(String, untilDay: Int)
+        /// Makes a version current again.
+        case restore(String)
         case tag
+        case untag
+        /// Replaces the metadata, and so removes an expiry.
+        case metadata
         case beginUpload
         case putPart(Content, upload: String)
         case complete(Content, Condition?, upload: String, etag: String)
@@ -24,6 +31,24 @@ final class BucketCall: CustomStringConvertible {
         case versioning(isOn: Bool)
         case enableLock
         case lifecycle(Rule?)
+        case replication
+    }
+
+    /// A variant of an action.
+    enum Means: Equatable {
+        case plain
+        /// A write copies its bytes from another bucket, and a read copies them there.
+        case copy
+        /// A static large object whose segment is in another bucket.
+        case manifest
+        /// A static symlink to another bucket.
+        case symlink
+        case storageClass
+        case expiring(onDay: Int)
+        /// DeleteObjects.
+        case batch
+        /// A deletion that bypasses governance retention.
+        case bypass
     }
 
     enum Condition: Equatable {
@@ -34,10 +59,11 @@ final class BucketCall: CustomStringConvertible {
     enum Lock: Equatable {
         case hold
         case compliance(untilDay: Int)
+        case governance(untilDay: Int)
     }
 
     struct Rule: Equatable {
-        enum Kind { case pastDate, current, noncurrent, uploads }
+        enum Kind { case pastDate, current, noncurrent, uploads, transition }
 
         var kind: Kind
         var days: Int
@@ -55,12 +81,16 @@ final class BucketCall: CustomStringConvertible {
     /// An object, version or delete marker in a response.
     struct Entry {
         var key: String
-        /// `nil` for a delete marker.
+        /// `nil` for a delete marker, and 0 where a listing shows a symlink's own size.
         var content: Content?
         var version: String?
     }
 
+    static let modelledBucket = "bucket"
+
     let action: Action
+    let means: Means
+    let bucket: String
     /// Empty if it is about the bucket.
     let key: String
     let api: API
@@ -77,8 +107,16 @@ final class BucketCall: CustomStringConvertible {
     var upload: String?
     var entries: [Entry] = []
 
-    init(_ action: Action, _ key: String = "", api: API = .s3) {
+    private let deleteCondition: Condition?
+
+    init(
+        _ action: Action, _ key: String = "", in bucket: String = modelledBucket, api: API = .s3,
+        by means: Means = .plain, if deleteCondition: Condition? = nil
+    ) {
         self.action = action
+        self.means = means
+        self.bucket = bucket
+        self.deleteCondition = deleteCondition
         self.key = key
         self.api = api
     }
@@ -94,12 +132,14 @@ final class BucketCall: CustomStringConvertible {
     var condition: Condition? {
         switch action {
         case .put(_, let condition, _), .complete(_, let condition, _, _): condition
-        default: nil
+        default: deleteCondition
         }
     }
 
     var lock: Lock? { if case .put(_, _, let lock) = action { lock } else { nil } }
     var deletedVersion: String? { if case .deleteVersion(let id) = action { id } else { nil } }
+    var isRestore: Bool { if case .restore = action { true } else { false } }
+    var expiryDay: Int? { if case .expiring(let day) = means { day } else { nil } }
     var replacesCurrent: Bool { content != nil || action == .delete }
     /// Whether its success tells which version is current.
     var showsCurrent: Bool { action == .get || action == .list || condition != nil }
@@ -108,7 +148,8 @@ final class BucketCall: CustomStringConvertible {
     func precedes(_ other: BucketCall) -> Bool { ended < other.began }
 
     var description: String {
-        let words = "\(action)".split(separator: "Simulation.BucketCall.").joined()
-        return "#\(number) \(api) \(words)" + (key.isEmpty ? "" : " of \(key)")
+        let words = "\(action)" + (means == .plain ? "" : " by \(means)") + (deleteCondition.map { " if \($0)" } ?? "")
+        return "#\(number) \(api) \(words.split(separator: "Simulation.BucketCall.").joined())"
+            + (key.isEmpty ? "" : " of \(key)") + (bucket == Self.modelledBucket ? "" : " in \(bucket)")
     }
 }

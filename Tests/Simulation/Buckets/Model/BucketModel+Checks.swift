@@ -9,6 +9,9 @@ struct Violation: CustomStringConvertible {
         case revived = "a deleted version is back"
         case twoWinners = "two writes have won with the same condition"
         case notVersioned = "a bucket with versioning has made no version"
+        case expired = "an expired object is read"
+        case renamed = "a version is listed twice, or with another id"
+        case bucketRevived = "a deleted bucket is there"
         case invented = "a response shows what nobody wrote"
     }
 
@@ -27,7 +30,12 @@ extension BucketModel {
     /// Compares every response with what the other requests allow. Reports each write once for each kind.
     func violations() -> [Violation] {
         var reported: [Violation.Kind: Set<Int>] = [:]
-        return calls.filter { $0.outcome == .done }.flatMap(check).filter {
+        // A conditional write that anybody has seen must have been entitled to win, whatever its client heard.
+        let seen = Set(calls.flatMap(\.entries).compactMap(\.content))
+        let effective = calls.filter {
+            $0.outcome == .done || $0.outcome == .unknown && $0.condition != nil && seen.contains($0.content ?? -1)
+        }
+        return effective.flatMap(check).filter {
             reported[$0.kind, default: []].insert($0.write.number).inserted
         }
     }
@@ -35,12 +43,14 @@ extension BucketModel {
     private func check(_ read: BucketCall) -> [Violation] {
         var entries = read.entries
         if case .matches(let content, _)? = read.condition { entries = [.init(key: read.key, content: content)] }
-        var found = checkWrite(read)
-        for entry in entries where entry.content != nil {
+        var found = checkWrite(read) + [checkBucket(read)]
+        for entry in entries where entry.content ?? 0 != 0 {
             guard let write = calls.first(where: { $0.content == entry.content && $0.key == entry.key }),
                 !read.precedes(write)
             else { return [Violation(kind: .invented, write: read, read: read)] }
             found.append(checkPresent(write, read) ?? (read.showsCurrent ? checkCurrent(write, read) : nil))
+            if read.action == .get { found.append(checkExpiry(write, read)) }
+            if read.action == .listVersions { found.append(checkID(of: entry, write, read)) }
         }
         for write in read.key.isEmpty ? calls : effective(on: read.key) {
             guard write.content != nil, write.outcome == .done, write.precedes(read),
@@ -59,6 +69,18 @@ extension BucketModel {
         return found.compactMap { $0 }
     }
 
+    /// A write with an unknown outcome can still land after the deletion, and bring the bucket back.
+    private func checkBucket(_ read: BucketCall) -> Violation? {
+        guard read.status < 300, read.outcome == .done, read.action != .createBucket else { return nil }
+        let deletion = effective(on: "").last { $0.action == .deleteBucket && $0.outcome == .done && $0.precedes(read) }
+        guard let deletion else { return nil }
+        let mayBeBack = calls.contains {
+            ($0.action == .createBucket && $0.outcome == .done || $0.outcome == .unknown && $0.status != 404)
+                && !$0.precedes(deletion) && !read.precedes($0)
+        }
+        return mayBeBack ? nil : Violation(kind: .bucketRevived, write: deletion, read: read)
+    }
+
     private func checkWrite(_ write: BucketCall) -> [Violation?] {
         guard write.content != nil else { return [] }
         guard write.version != "null" || mayBeNull(write) else {
@@ -67,7 +89,8 @@ extension BucketModel {
         guard let condition = write.condition else { return [] }
         return calls(between: write, and: write).map { rival in
             guard rival.outcome == .done, rival.condition == condition else { return nil }
-            let isUndone = checkHidden(write, rival) == nil || checkHidden(rival, write) == nil
+            let isRestored = effective(on: write.key).contains { $0.isRestore && !write.precedes($0) }
+            let isUndone = isRestored || checkHidden(write, rival) == nil || checkHidden(rival, write) == nil
             return isUndone ? nil : Violation(kind: .twoWinners, write: write, read: rival)
         }
     }
@@ -81,8 +104,30 @@ extension BucketModel {
         return deletion.map { Violation(kind: .revived, write: write, read: read, other: $0) }
     }
 
-    /// An older version becomes current again only when a client deletes a version, and all newer ones are gone.
+    private func checkID(of entry: BucketCall.Entry, _ write: BucketCall, _ read: BucketCall) -> Violation? {
+        let isSame = write.version == nil || write.version == "null" || write.version == entry.version
+        let isOnce = read.entries.count { $0.content == entry.content } == 1
+        return isSame && isOnce ? nil : Violation(kind: .renamed, write: write, read: read)
+    }
+
+    /// Only a change of the object, or the deletion of what has replaced it, ends its expiry.
+    private func checkExpiry(_ write: BucketCall, _ read: BucketCall) -> Violation? {
+        guard let day = write.expiryDay, start(ofDay: day) < read.began else { return nil }
+        let isLifted = calls(between: write, and: read).contains { call in
+            switch call.action {
+            case .metadata, .hold, .retain, .restore: true
+            case .deleteVersion(let id):
+                id == "null" || !effective(on: write.key).contains { $0.version == id && $0.precedes(write) }
+            default: false
+            }
+        }
+        return isLifted ? nil : Violation(kind: .expired, write: write, read: read)
+    }
+
+    /// An older version becomes current again only when a client restores it, or deletes a version and all newer ones
+    /// are gone.
     private func checkCurrent(_ write: BucketCall, _ read: BucketCall) -> Violation? {
+        guard !calls(between: write, and: read).contains(where: \.isRestore) else { return nil }
         let newer = acknowledged(between: write, and: read).first { change in
             guard change.replacesCurrent else { return false }
             guard calls(between: change, and: read).contains(where: { $0.deletedVersion != nil }) else { return true }
@@ -102,7 +147,8 @@ extension BucketModel {
     /// For a read that has found no current version.
     private func checkHidden(_ write: BucketCall, _ read: BucketCall) -> Violation? {
         let mayBeDeleted = calls(between: write, and: read).contains { delete in
-            guard delete.action == .delete else { return false }
+            // The Swift API leaves a key without a current version when that is deleted.
+            guard delete.action == .delete else { return delete.deletedVersion != nil && delete.api == .swift }
             guard let marker = delete.version, marker != "null" else { return true }
             return !acknowledged(between: delete, and: read).contains { $0.deletedVersion == marker }
         }

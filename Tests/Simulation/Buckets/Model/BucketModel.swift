@@ -26,7 +26,8 @@ struct BucketModel {
     private var rules: [(rule: BucketCall.Rule, cause: Cause)] = []
     private var unversionedSpans: [Span] = []
 
-    init(calls: [BucketCall], days: [UInt64], crashes: [UInt64]) {
+    /// - Parameter disturbances: when faults began and ended.
+    init(calls: [BucketCall], days: [UInt64], disturbances: [UInt64]) {
         self.calls = calls
         self.days = days
         byKey = Dictionary(grouping: calls.filter { $0.outcome != .refused }, by: \.key)
@@ -36,7 +37,7 @@ struct BucketModel {
                 var span = validity(of: call, delay: Self.ruleDelay) {
                     if case .lifecycle = $0 { true } else { $0 == .deleteBucket }
                 }
-                if crashes.contains(where: { span.contains($0) }) {
+                if disturbances.contains(where: { span.contains($0) }) {
                     span = call.began...span.upperBound + Self.aftermath
                 }
                 rules.append((rule, Cause(call: call, span: span)))
@@ -72,7 +73,7 @@ struct BucketModel {
 
     // MARK: Lifecycle
 
-    private func start(ofDay day: Int) -> UInt64 { day < days.count ? days[day] : .max }
+    func start(ofDay day: Int) -> UInt64 { day < days.count ? days[day] : .max }
 
     /// Ages are rounded up to the next midnight.
     private func time(_ count: Int, daysAfter moment: UInt64) -> UInt64 {
@@ -87,15 +88,21 @@ struct BucketModel {
         }
     }
 
-    /// The rules that may have expired a write while it was current.
+    /// What may have expired a write while it was current.
     func expirations(of write: BucketCall, before read: BucketCall) -> [Cause] {
         rules(for: write, before: read) { rule in
             switch rule.kind {
             case .pastDate: 0
             case .current: time(rule.days, daysAfter: write.began)
-            case .noncurrent, .uploads: .max
+            case .noncurrent, .uploads, .transition: .max
             }
-        }
+        } + expiry(of: write, before: read)
+    }
+
+    /// A write's own expiry.
+    private func expiry(of write: BucketCall, before read: BucketCall) -> [Cause] {
+        guard let day = write.expiryDay, start(ofDay: day) <= read.ended else { return [] }
+        return [Cause(call: write, span: start(ofDay: day)...read.ended)]
     }
 
     // MARK: Removal
@@ -121,7 +128,9 @@ struct BucketModel {
             return isNull && $0.replacesCurrent && mayBeNull($0)
         }.map { Cause(call: $0, span: $0.span) }
         var byRules = expirations.filter { change.content == nil || isNull && mayBeUnversioned(during: $0.span) }
-        let replacements = later.filter(\.replacesCurrent).map(\.began) + expirations.map(\.span.lowerBound)
+        if isNull { byRules += expiry(of: change, before: read) }
+        let replacements =
+            later.filter { $0.replacesCurrent || $0.isRestore }.map(\.began) + expirations.map(\.span.lowerBound)
         if let replaced = replacements.min() {
             byRules += rules(for: change, before: read) {
                 $0.kind == .noncurrent ? time($0.days, daysAfter: replaced) : .max
@@ -146,8 +155,18 @@ struct BucketModel {
     func lock(on write: BucketCall, against remover: Cause) -> BucketCall? {
         let last = remover.span.upperBound
         if case .compliance(let day)? = write.lock, last < start(ofDay: day) { return write }
+        if case .governance(let day)? = write.lock, last < start(ofDay: day), remover.call.means != .bypass,
+            !effective(on: write.key).contains(where: { if case .retain = $0.action { true } else { false } })
+        {
+            return write
+        }
         guard let id = write.version else { return nil }
         let calls = effective(on: write.key)
+        let retention = calls.first {
+            guard case .retain(id, let day) = $0.action else { return false }
+            return $0.outcome == .done && last < start(ofDay: day) && isAbout(write, $0)
+        }
+        if let retention { return retention }
         let holds = calls.filter { $0.action == .hold(id, isOn: true) && $0.outcome == .done && isAbout(write, $0) }
         return ((write.lock == .hold ? [write] : []) + holds).first { hold in
             !calls.contains { $0.action == .hold(id, isOn: false) && !$0.precedes(hold) && $0.began <= last }

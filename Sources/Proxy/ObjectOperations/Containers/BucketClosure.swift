@@ -1,0 +1,84 @@
+import NIOCore
+import StorageWire
+
+/// The mark of a bucket that is about to be deleted. Writes wait while it is there. See decision 77.
+enum BucketClosure {
+    static let item = Array("s3-closed".utf8)
+
+    /// A deletion that takes longer closes the bucket again.
+    static let validity = TimeAmount.seconds(5)
+    /// A write that has waited so long for one closure takes its deletion for interrupted, and reopens the bucket.
+    private static let timeout = TimeAmount.seconds(6)
+    /// It does not wait for a closure that is so old by the clock.
+    private static let staleSeconds: Int64 = 120
+    /// For all closures together.
+    private static let maxWait = TimeAmount.seconds(15)
+    private static let pause = TimeAmount.milliseconds(25)
+
+    /// Yields the time of the closure, or `nil` if the bucket is gone.
+    static func close(_ loop: ProxyLoop, _ table: TableTarget, then: @escaping StorageCallback<Timestamp?>) {
+        let metadata = [ObjectHead.Header(name: item, value: Array("1".utf8))]
+        TableChanges.update(loop, table, creates: false, policy: UpdateTable.anyPolicy, metadata: metadata) { outcome in
+            switch outcome {
+            case .stored(let time, _): then(.success(time))
+            case .unavailable(let failure): then(.failure(failure))
+            case .missing, .deleted, .notEmpty, .policyConflict: then(.success(nil))
+            }
+        }
+    }
+
+    /// Ends this closure, and no later one. If that fails, the next write does it.
+    static func reopen(_ loop: ProxyLoop, _ table: TableTarget, _ closure: Timestamp, then: @escaping () -> Void) {
+        TableChanges.update(
+            loop, table, creates: false, policy: UpdateTable.anyPolicy,
+            metadata: [ObjectHead.Header(name: item, value: [])], at: closure.next
+        ) { _, _ in then() }
+    }
+
+    /// Reads the bucket until it is open or deleted.
+    static func awaitEnd(_ loop: ProxyLoop, _ table: TableTarget, then: @escaping StorageCallback<TableState>) {
+        awaitEnd(loop, table, seen: nil, until: loop.eventLoop.now + maxWait, then: then)
+    }
+
+    private static func awaitEnd(
+        _ loop: ProxyLoop, _ table: TableTarget, seen: (closure: Timestamp, since: NIODeadline)?,
+        until deadline: NIODeadline, then: @escaping StorageCallback<TableState>
+    ) {
+        TableRead.run(loop, table) { outcome in
+            switch outcome {
+            case .unavailable(let failure): then(.failure(failure))
+            case .state(let state):
+                guard state.isLive, let head = state.head, let closure = head.closure else {
+                    return then(.success(state))
+                }
+                let now = loop.eventLoop.now
+                guard now < deadline else {
+                    return then(.failure(StorageFailure(.busy, "the bucket is being deleted")))
+                }
+                let since = seen.flatMap { $0.closure == closure ? $0.since : nil } ?? now
+                func again() {
+                    loop.eventLoop.assumeIsolated().scheduleTask(in: pause) {
+                        awaitEnd(loop, table, seen: (closure, since), until: deadline, then: then)
+                    }
+                }
+                let isStale = now - since > timeout || loop.timestamps.trustedSeconds - closure.seconds > staleSeconds
+                if isStale { undo(closure, of: head, loop, table, then: again) } else { again() }
+            }
+        }
+    }
+
+    /// Also voids the interrupted deletion, which may have reached a minority of the replicas.
+    private static func undo(
+        _ closure: Timestamp, of head: TableHead, _ loop: ProxyLoop, _ table: TableTarget, then: @escaping () -> Void
+    ) {
+        var open = head
+        open.merge(TableHead.Item(name: item, value: [], timestamp: closure.next))
+        let ticks = UInt64(validity.nanoseconds / 1_000_000_000) * SwiftTimestamp.ticksPerSecond
+        TableChanges.restore(loop, table, open, undoing: Timestamp(ticks: closure.ticks + ticks)) { _ in then() }
+    }
+}
+
+extension TableHead {
+    /// When the bucket was closed, if it is.
+    var closure: Timestamp? { metadata.first { !$0.value.isEmpty && $0.name == BucketClosure.item }?.timestamp }
+}
