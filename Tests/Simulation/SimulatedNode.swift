@@ -1,3 +1,4 @@
+import Access
 import Daemon
 import DeviceLog
 import ErasureCoding
@@ -88,6 +89,8 @@ final class SimulatedNode: @unchecked Sendable {
     static let epoch: UInt64 = 1_767_225_600 * WallClock.ticksPerSecond
 
     var mayShard: () -> Bool = { false }
+    /// For the credentials of remotes.
+    var objectKeys: ObjectKeys?
     var hasSlowDisks = false
     /// Until then, its disks hang or crawl.
     var sickness: (until: UInt64, hangs: Bool)?
@@ -153,7 +156,7 @@ final class SimulatedNode: @unchecked Sendable {
             logs: logs, names: [:], rings: CurrentRings(rings), times: times,
             surroundings: StorageServices.Surroundings(
                 nodes: table, group: loop, workers: workers, clock: clock, tieBreak: tieBreak(isOfWorkers: true),
-                logger: logger, largeTransferBytes: 4 << 10,
+                objectKeys: objectKeys, logger: logger, largeTransferBytes: 4 << 10,
                 mayShard: { [unowned self] in $0.makeSucceededFuture(mayShard()) })
         ) { _, call in call.reply(.failed(StorageFailure(.refused))) }
         let local = LocalNode(handler: services.handler)

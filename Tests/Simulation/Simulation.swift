@@ -35,8 +35,6 @@ package final class Simulation {
         package var trace: UInt64 = 0
         /// Two for each split or merge of the listing.
         package var layoutVersion: UInt64 = 0
-        /// Each with its first violation.
-        package var knownFaults: [KnownFault: String] = [:]
     }
 
     let world: World

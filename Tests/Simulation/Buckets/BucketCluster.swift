@@ -261,10 +261,3 @@ final class BucketCluster {
         timeline.add("\(name)day \(today) begins")
     }
 }
-
-extension SimulatedNode {  // TEMPORARY
-    fileprivate var objectKeys: ObjectKeys? {
-        get { nil }
-        set {}
-    }
-}
