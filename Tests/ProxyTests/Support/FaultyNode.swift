@@ -15,6 +15,8 @@ final class FaultyNode: StorageNode {
         case slow(TimeAmount)
         /// Something else comes just before what it is asked, where the function says so.
         case overtaken(by: @Sendable (StorageRequest) -> StorageRequest?)
+        /// Is unreachable for the requests that the function picks.
+        case drops(@Sendable (StorageRequest) -> Bool)
     }
 
     private let node: any StorageNode
@@ -39,6 +41,12 @@ final class FaultyNode: StorageNode {
                 _ = node.call(other, deadline: deadline, on: eventLoop, receiver: Nobody(), tag: tag)
             }
             return node.call(request, deadline: deadline, on: eventLoop, receiver: receiver, tag: tag)
+        case .drops(let isDropped):
+            guard isDropped(request) else {
+                return node.call(request, deadline: deadline, on: eventLoop, receiver: receiver, tag: tag)
+            }
+            receiver.received(.failed(StorageFailure(.unreachable)), tag: tag)
+            return DeadCall(nil, .unreachable, receiver, tag)
         case .refuses(let reason):
             receiver.received(.failed(StorageFailure(reason)), tag: tag)
             return DeadCall(nil, reason, receiver, tag)

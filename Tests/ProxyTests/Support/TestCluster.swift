@@ -43,7 +43,8 @@ final class TestCluster: @unchecked Sendable {
     ///   - skews: for each proxy how far its clock is ahead, in ticks of 10 microseconds.
     ///   - isEventual: the consistency of the storage policy.
     init(
-        devices: Int = 3, skews: [Int] = [0], limits: StoreLimits = TestCluster.limits, isEventual: Bool = false
+        devices: Int = 3, skews: [Int] = [0], limits: StoreLimits = TestCluster.limits, isEventual: Bool = false,
+        formats: FormatLevel = .original
     ) async throws {
         group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         eventLoop = group.next()
@@ -98,7 +99,7 @@ final class TestCluster: @unchecked Sendable {
         cluster = Cluster(
             hasher: hasher, accounts: try Self.ring(devices, seed: 1), containers: containerRing, objects: [0: ring],
             policies: [StoragePolicy(index: 0, name: "default", isDefault: true, isEventual: isEventual)],
-            nodes: directory)
+            nodes: directory, formats: formats)
         for (index, skew) in skews.enumerated() {
             let timestamps = TimestampSource(
                 tieBreak: TimestampSource.tieBreak(node: index, isOfWorkers: false, start: 0)

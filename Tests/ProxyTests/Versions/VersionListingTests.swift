@@ -29,6 +29,12 @@ import Testing
                 let type = isMark ? DeletionMark.contentType : Array("a/b".utf8)
                 rows.append(Self.row(VersionName.encode(name, id), type))
             }
+            // Pending versions, which no page shows, among and around the others.
+            var pending = StoredType(visible: Array("a/b".utf8)[...])
+            pending.isPending = true
+            for ticks: UInt64 in 99...104 where Int.random(in: 0..<4, using: &random) == 0 {
+                rows.append(Self.row(VersionName.encode(name, VersionID(Timestamp(ticks: ticks, tieBreak: 1))), pending.bytes))
+            }
             var latest = marks.first == true ? ids.first : nil
             let kind = Int.random(in: 0..<3, using: &random)
             if kind == 0 {
@@ -72,12 +78,13 @@ import Testing
         let table = TableAddress(device: 0, kind: .container, hash: .init(high: 0, low: 0))
         let list = ListTable(table: table, limit: limit, reverse: isReversed).withoutVersions
         let (names, versions) = VersionListing.questions(list, limit: limit, after: marker)
-        let (listed, kept) = (model.list(names), model.list(versions))
-        return VersionListing(
-            names: .init(names: listed, isPartial: listed.count > limit),
-            versions: .init(versions: kept, isPartial: kept.count > limit), limit: limit, isReversed: isReversed,
-            marker: marker
-        ).items
+        let listed = model.list(names)
+        let page = VersionListing.Page(names: listed, isPartial: listed.count > limit)
+        var items: [VersionListing.Item] = []
+        VersionListing.readVersions(versions, beside: page, by: { $1(model.list($0)) }) {
+            items = VersionListing(names: page, versions: $0, limit: limit, isReversed: isReversed, marker: marker).items
+        }
+        return items
     }
 
     @Test(arguments: [false, true])

@@ -18,11 +18,11 @@ struct PendingVersion {
 
     /// `nil` if it is not pending.
     init?(_ place: ObjectTarget, _ reply: ObjectReply) {
-        // A published version has newer metadata than its body, which saves decoding most heads.
-        guard reply.timestamp == reply.dataTimestamp, VersionName.isOne(place.object),
-            let head = try? ObjectHead(decoding: reply.head), head.isPending
-        else { return nil }
+        guard VersionName.isOne(place.object), let head = try? ObjectHead(decoding: reply.head), head.isPending else {
+            return nil
+        }
         self.init(place, head, written: reply.dataTimestamp)
+        changed = reply.timestamp
     }
 
     init(_ place: ObjectTarget, _ head: ObjectHead, written: Timestamp) {
