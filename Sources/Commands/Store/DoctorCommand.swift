@@ -13,10 +13,10 @@ struct DoctorCommand: ParsableCommand {
         abstract: "Find problems in the cluster and on this machine, and print how to fix them.",
         discussion: """
             For the whole cluster, it checks for unreachable nodes, missing, failed and full devices, partitions with \
-            too few replicas, damaged objects without an intact replica, and clock skew. From every node, it collects \
-            the problems of the OpenStack services: their database, broker, workers and operations, the virtual IP, \
-            the compute hosts, OVN and libvirt. On this machine, it also checks file ownership, the open-file limit, \
-            the TLS certificate and unused disks. It changes nothing.
+            too few replicas, damaged objects without an intact replica, lost listings, and clock skew. From every \
+            node, it collects the problems of the OpenStack services: their database, broker, workers and operations, \
+            the virtual IP, the compute hosts, OVN and libvirt. On this machine, it also checks file ownership, the \
+            open-file limit, the TLS certificate and unused disks. It changes nothing.
 
             The exit code is 1 if there is a problem, and 0 if there are only notes or nothing to report.
 
@@ -95,6 +95,7 @@ struct DoctorCommand: ParsableCommand {
             let users = try? directory.users(directory.open()).load()
             return try ClusterHealth(map: map, nodes: nodes, data: options.data).findings
                 + LossHealth(client, in: directory, nodes: nodes).findings(searchesListings: true)
+                + ListingHealth.findings(map: map, nodes: nodes, data: options.data)
                 + PolicyGaps(map: map, client: client).findings(nodes: nodes, users: users, data: options.data)
                 + ReplicationHealth.findings(map: map, data: options.data)
                 + AuditClient(client, in: directory).findings(of: nodes.filter { $0.status != nil }.map(\.node))

@@ -1,0 +1,170 @@
+"""Objects have four replicas and listings three, and three of four disks are lost at once."""
+# run.py: level=ci part=cluster
+
+import concurrent.futures
+import itertools
+import json
+import shutil
+import threading
+
+from botocore.exceptions import ClientError
+from harness.nodes import JoinTestCase, make_builders
+from harness.ringfort import ringfort, ringfort_json
+from harness.s3 import connect
+from harness.waiting import eventually
+
+SHARD_ROWS = ("env", "RINGFORT_TEST_SHARD_ROWS=8")
+KEYS = [f"{number:02}" for number in range(12)]
+
+
+class LostListingTests(JoinTestCase):
+    options = ["--replicate-every", "1"]
+
+    def node(self, name):
+        node = super().node(name)
+        node.prefix = SHARD_ROWS
+        return node
+
+    def prepare(self, first):
+        make_builders(first.data)
+
+    def command(self, *words, **options):
+        return ringfort(*words, "--data", self.nodes[0].data, **options)
+
+    def report(self, *words):
+        return ringfort_json(*words, "--data", self.nodes[0].data)
+
+    def settle(self):
+        self.command("rebalance", "status", "--watch", "--timeout", 120, timeout=130)
+
+    def s3(self, node):
+        client = connect(node, retries={"total_max_attempts": 1})
+        self.addCleanup(client.close)
+        return client
+
+    def holders(self, path):
+        """The devices of a bucket's or an account's own table."""
+        data = self.nodes[0].data
+        identity = json.loads((data / "cluster.json").read_text())
+        ring = data / ("container.ring.gz" if "/" in path else "account.ring.gz")
+        salt = f"--prefix={identity['hash_prefix']}", f"--suffix={identity['hash_suffix']}"
+        return {device["device"] for device in ringfort_json("ring", "lookup", ring, path, *salt)[0]["primaries"]}
+
+    def lost_buckets(self):
+        findings = json.loads(self.command("doctor", "--json", check=False).stdout)["findings"]
+        return {one["subjects"][0]["id"]: one for one in findings if one["check"] == "listing-lost"}
+
+    @staticmethod
+    def listing(s3, bucket):
+        """`None` for a 503."""
+        try:
+            found = s3.list_object_versions(Bucket=bucket)
+        except ClientError as error:
+            if error.response["ResponseMetadata"]["HTTPStatusCode"] != 503:
+                raise
+            return None
+        rows = found.get("Versions", []) + found.get("DeleteMarkers", [])
+        return sorted((row["Key"], row["VersionId"], row["IsLatest"], row.get("ETag")) for row in rows)
+
+    @staticmethod
+    def fill(s3, bucket, is_versioned):
+        s3.create_bucket(Bucket=bucket, ObjectLockEnabledForBucket=is_versioned)
+        for key in KEYS[1:]:
+            s3.put_object(Bucket=bucket, Key=key, Body=key)
+        upload = {"Bucket": bucket, "Key": KEYS[0]}
+        upload["UploadId"] = s3.create_multipart_upload(**upload)["UploadId"]
+        part = {"PartNumber": 1, "ETag": s3.upload_part(**upload, PartNumber=1, Body=KEYS[0])["ETag"]}
+        s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": [part]})
+        if is_versioned:
+            s3.put_object_legal_hold(Bucket=bucket, Key=KEYS[0], LegalHold={"Status": "ON"})
+        s3.delete_object(Bucket=bucket, Key=KEYS[-1])
+
+    def test_lost_tables_are_errors_until_they_are_repaired(self):
+        node = self.nodes[0]
+        self.command("policy", "add", "precious", "--replicas", 4, "--default")
+        # The account survives. Of the buckets' own tables two do not, and a quarter of all other tables is lost too.
+        survivor = min(self.holders("AUTH_admin"))
+        names = (f"bucket-{number}" for number in itertools.count())
+        doomed = list(
+            itertools.islice((name for name in names if survivor not in self.holders(f"AUTH_admin/{name}")), 2)
+        )
+        buckets = doomed + list(itertools.islice(names, 4))
+        s3, swift = self.s3(node), node.client()
+        self.addCleanup(swift.close)
+        for index, bucket in enumerate(buckets):
+            self.fill(s3, bucket, is_versioned=index % 2 == 0)
+        before = {bucket: self.listing(s3, bucket) for bucket in buckets}
+
+        def counts():
+            return {row["name"]: row["count"] for row in json.loads(swift("GET", "?format=json").body)}
+
+        eventually(lambda: counts() == dict.fromkeys(buckets, len(KEYS) - 1), "the account has the counts")
+        self.assertEqual(self.lost_buckets(), {})
+        self.assertEqual(node.stop(), 0)
+        swift.close()
+        for device in (node.data / "devices").iterdir():
+            if device.name != survivor:
+                shutil.rmtree(device)
+                device.mkdir()
+        node.start()
+        self.settle()
+
+        s3 = self.s3(node)
+        failing = {bucket for bucket in buckets if self.listing(s3, bucket) is None}
+        self.assertLessEqual(set(doomed), failing)
+        for bucket in set(buckets) - failing:
+            self.assertEqual(self.listing(s3, bucket), before[bucket])
+        self.assertEqual(swift("PUT", f"/{doomed[0]}").status, 503)
+        self.assertEqual(self.command("doctor", check=False).returncode, 1)
+        lost = self.lost_buckets()
+        for bucket in failing:
+            self.assertIn(f"ringfort bucket repair AUTH_admin/{bucket}", lost[f"AUTH_admin/{bucket}"]["fix"])
+
+        (repaired,) = self.report("bucket", "repair", doomed[0])["buckets"]
+        self.assertEqual((repaired["bucket"], repaired["objects"]), (f"AUTH_admin/{doomed[0]}", len(KEYS) - 1))
+        self.assertIn("table", repaired["lost"])
+        self.assertIsNone(self.listing(s3, doomed[1]))
+        self.command("bucket", "repair", "--all")
+        self.assertEqual(self.lost_buckets(), {})
+        for bucket in buckets:
+            self.assertEqual(self.listing(s3, bucket), before[bucket], bucket)
+            for key in KEYS[:-1]:
+                self.assertEqual(s3.get_object(Bucket=bucket, Key=key)["Body"].read(), key.encode())
+        with self.assertRaisesRegex(ClientError, "AccessDenied"):
+            s3.delete_object(Bucket=doomed[0], Key=KEYS[0], VersionId=before[doomed[0]][0][1])
+        eventually(lambda: counts() == dict.fromkeys(buckets, len(KEYS) - 1), "the account has the counts again")
+
+    def test_a_repair_on_several_nodes_keeps_what_clients_write_and_delete_meanwhile(self):
+        self.grow("two")
+        self.settle()
+        s3, stop = self.s3(self.nodes[1]), threading.Event()
+        s3.create_bucket(Bucket="busy")
+
+        def churn():
+            for number in itertools.count():
+                s3.put_object(Bucket="busy", Key=f"{number:05}")
+                s3.delete_object(Bucket="busy", Key=f"{max(0, number - 10):05}")
+                if number > 10 and stop.is_set():
+                    return [f"{kept:05}" for kept in range(number - 9, number + 1)]
+
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            writer = pool.submit(churn)
+            try:
+                for name in ("busy", "admin/busy", "AUTH_admin/busy"):
+                    self.assertEqual([one["lost"] for one in self.report("bucket", "repair", name)["buckets"]], [[]])
+            finally:
+                stop.set()
+            kept = writer.result()
+        self.assertEqual([row[0] for row in self.listing(s3, "busy")], kept)
+
+        for words, message in (
+            (["missing"], "there is no bucket missing"),
+            ([], "either a bucket's name or --all"),
+            (["busy", "--all"], "either a bucket's name or --all"),
+            (["admin/busy/key"], "is not BUCKET or ACCOUNT/BUCKET"),
+        ):
+            refused = self.command("bucket", "repair", *words, check=False)
+            self.assertNotEqual(refused.returncode, 0)
+            self.assertIn(message, refused.stderr)
+        self.nodes[1].kill()
+        self.assertIn("start it first", self.command("bucket", "repair", "busy", check=False).stderr)
