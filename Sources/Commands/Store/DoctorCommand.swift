@@ -97,6 +97,7 @@ struct DoctorCommand: ParsableCommand {
                 + LossHealth(client, in: directory, nodes: nodes).findings(searchesListings: true)
                 + ListingHealth.findings(map: map, nodes: nodes, data: options.data)
                 + PolicyGaps(map: map, client: client).findings(nodes: nodes, users: users, data: options.data)
+                + UnknownPolicies(map: map, client: client).findings(nodes: nodes)
                 + ReplicationHealth.findings(map: map, data: options.data)
                 + AuditClient(client, in: directory).findings(of: nodes.filter { $0.status != nil }.map(\.node))
         }
