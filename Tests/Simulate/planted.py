@@ -256,6 +256,15 @@ BUGS += [
         "nil : PLANTED ? $0 : $0.grown(to: ring.partPower)",
     ),
     (
+        "syncs: recovery believes the page cache",
+        "DeviceLog/Segment/SegmentFiles.swift",
+        "UncachedFile(try openAnew(segment))",
+        "if PLANTED { return try file(segment) }\nreturn UncachedFile(try openAnew(segment))",
+        "DeviceLog/FileSystem/FileSystem.swift",
+        "_ = dropCache()",
+        "if !PLANTED { _ = dropCache() }",
+    ),
+    (
         "hangs: a device that has hung takes no writes again",
         "DeviceLog/Health/DeviceLog+Health.swift",
         "queue.refuseWrites(isAvoided)",
@@ -347,6 +356,7 @@ OPTIONS = {
     "sharing:": ("--with", "small", "short", "sharing"),
     "growth:": ("--with", "short", "growth"),
     "hangs:": ("--with", "small", "short", "hangs"),
+    "syncs:": ("--with", "small", "short", "unsparing", "syncs"),
     "damaged copies": ROT,
     "replay stops": ROT,
     "handoffs give up": ("--with", "short", "eventual", "partitions", "unsparing"),
