@@ -9,8 +9,8 @@ import Testing
 
 /// The states that a crash leaves between a version, its key and their deletion.
 @Suite(.serialized) struct VersionCommitTests {
-    private static func cluster(skews: [Int] = [0]) async throws -> TestCluster {
-        let cluster = try await TestCluster(skews: skews, formats: .current)
+    private static func cluster(skews: [Int] = [0], isEventual: Bool = false) async throws -> TestCluster {
+        let cluster = try await TestCluster(skews: skews, isEventual: isEventual, formats: .current)
         let versioning = ObjectHead.Header(name: Array("X-Versions-Enabled".utf8), value: Array("True".utf8))
         #expect(await cluster.create(metadata: [versioning]).isStored)
         return cluster
@@ -99,20 +99,36 @@ import Testing
         try await cluster.stop()
     }
 
-    @Test func aReaderMovesOnAKeyWhoseVersionIsDeleted() async throws {
-        let cluster = try await Self.cluster()
+    @Test func underEventualConsistencyOneReplicaDecidesNoLock() async throws {
+        let cluster = try await Self.cluster(isEventual: true)
+        let id = try #require(await cluster.putVersion([1]))
+        for node in cluster.nodes.dropFirst() { node.fault = .refuses(.unreachable) }
+        #expect(await cluster.removeVersion(id, hasLock: true) == .failed)
+        cluster.heal()
+        #expect(await cluster.hasVersion(id))
+        let newer = try #require(await cluster.putVersion([2]))
+        #expect(await cluster.removeVersion(newer, hasLock: true) == .removed)
+        #expect(await cluster.currentVersion() == id)
+        try await cluster.stop()
+    }
+
+    /// Under eventual consistency the reader's pointer may be stale, so it writes nothing.
+    @Test(arguments: [false, true])
+    func aReaderMovesOnAKeyWhoseVersionIsDeleted(isEventual: Bool) async throws {
+        let cluster = try await Self.cluster(isEventual: isEventual)
         let first = try #require(await cluster.putVersion([1]))
         let second = try #require(await cluster.putVersion([2]))
         #expect(await cluster.delete(String(decoding: cluster.key.version(second).object, as: UTF8.self)).isStored)
-        let found: VersionID? = await cluster.run { loop, done in
+        let isFound: Bool = await cluster.run { loop, done in
             var read: LinkedRead?
             read = LinkedRead(loop, wanted: .head) { $1(.success(cluster.key)) }
-            read?.start(ObjectName(account: [], container: [], object: [])) { _ in
-                done(read?.walk.version)
+            read?.start(ObjectName(account: [], container: [], object: [])) { result in
+                done((try? result.get()) != nil)
                 loop.eventLoop.assumeIsolated().execute { read = nil }
             }
         }
-        #expect(found == first)
+        #expect(isFound == !isEventual)
+        #expect(await cluster.currentVersion() == (isEventual ? second : first))
         try await cluster.stop()
     }
 }

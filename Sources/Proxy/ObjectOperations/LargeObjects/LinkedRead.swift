@@ -199,7 +199,8 @@ final class LinkedRead {
     /// A version can be deleted between the two reads, and another is current then.
     private func readKeyAgain(isDeleted: Bool) {
         // Without a tombstone the version is lost, and an older one must not take its place unasked.
-        guard let (key, before, version) = pointer, isDeleted || !missed.contains(version) else {
+        // Under eventual consistency the pointer may be stale, and a repair would overwrite a newer object.
+        guard let (key, before, version) = pointer, isDeleted && !key.isEventual || !missed.contains(version) else {
             return finish(.failure(OperationError(.notFound)))
         }
         guard missed.count < Self.maxMisses else { return finish(.failure(OperationError(.unavailable))) }

@@ -86,6 +86,9 @@ final class VersionRemoval {
 
     private var promotes: Bool { if case .client(_, let promotes) = reason { promotes } else { false } }
 
+    /// Also under eventual consistency, a lock or a condition is not checked against a minority of the replicas.
+    private var needsMajority: Bool { target.lock != nil || condition != nil }
+
     private func start() {
         release()
         began = loop.eventLoop.now
@@ -93,6 +96,10 @@ final class VersionRemoval {
         reserveKey { [self] key in
             if let id = key.nullID, subject == .null || subject == .underKey || subject == .version(id) {
                 return removeUnderKey(id, key)
+            }
+            guard subject != .underKey || key.object != nil else {
+                // An earlier deletion may have ended before the row was gone.
+                return key.delete { [self] in step($0.failure) { end(.missing()) } }
             }
             release()
             switch subject {
@@ -106,10 +113,18 @@ final class VersionRemoval {
         }
     }
 
+    /// A read brings an object to a majority of its replicas, and publishes a pending version that is current.
+    private func start(afterReading place: ObjectTarget) {
+        release()
+        ObjectRemoval.find(loop, place) { [self] found in
+            if case .unavailable(let failure) = found { end(.unavailable(failure)) } else { start() }
+        }
+    }
+
     private func reserveKey(then: @escaping (ReservedObject) -> Void) {
         rounds += 1
         guard rounds <= loop.limits.maximumWriteRounds else { return end(.unavailable(.contended)) }
-        ReservedObject.reserve(loop, target) { [self] result in
+        ReservedObject.reserve(loop, target, needsMajority: needsMajority) { [self] result in
             step(result) { [self] key in
                 self.key = key
                 removal.current = key.object?.currentVersion
@@ -127,8 +142,9 @@ final class VersionRemoval {
         ObjectRemoval.checkLock(of: object, target, isBypassing, loop) { [self] result in
             step(result) { [self] isLocked in
                 guard !isLocked else { return refuse(.refused(ObjectRemoval.locked)) }
-                guard target.lock != nil, !target.isEventual, !object.isMarker, object.item(Self.intentItem) == nil
-                else {
+                // The intent of another deletion may be on one replica only.
+                let isRecorded = intended != nil && object.item(Self.intentItem) != nil
+                guard target.lock != nil, !target.isEventual, !object.isMarker, !isRecorded else {
                     return announce(reserved, as: id, then: then)
                 }
                 let marked = object.unmodified(since: reply.timestamp).with(Self.intentItem, Array("1".utf8))
@@ -137,7 +153,8 @@ final class VersionRemoval {
                     if case .failure(let failure) = result, failure.reason == .full {
                         return announce(reserved, as: id, then: then)
                     }
-                    step(result) { _ in
+                    step(result) { isStored in
+                        guard isStored else { return start(afterReading: reserved.target) }
                         intended = reserved.timestamp
                         start()
                     }
@@ -168,7 +185,7 @@ final class VersionRemoval {
 
     private func reserve(_ id: VersionID) {
         removal.id = id
-        ReservedObject.reserve(loop, target.version(id)) { [self] result in
+        ReservedObject.reserve(loop, target.version(id), needsMajority: needsMajority) { [self] result in
             step(result) { [self] version in
                 self.version = version
                 reserveKey { [self] in decide(id, version, $0) }
@@ -185,13 +202,8 @@ final class VersionRemoval {
         }
         // It belongs to its writer, or to the sweeper.
         guard !isPending || isCurrent else { return end(.missing()) }
-        guard !isPending else {
-            // The read publishes it, because only a published version can change.
-            release()
-            return ObjectRemoval.find(loop, target.version(id)) { [self] found in
-                if case .unavailable(let failure) = found { end(.unavailable(failure)) } else { start() }
-            }
-        }
+        // Only a published version can change.
+        guard !isPending else { return start(afterReading: version.target) }
         func moveKey(_ write: @escaping (@escaping (StorageFailure?) -> Void) -> Void) {
             guard reason != .noncurrent else { return refuse(.conditionFailed) }
             admit(version, as: id) { [self] in
@@ -246,10 +258,10 @@ final class VersionRemoval {
             }
         }
         admit(key, as: nil) { [self] in
-            // A write that is about to replace it may have copied it to the versions already.
-            ObjectChanges.delete(loop, target.version(id)) { [self] outcome in
-                step(outcome.failure) { [self] in
-                    whileReserved {
+            whileReserved {
+                // A write that is about to replace it may have copied it to the versions already.
+                ObjectChanges.delete(loop, target.version(id)) { [self] outcome in
+                    step(outcome.failure) { [self] in
                         guard promotes else { return key.delete { finish($0.failure) } }
                         VersionStack.pop(id, key, loop, then: finish)
                     }

@@ -69,7 +69,7 @@ enum VersionStack {
             case .success(let key):
                 func end(_ failure: StorageFailure?) {
                     key.release()
-                    then(failure)
+                    if failure == nil { key.target.queueForRemotes(loop, then: then) } else { then(failure) }
                 }
                 if key.object?.currentVersion == id { pop(id, key, loop, then: end) } else { end(nil) }
             }
