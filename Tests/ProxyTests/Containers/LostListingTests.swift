@@ -104,6 +104,23 @@ struct LostListingTests {
         try await repair(of: cluster).run(only: { _ in true }, progress: { _ in }).reports
     }
 
+    @Test("a lost bucket that a client has created again gets its versioning back", arguments: [false, true])
+    func recreatedBucket(hasVersion: Bool) async throws {
+        let cluster = try await TestCluster()
+        let time = Timestamp(ticks: Clock.ticks(skew: 0) - 100_000)
+        let place = hasVersion ? cluster.target("a").version(VersionID(time)) : cluster.target("a")
+        for device in 0..<3 { try cluster.store([1], as: place, at: time, on: device) }
+        #expect(await cluster.create().isStored)
+        try await repairAll(cluster)
+        let keepsVersions: Bool = await cluster.run { loop, done in
+            TableRead.run(loop, cluster.container()) { outcome in
+                if case .state(let state) = outcome { done(state.head.map { Versioning($0) } == .kept) }
+            }
+        }
+        #expect(keepsVersions == hasVersion)
+        try await cluster.stop()
+    }
+
     @Test("the listing fails until a repair has run to its end", arguments: Damage.allCases)
     func lossAndRepair(damage: Damage) async throws {
         let cluster = try await makeCluster(damage)

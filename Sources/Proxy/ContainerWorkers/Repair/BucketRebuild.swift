@@ -125,6 +125,7 @@ final class BucketRebuild {
         if report.losses.contains(.table), try !proxy.state(of: before.target).wasCreated { try restoreTable() }
         let root = try proxy.state(of: before.target)
         guard root.wasCreated, let head = root.head, !before.isDeleted else { return nil }
+        if oldest < head.created { try protect(recreated: head) }
         let counted = try proxy.now()
         var isLive = false
         try proxy.forEachPage(of: before.target) { page in
@@ -146,15 +147,23 @@ final class BucketRebuild {
     }
 
     /// Without versioning and object lock, the next write or delete could destroy what they protected.
+    private var protection: [ObjectHead.Header] {
+        let versioning = ObjectHead.Header(name: Self.versioningItem, value: Array("True".utf8))
+        let lock = ObjectHead.Header(name: S3Item.lock, value: LockConfiguration().stored)
+        return hasLocks ? [versioning, lock] : hasVersions ? [versioning] : []
+    }
+
+    /// For a lost bucket that a client has created again, without the settings that its objects need.
+    private func protect(recreated head: TableHead) throws {
+        guard hasLocks ? head.lock == nil : hasVersions && head.item(Self.versioningItem) == nil else { return }
+        try change { [target = before.target, protection] in
+            TableChanges.update($0, target, creates: false, policy: head.policy, metadata: protection, completion: $1)
+        }
+    }
+
     private func restoreTable() throws {
         let now = try proxy.now()
-        var items: [TableHead.Item] = []
-        if hasVersions || hasLocks {
-            items.append(TableHead.Item(name: Self.versioningItem, value: Array("True".utf8), timestamp: now))
-        }
-        if hasLocks {
-            items.append(TableHead.Item(name: S3Item.lock, value: LockConfiguration().stored, timestamp: now))
-        }
+        let items = protection.map { TableHead.Item(name: $0.name, value: $0.value, timestamp: now) }
         let head = TableHead(
             account: name.account, container: name.container,
             policy: newest?.policy ?? before.accountRow?.policy ?? proxy.cluster.defaultPolicy.index, created: oldest,
