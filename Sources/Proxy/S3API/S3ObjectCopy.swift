@@ -170,6 +170,7 @@ class S3ObjectCopy: ObjectCopy {
         metadata.items += locks
         let now = loop.timestamps.trustedSeconds
         let isPointer = S3StoredVersion.isWanted(by: self) && S3StoredVersion.restore(object, in: &metadata, now: now)
+        if !s3.mayExpire { metadata.deleteAt = nil }
         // A pointer's own checksum is not that of the bytes that readers get.
         algorithm = isPointer ? nil : checksumAlgorithm(for: object)
         running = algorithm.map { RunningChecksum($0) }

@@ -346,6 +346,20 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         self.assertEqual(expiries, [later, None])
         self.assertEqual(self.text("bucket", "rewind", self.name, "--to", before), "5 unchanged.\n")
 
+    def test_a_rewind_restores_no_expiry_where_deleting_is_denied(self):
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        swift, path = self.store.client(), f"/{self.name}/expiring"
+        swift("PUT", path, b"old", {"X-Delete-After": "86400"})
+        before = self.checkpoint()
+        self.put({"expiring": b"new"})
+        resource = f"arn:aws:s3:::{self.name}/*"
+        denial = {"Effect": "Deny", "Principal": "*", "Action": "s3:DeleteObject", "Resource": resource}
+        self.bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": [denial]}))
+        self.command("bucket", "rewind", self.name, "--to", before)
+        self.bucket.delete_bucket_policy()
+        restored = swift("GET", path)
+        self.assertEqual((restored.body, restored.headers["X-Delete-At"]), (b"old", None))
+
     def test_a_replica_keeps_its_time_when_its_tags_change(self):
         copy = s3.Bucket(self.s3, self.name + "-copy")
         copy.create_bucket()
