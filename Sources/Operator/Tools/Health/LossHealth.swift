@@ -86,7 +86,7 @@ package struct LossHealth {
     }
 
     private func finding(forUnchecked node: String) -> Finding {
-        Finding.problem(
+        Finding.note(
             "damage-unchecked",
             "Node \(node) has quarantined records, and did not say whether other replicas can replace them.",
             fix: "Run `ringfort doctor` again, or check with `ringfort verify ACCOUNT --data \(Quoting.shell(data))`."
