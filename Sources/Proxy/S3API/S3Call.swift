@@ -27,8 +27,6 @@ final class S3Call: APICall {
 
     /// What a policy has allowed beside the request itself, such as `PutObjectRetention` for a new object.
     var alsoAllowed: Set<String> = []
-    /// Whether policies let the caller give the new object an expiry.
-    var mayExpire = true
 
     /// Of a form or a document, instead of headers.
     var fields: [MetadataItem]?

@@ -27,6 +27,8 @@ class S3ObjectCopy: ObjectCopy {
     }
     /// The object that is replaced is not there, and has to be.
     private var isMissing = false
+    /// An expiry deletes the object, so only a caller who may do that can restore one.
+    private var mayExpire = false
 
     override func run() {
         do throws(S3Error) {
@@ -132,9 +134,17 @@ class S3ObjectCopy: ObjectCopy {
                     account: facts.head.account, container: facts.head.container, object: source.key)
                 resolve(source.version, of: source.key, in: facts) { [self] version in
                     s3.sourceVersion = version
-                    if !isGone { open(name, to: destinationName) }
+                    askToExpire(source.key, in: facts) { [self] in if !isGone { open(name, to: destinationName) } }
                 }
             }
+        }
+    }
+
+    private func askToExpire(_ key: [UInt8], in facts: ContainerFacts, then: @escaping () -> Void) {
+        guard S3StoredVersion.isWanted(by: self) else { return then() }
+        consultPolicy("s3:DeleteObject", facts, key: key) { [self] verdict in
+            mayExpire = verdict == .allowed || verdict == .silent && (owns(facts.head.account) || !s3.isLetIn)
+            then()
         }
     }
 
@@ -170,7 +180,7 @@ class S3ObjectCopy: ObjectCopy {
         metadata.items += locks
         let now = loop.timestamps.trustedSeconds
         let isPointer = S3StoredVersion.isWanted(by: self) && S3StoredVersion.restore(object, in: &metadata, now: now)
-        if !s3.mayExpire { metadata.deleteAt = nil }
+        if S3StoredVersion.isWanted(by: self), !mayExpire { metadata.deleteAt = nil }
         // A pointer's own checksum is not that of the bytes that readers get.
         algorithm = isPointer ? nil : checksumAlgorithm(for: object)
         running = algorithm.map { RunningChecksum($0) }

@@ -128,7 +128,7 @@ extension GatewayRequest {
         if isSaid("x-amz-object-lock-legal-hold") { wanted.append("PutObjectLegalHold") }
         if isSaid("x-amz-object-lock-mode", "x-amz-object-lock-retain") { wanted.append("PutObjectRetention") }
         func next(_ rest: ArraySlice<String>) {
-            guard let action = rest.first else { return consultPolicyOnExpiry(in: facts, key: key, then: then) }
+            guard let action = rest.first else { return then() }
             consultPolicy("s3:" + action, facts, key: key) { [self] verdict in
                 let isSilent = verdict == .silent && (owns(facts.head.account) || !s3.isLetIn)
                 guard verdict == .allowed || isSilent else { return fail(S3Error(.accessDenied)) }
@@ -137,15 +137,6 @@ extension GatewayRequest {
             }
         }
         next(wanted[...])
-    }
-
-    /// An expiry deletes the object, so only a caller who may do that can restore one.
-    private func consultPolicyOnExpiry(in facts: ContainerFacts, key: [UInt8]?, then: @escaping () -> Void) {
-        guard s3.parameters.contains(S3StoredVersion.parameter) else { return then() }
-        consultPolicy("s3:DeleteObject", facts, key: key) { [self] verdict in
-            s3.mayExpire = verdict == .allowed || verdict == .silent && (owns(facts.head.account) || !s3.isLetIn)
-            then()
-        }
     }
 
     /// Finds out whether the sender wants to end what governance locks, and may.
