@@ -3,6 +3,7 @@
 
 import datetime
 import http.client
+import json
 import select
 import time
 import unittest
@@ -118,6 +119,22 @@ class CommitTests(unittest.TestCase):
         )
         slow.send(b"slow")
         self.assertEqual((slow.getresponse().status, self.versions()), (503, []))
+
+    def test_deleting_a_locked_large_object_leaves_its_segments(self):
+        self.keep_versions()
+        self.bucket.put_object_lock_configuration(ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
+        self.swift("PUT", "/segments")
+        self.swift("PUT", "/segments/1", b"held")
+        for option in ("", "&async=yes"):
+            self.swift("PUT", "/files/big?multipart-manifest=put", json.dumps([{"path": "/segments/1"}]))
+            version = self.bucket.head_object(Key="big")["VersionId"]
+            self.bucket.put_object_legal_hold(Key="big", LegalHold={"Status": "ON"})
+            delete = f"/files/big?multipart-manifest=delete{option}"
+            refused = self.swift("DELETE", f"{delete}&version-id={version}")
+            self.assertTrue(refused.status == 403 or b"403 Forbidden" in refused.body, refused.body)
+            self.swift("DELETE", delete)
+            self.assertEqual(self.swift("HEAD", "/files/big").status, 404)
+            self.assertEqual(self.bucket.get_object(Key="big", VersionId=version)["Body"].read(), b"held")
 
     def test_the_upload_that_ends_last_is_the_newer_version(self):
         self.keep_versions()

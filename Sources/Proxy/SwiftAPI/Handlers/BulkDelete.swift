@@ -131,6 +131,8 @@ final class ManifestDelete: ObjectRequest {
                 let isSegment = !seen.isEmpty
                 return add(name, isSegment ? nil : OperationError(.invalid, "Not an SLO manifest"))
             }
+            // A locked version stays, so its segments do too.
+            if object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) { return add(name, nil) }
             read.gather(reply) { [self] bytes in
                 guard let bytes else { return add(name, OperationError(.unavailable)) }
                 add(name, take(Array(bytes.readableBytesView), name.account) ? nil : OperationError(.unavailable))

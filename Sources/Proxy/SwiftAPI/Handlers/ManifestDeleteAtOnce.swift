@@ -45,6 +45,8 @@ final class ManifestDeleteAtOnce: ObjectRequest {
         if let version = object.currentVersion { return open(read.target.version(version), target) }
         if StoredType(object.contentType).whole?.upload != nil { return remove(target) }
         guard object.isStaticManifest else { return fail(OperationError(.invalid, "Not an SLO manifest")) }
+        // A locked version stays, so its segments do too.
+        if object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) { return remove(target) }
         read.gather(reply) { [self] bytes in
             self.read?.end()
             self.read = nil
