@@ -141,8 +141,9 @@ extension ListingRepair.Report {
         }
         if otherPolicy > 0 {
             lines.append("  \(otherPolicy) object(s) of an earlier bucket are in another policy, and stay unlisted.")
+            lines.append("  To get them back, delete this bucket, create it in their policy, and repair it again.")
         }
-        if removed > 0 { lines.append("  Removed \(removed) entries whose objects are gone.") }
+        if removed > 0 { lines.append("  Removed \(removed) entries whose objects or parts are gone.") }
         return lines + removedKeys.map { "    \($0)" }
     }
 }

@@ -91,8 +91,11 @@ enum ObjectRemoval {
     /// Like `isLocked`, but does not trust cached settings that say that the bucket has no object lock.
     ///
     /// A lock on the object is not enough: replicas can carry theirs into a bucket without object lock.
+    ///
+    /// - Parameter written: when its body was stored. If that was before the bucket's creation, the bucket has been
+    ///   lost and created again without its settings, and the lock counts.
     static func checkLock(
-        of object: ObjectHead, _ target: ObjectTarget, _ bypassing: Bool, _ loop: ProxyLoop,
+        of object: ObjectHead, written: Timestamp, _ target: ObjectTarget, _ bypassing: Bool, _ loop: ProxyLoop,
         then: @escaping StorageCallback<Bool>
     ) {
         let hasLock = object.isLocked(bypassing: bypassing, now: loop.timestamps.trustedSeconds)
@@ -101,7 +104,7 @@ enum ObjectRemoval {
         TableRead.run(loop, bucket) { outcome in
             switch outcome {
             case .unavailable(let failure): then(.failure(failure))
-            case .state(let state): then(.success(state.head?.lock != nil))
+            case .state(let state): then(.success(state.head.map { $0.lock != nil || written < $0.created } ?? false))
             }
         }
     }

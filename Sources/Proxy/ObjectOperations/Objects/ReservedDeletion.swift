@@ -56,7 +56,7 @@ final class ReservedDeletion {
         guard target.versioning != .kept else {
             return key.nullID == nil || kept == reply.timestamp ? mark(key) : keep(key)
         }
-        ObjectRemoval.checkLock(of: object, target, false, loop) { [self] result in
+        ObjectRemoval.checkLock(of: object, written: reply.dataTimestamp, target, false, loop) { [self] result in
             switch result {
             case .failure(let failure): end(.unavailable(failure))
             case .success(true): end(.refused(ObjectRemoval.locked))

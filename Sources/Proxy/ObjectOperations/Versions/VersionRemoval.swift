@@ -139,7 +139,7 @@ final class VersionRemoval {
         removal.wasMarker = object.isMarker
         guard intended == reply.timestamp || condition?(object, reply) ?? true else { return refuse(.conditionFailed) }
         let isBypassing = if case .client(let isBypassing, _) = reason { isBypassing } else { false }
-        ObjectRemoval.checkLock(of: object, target, isBypassing, loop) { [self] result in
+        ObjectRemoval.checkLock(of: object, written: reply.dataTimestamp, target, isBypassing, loop) { [self] result in
             step(result) { [self] isLocked in
                 guard !isLocked else { return refuse(.refused(ObjectRemoval.locked)) }
                 // The intent of another deletion may be on one replica only.

@@ -26,7 +26,7 @@ final class ObjectPost: ObjectRequest {
     private func update(_ target: ObjectTarget, _ given: ObjectHeaders, obeysLock: Bool = true) {
         var link: StoredType.Link?
         var version: VersionID?
-        var locked: ObjectHead?
+        var locked: (object: ObjectHead, written: Timestamp)?
         ObjectChanges.update(
             loop, target, at: signedTime,
             change: { [self] reply in
@@ -37,7 +37,7 @@ final class ObjectPost: ObjectRequest {
                 if obeysLock, given.deleteAt != nil,
                     object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds)
                 {
-                    locked = object
+                    locked = (object, reply.dataTimestamp)
                     return nil
                 }
                 var metadata = object.metadata.posted(given)
@@ -49,8 +49,8 @@ final class ObjectPost: ObjectRequest {
             completion: { [self] outcome in
                 switch outcome {
                 case .missing:
-                    guard let locked else { return fail(OperationError(.notFound)) }
-                    ObjectRemoval.checkLock(of: locked, target, false, loop) { [self] result in
+                    guard let (object, written) = locked else { return fail(OperationError(.notFound)) }
+                    ObjectRemoval.checkLock(of: object, written: written, target, false, loop) { [self] result in
                         switch result {
                         case .failure(let failure): fail(failure)
                         case .success(true): fail(ObjectRemoval.locked)
