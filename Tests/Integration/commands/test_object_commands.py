@@ -12,7 +12,7 @@ import urllib.parse
 
 from harness import minio, s3
 from harness.object_commands import IN_PARTS, LARGE, PART, CommandTestCase
-from harness.ringfort import call
+from harness.ringfort import call, ringfort
 from harness.waiting import eventually
 from s3_api.test_s3_encryption import customer
 
@@ -345,6 +345,30 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         expiries = [swift("HEAD", f"{base}/{key}").headers["X-Delete-At"] for key in ("expiring", "spared")]
         self.assertEqual(expiries, [later, None])
         self.assertEqual(self.text("bucket", "rewind", self.name, "--to", before), "5 unchanged.\n")
+
+    def test_a_rewind_restores_a_key_that_the_expirer_has_not_removed_yet(self):
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        ringfort("workers", "pause", "expirer", "--data", self.store.data)
+        self.addCleanup(ringfort, "workers", "resume", "expirer", "--data", self.store.data)
+        swift, path = self.store.client(), f"/{self.name}/key"
+        self.put({"key": b"old"})
+        before = self.checkpoint()
+        swift("POST", path, None, {"X-Delete-After": "2"})
+        eventually(lambda: swift("HEAD", path).status == 404, "it has expired")
+        self.command("bucket", "rewind", self.name, "--to", before)
+        self.assertEqual(self.objects(), {"key": b"old"})
+
+    def test_a_rewind_names_large_objects_that_may_lose_a_segment(self):
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        swift, base = self.store.client(), f"/{self.name}"
+        self.put({"segment": b"old"})
+        for key, segment in (("inner", "segment"), ("outer", "inner")):
+            swift("PUT", f"{base}/{key}?multipart-manifest=put", json.dumps([{"path": f"{base}/{segment}"}]))
+        before = self.checkpoint()
+        self.assertEqual(self.command("bucket", "rewind", self.name, "--to", before).stderr, b"")
+        self.put({"inner": b"new"})
+        done = self.command("bucket", "rewind", self.name, "--to", before)
+        self.assertIn(f"{self.url}/outer: it becomes unreadable", done.stderr.decode())
 
     def test_a_rewind_restores_no_expiry_where_deleting_is_denied(self):
         self.command("bucket", "set", self.name, "--versioning", "on")

@@ -12,24 +12,34 @@ extension Plan {
         var plan = Plan()
         plan.removalsNeedCopies = false
         var batch: [ObjectHistory] = []
+        var dependents: [S3Location] = []
+        var changesETags = false
         func planBatch() throws {
             let steps = try context.threads.map(count: batch.count) { [batch] in try rewind.step(for: batch[$0]) }
-            for step in steps { try plan.add(step) }
+            for step in steps {
+                if case .dependent(let location) = step { try dependents.appendWithinLimit(location) }
+                if case .restore(let version, _) = step, version.changesETag { changesETags = true }
+                try plan.add(step)
+            }
             batch = []
         }
         try context.client.histories(under: location.asFolder) { history in
-            if history.version(at: time)?.isLatest == true { return try plan.add(.unchanged) }
             batch.append(history)
             if batch.count == KeyRewind.batchSize { try planBatch() }
         }
         try planBatch()
+        if changesETags {
+            plan.notes += dependents.map {
+                "Note: \($0): it becomes unreadable if it names a large object that this rewind restores"
+            }
+        }
         return plan
     }
 
     private mutating func add(_ step: KeyRewind.Step) throws {
         switch step {
         case .absent: break
-        case .unchanged: unchangedCount += 1
+        case .unchanged, .dependent: unchangedCount += 1
         case .remove(let object): try removals.appendWithinLimit(.object(object))
         case .fail(let failure): try failures.appendWithinLimit(failure)
         case .restore(let version, let remarks):
@@ -43,6 +53,8 @@ extension Plan {
 private struct KeyRewind: Sendable {
     enum Step: Sendable {
         case absent, unchanged
+        /// Unchanged, but it names other objects by their ETags.
+        case dependent(S3Location)
         case remove(ObjectEntry)
         case restore(Restoration, notes: [String])
         case fail(Failure)
@@ -58,19 +70,28 @@ private struct KeyRewind: Sendable {
 
     /// Throws only what is likely to concern every key.
     func step(for history: ObjectHistory) throws -> Step {
-        do { return try decide(corrected(history)) } catch {
+        do {
+            if let entry = history.version(at: time), entry.isLatest { return try decide(current: entry) }
+            return try decide(corrected(history))
+        } catch {
             if (error as? S3Failure)?.mayConcernAllObjects ?? (error is HTTPClientError) { throw error }
             return .fail(Failure(name: history.entries[0].location.description, reason: "\(error)"))
         }
+    }
+
+    /// The time in a version id of Ringfort's: 0 for `null`, and `nil` for the id of another store.
+    private static func secondsOfID(_ entry: ObjectEntry) -> Int64? {
+        let id = entry.versionID?.split(separator: ".") ?? []
+        return id == ["null"] ? 0 : id.count == 2 ? Int64(id[0]) : nil
     }
 
     /// A Swift POST gives a version a later time in the listing. Its id shows whether it may be older than that.
     private func corrected(_ history: ObjectHistory) throws -> ObjectHistory {
         var history = history
         for (index, entry) in history.entries.enumerated() where entry.kind == .object {
-            let id = entry.versionID?.split(separator: ".") ?? []
-            let mayBeOlder = id == ["null"] || id.count == 2 && Int64(id[0]).map { $0 <= time.seconds } == true
-            guard mayBeOlder, let listed = entry.modified, listed > time else { continue }
+            guard let seconds = Self.secondsOfID(entry), seconds <= time.seconds, let listed = entry.modified,
+                listed > time
+            else { continue }
             history.entries[index].modified = try StoredVersion(entry, client).written ?? listed
         }
         return history
@@ -78,7 +99,7 @@ private struct KeyRewind: Sendable {
 
     private func decide(_ history: ObjectHistory) throws -> Step {
         guard let entry = history.version(at: time) else { return removal(of: history) }
-        guard !entry.isLatest else { return .unchanged }
+        guard !entry.isLatest else { return try decide(current: entry) }
         let past = try StoredVersion(entry, client)
         if let expiry = past.expiry, expiry <= time { return removal(of: history) }
         // The key has ended without a delete marker, and nothing tells whether that was before the time or after it.
@@ -92,6 +113,21 @@ private struct KeyRewind: Sendable {
         let restoration = Restoration(past, listedAs: entry, now: now)
         if let current = history.current, try isRestored(restoration, past, as: current) { return .unchanged }
         return .restore(restoration, notes: notes(on: past))
+    }
+
+    /// A key that has expired is listed as current until the expirer has removed it.
+    private func decide(current entry: ObjectEntry) throws -> Step {
+        guard Self.secondsOfID(entry) != nil else { return .unchanged }
+        let found: StoredVersion?
+        do { found = try S3Failure.ignoring(404) { try StoredVersion(entry, client) } } catch is CommandError {
+            return .unchanged
+        }
+        guard let version = found else { return .absent }
+        guard let expiry = version.expiry, expiry <= now else {
+            return version.needsTargets ? .dependent(entry.location) : .unchanged
+        }
+        if expiry <= time { return .absent }
+        return .restore(Restoration(version, listedAs: entry, now: now), notes: notes(on: version))
     }
 
     private func removal(of history: ObjectHistory) -> Step {

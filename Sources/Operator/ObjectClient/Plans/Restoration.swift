@@ -7,6 +7,8 @@ struct Restoration: Sendable {
     let storageHeaders: [HTTPField]
     /// See `StoredVersion`.
     let isPointer, needsTargets: Bool
+    /// The copy of a large object is one object, with another ETag.
+    let changesETag: Bool
     /// An expiry that is still to come.
     let expiry: ObjectTime?
 
@@ -15,6 +17,7 @@ struct Restoration: Sendable {
         storageHeaders = version.head.storageHeaders
         isPointer = version.isPointer
         needsTargets = version.needsTargets
+        changesETag = version.kind == .staticManifest || entry.etag?.utf8.contains(UInt8(ascii: "-")) == true
         expiry = version.expiry.flatMap { $0 > now ? $0 : nil }
     }
 
