@@ -36,6 +36,13 @@ struct TableTransitionTests {
         #expect(second.policy == 0 && second.metadata.isEmpty && second.isLive(rows: 0))
     }
 
+    @Test(arguments: [1, 2] as [UInt64])
+    func aCreationCountsAlthoughTheReplicatorWasFirst(at ticks: UInt64) throws {
+        let replicated = try head(update(nil, at: 1))
+        guard case .replaced(_, let created) = try update(replicated.encoded(), at: ticks) else { throw Refused() }
+        #expect(created == (ticks == 1))
+    }
+
     /// What was written while a deletion was tried, which then could not be carried through, outlives both.
     @Test func aDeletionIsTakenBack() throws {
         let before = try head(update(nil, at: 1, metadata: [ObjectHead.Header(name: [7], value: [1])]))

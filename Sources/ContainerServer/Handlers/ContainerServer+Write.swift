@@ -127,6 +127,8 @@ enum TableTransition {
         } else if update.creates, update.policy != head.policy, update.policy != UpdateTable.anyPolicy {
             return .refused(.policyConflict(head.policy))
         }
+        // The replicator may have brought this very creation before its request arrived.
+        if update.creates, head.created == update.timestamp { created = true }
         if update.creates { head.put = max(head.put, update.timestamp) }
         for item in update.metadata {
             if let old = head.metadata.first(where: { $0.name == item.name }), old.timestamp > update.timestamp {
