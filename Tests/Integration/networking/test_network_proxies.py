@@ -6,6 +6,7 @@ import contextlib
 import os
 import pathlib
 import signal
+import socket
 import ssl
 import threading
 import time
@@ -175,6 +176,25 @@ class ProxyTests(Balancing, HostTestCase):
             os.kill(process, signal.SIGSTOP)
         eventually(lambda: not hung & set(processes_of(balancer)), "the hung HAProxy has been ended", 90)
         eventually(self.get, "HAProxy has been restarted again")
+
+    def test_a_reused_port_breaks_no_other_connection(self):
+        self.balance(listener_of(pool_of(self.first)))
+        held = connect(self.client, self.vip, 80)
+        self.addCleanup(held.close)
+        held.request("GET", "/hold")
+        self.assertTrue(self.first.is_held.wait(20))
+        for _ in range(3):
+            with self.client.socket(self.a.address) as client:
+                client.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+                client.bind(("", 5000))
+                client.settimeout(20)
+                client.connect((self.a.address, 8080))
+                client.sendall(b"GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n")
+                with client.makefile("rb") as response:
+                    self.assertIn(b" 200 ", response.read())
+            eventually(lambda: not self.client.run("ss", "-Htn", "sport = :5000").stdout, "the port is free")
+        self.first.release.set()
+        self.assertEqual(finish(held).status, 200)
 
     def test_a_refused_configuration_leaves_the_last_one_serving(self):
         balancer = self.balance(listener_of(pool_of(self.first)))

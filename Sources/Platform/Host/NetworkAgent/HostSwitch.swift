@@ -103,6 +103,20 @@ package struct HostSwitch: Sendable {
         try ensureBridge(Self.integrationBridge, settings: "fail-mode=secure other-config:disable-in-band=true")
     }
 
+    /// The userspace datapath of Open vSwitch 3.1.0 aborts when a client reuses the port of a closed connection that had
+    /// an all-zero SNAT. OVN uses that only if the database lists it, which each start of ovs-vswitchd does again.
+    func avoidZeroSNAT() throws {
+        guard isUserspace else { return }
+        let version = try Command.run(line: "ovs-vswitchd --version").split(separator: "\n").first
+        guard version?.split(separator: " ").last == "3.1.0" else { return }
+        var datapath = try control("--if-exists get open . datapaths:netdev")
+        if datapath.isEmpty {
+            datapath = try control(
+                "-- --id=@new create datapath datapath_version=0 -- set open . datapaths:netdev=@new")
+        }
+        try control("set datapath \(datapath) capabilities:ct_zero_snat=false")
+    }
+
     /// Moves guests' ports from the node's own Open vSwitch to the system's, once that has taken its place.
     ///
     /// The node's database goes last, so an interrupted handover is repeated.

@@ -295,6 +295,7 @@ package final class NetworkAgent: HostNetworking {
         hostSwitch.daemons.rotateLogs()
         if hostSwitch.isUserspace { try HostFirewall.install() }
         try hostSwitch.ensureIntegrationBridge()
+        try hostSwitch.avoidZeroSNAT()
         try hostSwitch.ensureBridge(HostSwitch.greBridge)
         let linked = try BridgeLink.update(for: configuration.physicalNetworks, on: hostSwitch)
         for network in configuration.physicalNetworks {
