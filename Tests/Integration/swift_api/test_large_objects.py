@@ -185,7 +185,7 @@ class LargeObjectTests(ClientTestCase):
         self.assertEqual(call(self.store.port, "PUT", url, b"new").status, 201)
 
     def test_a_deleted_container_takes_its_access_lists_along(self):
-        """Though an object that was on its way brings it back."""
+        """An upload that was under way fails, and does not bring it back."""
         public = {"X-Container-Read": ".r:*", "X-Container-Meta-Color": "red"}
         self.assertEqual(self.client("POST", self.container, headers=public).status, 204)
         with raw.Connection(self.store.port) as upload:
@@ -194,8 +194,8 @@ class LargeObjectTests(ClientTestCase):
             time.sleep(0.2)
             self.assertEqual(self.client("DELETE", self.container).status, 204)
             upload.sendall(b"67890")
-            self.assertIn(upload.answer()[0], (201, 404))
-        for status in (None, 202):
+            self.assertEqual(upload.answer()[0], 503)
+        for status in (None, 201):
             if status:
                 self.assertEqual(self.client("PUT", self.container).status, status)
             headers = self.client("HEAD", self.container).headers
