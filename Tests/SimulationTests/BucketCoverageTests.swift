@@ -67,9 +67,10 @@ struct BucketCoverageTests {
             // A pair that has not met yet, among half of the other features.
             let pair = unmet.min { $0.map(\.rawValue).sorted().lexicographicallyPrecedes($1.map(\.rawValue).sorted()) }
             let chosen = Set(features.filter { _ in Bool.random(using: &random) }).union(pair ?? [])
-            let simulation = try BucketSimulation(
-                seed: seed, features: pair?.contains(.suspension) == true ? chosen.subtracting([.secondSite]) : chosen)
-            _ = try simulation.run()
+            let wanted = pair?.contains(.suspension) == true ? chosen.subtracting([.secondSite]) : chosen
+            let simulation = try BucketSimulation(seed: seed, features: wanted)
+            let names = wanted.map(\.rawValue).sorted().joined(separator: " ")
+            try #require(simulation.brokenPromise()?.description == nil, "--seed \(seed) --features \(names)")
             unmet = unmet.filter { !$0.isSubset(of: simulation.usedFeatures) }
             unreached.subtract(simulation.handlerNames)
             #expect(listed.intersection(simulation.handlerNames) == [], "These are simulated, and need no reason.")
