@@ -70,7 +70,7 @@ struct BucketCoverageTests {
             let wanted = pair?.contains(.suspension) == true ? chosen.subtracting([.secondSite]) : chosen
             let simulation = try BucketSimulation(seed: seed, features: wanted)
             let names = wanted.map(\.rawValue).sorted().joined(separator: " ")
-            try #require(simulation.brokenPromise()?.description == nil, "--seed \(seed) --features \(names)")
+            #expect(simulation.brokenPromise()?.description == nil, "--seed \(seed) --features \(names)")
             unmet = unmet.filter { !$0.isSubset(of: simulation.usedFeatures) }
             unreached.subtract(simulation.handlerNames)
             #expect(listed.intersection(simulation.handlerNames) == [], "These are simulated, and need no reason.")

@@ -61,7 +61,9 @@ package final class BucketSimulation: SeededRun {
             // The model's violation says more than a read that fails because of it.
             try check()
             try reads.get()
-            if sites == nil, world.chance(0.3) { try deleteEverything() }
+            // A lost disk may have had the only pending row of a failed write, whose object then stays unlisted.
+            let mayHaveUnlisted = cluster.hasLostDisk && cluster.calls.contains { $0.outcome == .unknown }
+            if sites == nil, world.chance(0.3), !mayHaveUnlisted { try deleteEverything() }
         } catch { throw error as? Failure ?? Failure(description: "\(error)") }
         return figures
     }
