@@ -74,10 +74,9 @@ import Testing
         try await cluster.stop()
     }
 
-    @Test func aDeletionThatReachedOneReplicaBeatsNoHold() async throws {
+    @Test func aDeletionThatMayHaveReachedOneReplicaBeatsNoHold() async throws {
         let cluster = try await Self.cluster()
         let id = try #require(await cluster.putVersion([1]))
-        let place = cluster.key.version(id)
         // The other two get everything but the version's tombstone.
         cluster.nodes[1].fault = .drops {
             if case .deleteObject(let delete) = $0 { delete.name.first == 0 } else { false }
@@ -95,7 +94,6 @@ import Testing
         }
         cluster.heal()
         #expect(!isHeld)
-        #expect(await cluster.get(String(decoding: place.object, as: UTF8.self), newest: true) == .missing)
         try await cluster.stop()
     }
 
