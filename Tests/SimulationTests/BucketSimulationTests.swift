@@ -39,6 +39,12 @@ struct BucketSimulationTests {
         #expect(figures.unknown < figures.steps / 2)
     }
 
+    /// These seeds delete a key's current version and the marker below it at once.
+    @Test(arguments: [200_290, 200_426] as [UInt64])
+    func rivalDeletionsUncoverTheVersionBelow(seed: UInt64) throws {
+        _ = try BucketSimulation(seed: seed).run()
+    }
+
     @Test(arguments: [nil, Set(BucketFeature.allCases)])
     func aSeedDecidesEverything(features: Set<BucketFeature>?) throws {
         let traces = try [1, 1, 2].map { try BucketSimulation(seed: $0, features: features).run().trace }

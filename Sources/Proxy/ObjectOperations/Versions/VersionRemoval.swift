@@ -48,6 +48,8 @@ final class VersionRemoval {
     /// It has passed the checks and has been announced, so a refusal would no longer be true.
     private var hasBegun = false
     private var hasRenewed = false
+    /// It has taken the version off the top of the key's stack.
+    private var hasPopped = false
     /// The time of the change with which it has recorded its intent.
     private var intended: Timestamp?
 
@@ -216,16 +218,20 @@ final class VersionRemoval {
         }
         func leaveKey() { admit(version, as: id) { [self] in destroy(id, version) } }
         if isCurrent {
+            hasPopped = promotes
             return moveKey { [self] done in
                 if promotes { VersionStack.pop(id, key, loop, then: done) } else { key.delete { done($0.failure) } }
             }
         }
-        guard version.object?.isMarker == true, key.object == nil, promotes || reason == .noncurrent else {
+        // The marker at which a pop has stopped may have been deleted since, while this version still hid the rest.
+        guard hasPopped || version.object?.isMarker == true, key.object == nil, promotes || reason == .noncurrent else {
             return leaveKey()
         }
         VersionStack.top(loop, target, without: id) { [self] result in
             step(result) { below in
-                guard let below, !below.head.isMarker, below.order < id.timestamp else { return leaveKey() }
+                guard let below, !below.head.isMarker,
+                    hasPopped ? below.head.recordedPointer != .nothing : below.order < id.timestamp
+                else { return leaveKey() }
                 moveKey { key.point(to: below, then: $0) }
             }
         }
