@@ -17,6 +17,12 @@ extension PrimaryDevices {
         return UInt16(truncatingIfNeeded: self[skipped % endIndex])
     }
 
+    /// The devices of this partition that are the partner of none of the other partition's, which has fewer.
+    package func withoutPartner(in others: [UInt16]) -> [UInt16] {
+        guard endIndex > others.count else { return [] }
+        return deviceIDs.filter { !others.contains($0) }.suffix(endIndex - others.count)
+    }
+
     private func position(of device: UInt16) -> Int? {
         for position in 0..<endIndex where self[position] == Int(device) { return position }
         return nil

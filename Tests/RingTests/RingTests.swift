@@ -44,6 +44,9 @@ import Testing
             let partners = others.indices.compactMap { own.partner(of: $0, in: others) }
             #expect(Set(partners) == Set(own.deviceIDs), "each has one")
             for (other, partner) in zip(others, partners) where own.contains(Int(other)) { #expect(partner == other) }
+            let fewer = Array(others.prefix(1 + partition % 2))
+            let paired = fewer.indices.compactMap { own.partner(of: $0, in: fewer) }
+            #expect((paired + own.withoutPartner(in: fewer)).sorted() == own.deviceIDs.sorted())
             // More of them than devices here.
             let more = others + [90, 91]
             #expect(Set(more.indices.compactMap { own.partner(of: $0, in: more) }) == Set(own.deviceIDs))

@@ -68,7 +68,10 @@ final class ObjectRepair {
     /// A replica that hears of the deletion only now may have taken metadata of a later time a moment before: then a read finds that, and has the deletion
     /// written above it. Listings go by a majority, so that is how many have to have taken it.
     private func delete(_ timestamp: Timestamp) {
-        askAll { [target] index in
+        let extraRows = (0..<target.writeShape.extraRows).compactMap {
+            target.putRow(target.primaries.count + $0, nil, timestamp)
+        }
+        askAll(rows: extraRows) { [target] index in
             .deleteObject(
                 DeleteObject(
                     address: target.address(index), timestamp: timestamp, row: target.row(index), name: target.object))
@@ -85,16 +88,24 @@ final class ObjectRepair {
     }
 
     /// - Parameter then: called when all have answered.
-    private func askAll(_ make: (Int) -> StorageRequest, then: @escaping ([StorageReply]) -> Void) {
+    private func askAll(rows: [PutRow] = [], _ make: (Int) -> StorageRequest, then: @escaping ([StorageReply]) -> Void) {
         var replies: [StorageReply] = []
-        let fanOut = FanOut(loop) { [target] reply, _ in
-            replies.append(reply)
-            if replies.count == target.primaries.count { then(replies) }
+        let fanOut = FanOut(loop) { [target] reply, index in
+            if index >= target.primaries.count, case .superseded = reply {
+                // A newer write of the name is listed already.
+                replies.append(.stored(rowStored: true))
+            } else {
+                replies.append(reply)
+            }
+            if replies.count == target.primaries.count + rows.count { then(replies) }
         }
         self.fanOut?.end()
         self.fanOut = fanOut
         for index in target.primaries.indices {
             fanOut.ask(make(index), device: target.primaries[index], index: index, timeout: loop.limits.writeTimeout)
+        }
+        for (index, row) in zip(target.primaries.count..., rows) {
+            fanOut.ask(.putRow(row), device: row.table.device, index: index, timeout: loop.limits.writeTimeout)
         }
     }
 

@@ -137,11 +137,14 @@ package struct ObjectTarget {
     }
 
     /// The container replica that the object replica `index` writes its row to: that of its own device, where there is one.
+    /// Indices past the object's replicas are those of the extra rows; see `WriteQuorum`.
     package func row(_ index: Int) -> RowTarget? {
         guard !object.isEmpty else { return nil }
-        return cluster.containers.primaries(of: rowTable).partner(of: index, in: primaries).map {
-            RowTarget(device: $0, container: rowTable)
-        }
+        let containers = cluster.containers.primaries(of: rowTable)
+        let device =
+            containers.partner(of: index, in: primaries)
+            ?? containers.withoutPartner(in: primaries).dropFirst(max(0, index - primaries.count)).first
+        return device.map { RowTarget(device: $0, container: rowTable) }
     }
 
     /// A write to its replicas and their rows.
@@ -150,6 +153,8 @@ package struct ObjectTarget {
         let containers = cluster.containers.primaries(of: rowTable)
         if primaries.count > containers.count {
             shape.rowDevices = primaries.indices.compactMap { containers.partner(of: $0, in: primaries) }
+        } else if !object.isEmpty {
+            shape.extraRows = containers.count - primaries.count
         }
         return shape
     }

@@ -19,6 +19,8 @@ package final class ReplicatedWrite {
         package var replicas: Int
         /// The container replica that each primary writes its row to, if some share one.
         package var rowDevices: [UInt16] = []
+        /// The number of container replicas that no primary writes a row to.
+        package var extraRows = 0
         /// Handoffs count as the primaries do that they stand in for.
         package var isEventual = false
         /// Primaries in whose place handoffs are asked from the beginning.
@@ -157,6 +159,7 @@ package final class ReplicatedWrite {
         case .writeRows(let primaries): writeRows(primaries)
         case .succeed:
             handOffWaiting()
+            if shape.extraRows > 0 { writeRows(quorum.unsentExtraRows) }
             finish(.stored(timestamp))
         case .fail: finish(.unavailable(failure))
         case .retry(let newest): retry(above: newest)
@@ -227,6 +230,6 @@ extension WriteQuorum {
     fileprivate init(_ shape: ReplicatedWrite.Shape, writesRows: Bool) {
         self.init(
             replicas: shape.replicas, writesRows: writesRows, isEventual: shape.isEventual, handedOff: shape.handedOff,
-            rowDevices: shape.rowDevices)
+            rowDevices: shape.rowDevices, extraRows: shape.extraRows)
     }
 }

@@ -7,6 +7,7 @@ package import StorageWire
 /// A value without I/O: replies go in, what to do next comes out. Indices are those of the primaries. A handoff keeps data for a
 /// primary that is away but never votes. The i-th primary writes the i-th row; the proxy writes it itself when that primary is away,
 /// so that a lost node, which may hold one object's replica and another's container replica, costs one vote of each and not two rows.
+/// If the container has more replicas than the object, the proxy also writes those extra rows, whose indices follow the primaries'.
 ///
 /// Where consistency is eventual, handoffs vote for the primaries that are away, and one row is enough: the other replicas of the container learn of it.
 package struct WriteQuorum: Sendable {
@@ -34,10 +35,10 @@ package struct WriteQuorum: Sendable {
     }
 
     /// `handedOff`: a handoff is asked instead, and its answer counts.
-    private enum Replica { case pending, stored, failed, refused, superseded, handedOff }
+    private enum Replica { case pending, stored, failed, refused, superseded, handedOff, absent }
     private enum Listing { case pending, asked, stored, failed }
 
-    /// One for each primary.
+    /// One for each primary, and one with an `absent` replica for each extra row.
     private struct Place {
         var replica = Replica.pending
         var row = Listing.pending
@@ -59,16 +60,23 @@ package struct WriteQuorum: Sendable {
     ///   - rowDevices: the container replica of each row, if some share one. Such rows count once.
     package init(
         replicas: Int, writesRows: Bool = false, isEventual: Bool = false, handedOff: Set<Int> = [],
-        rowDevices: [UInt16] = []
+        rowDevices: [UInt16] = [], extraRows: Int = 0
     ) {
-        places.reserveCapacity(replicas)
+        places.reserveCapacity(replicas + extraRows)
         for _ in 0..<replicas { places.append(Place()) }
+        for _ in 0..<extraRows { places.append(Place(replica: .absent, row: writesRows ? .pending : .failed)) }
         for index in handedOff { places[index].replica = .handedOff }
         self.isEventual = isEventual
         majority = Quorum(replicas: replicas).majority
         self.writesRows = writesRows
         self.rowDevices = rowDevices
-        wantedRows = isEventual ? 1 : rowDevices.isEmpty ? majority : Quorum(replicas: Set(rowDevices).count).witnesses
+        // Half of an even number would meet every majority of this ring, but not of one with a replica more or less.
+        wantedRows = isEventual ? 1 : Quorum(replicas: rowDevices.isEmpty ? replicas + extraRows : Set(rowDevices).count).majority
+    }
+
+    /// Those that the write has succeeded without. Nobody else sends them.
+    package var unsentExtraRows: [Int] {
+        places.indices.filter { places[$0].replica == .absent && places[$0].row == .pending }
     }
 
     /// Takes the answer of replica `index`; late answers change nothing.
