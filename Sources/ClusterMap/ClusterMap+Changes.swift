@@ -15,22 +15,29 @@ extension ClusterMap {
         next.version += 1
         next.usedTokens.removeAll { $0.expiry < now - Limit.usedTokenGrace }
         next.recentChanges = Array((recentChanges + [id]).suffix(Limit.recentChanges))
-        guard mustRebalance else { return .unmoved(next) }
+        guard mustRebalance else {
+            next.expectListingStep()
+            return .unmoved(next)
+        }
         try next.applyClasses(now: now)
         let mayRest = next.previous != nil
         let resting = next.builders.map { mayRest ? $0.restingPartitions(now: now) : 0 }
         try next.checkErasureCoding(before: self)
         let moved: PerRing<Int>
-        do { moved = try next.rebalance(now: now) } catch { throw MapRefusal("\(error)") }
+        let hasSettled = if case .settle = change { true } else { false }
+        // Devices recognize an undone step by the rings before it.
+        let undoesStep = next.isRaisingListingQuorum
+        do { moved = try next.rebalance(now: now, hasSettled: hasSettled) } catch { throw MapRefusal("\(error)") }
         // While partitions rest, each has moved once at most since the previous rings, which still tell where its data was.
-        let mayForget = resting.all.allSatisfy { $0 == 0 }
+        let mayForget = !undoesStep && resting.all.allSatisfy { $0 == 0 }
         let hasGrown = zip(builders.all, next.builders.all).contains { $0.partPower != $1.partPower }
-        if mayForget, hasGrown || moved.all.contains(where: { $0 > 0 }) {
+        if mayForget, hasGrown || next.listingReplicas != listingReplicas || moved.all.contains(where: { $0 > 0 }) {
             var old = rings
             // A policy that came with this change has no data anywhere else.
             old.objects += next.builders.objects.dropFirst(old.objects.count).map { $0.ring() }
             next.previous = old
         }
+        next.expectListingStep()
         return ChangedMap(map: next, moved: moved, resting: resting)
     }
 
@@ -256,7 +263,7 @@ extension ClusterMap {
 
     /// Whether a policy needs more devices than the listings do. That must not keep a lost device in the cluster.
     private func isWide(_ policy: Int) -> Bool {
-        policies[policy].erasure != nil || builders.objects[policy].replicas > builders.container.replicas
+        policies[policy].erasure != nil || builders.objects[policy].replicas > originalListingReplicas
     }
 
     private mutating func setWeight(_ weight: Double, of id: Int) throws(MapRefusal) {
@@ -290,11 +297,13 @@ extension ClusterMap {
     ///
     /// Data of earlier changes may still be where the previous rings say: partitions that those have moved rest for `min_part_hours`, or a
     /// majority of their replicas could be empty. When nothing is under way, every partition may move.
-    private mutating func rebalance(now: Int) throws(RingBuilderError) -> PerRing<Int> {
+    private mutating func rebalance(now: Int, hasSettled: Bool = false) throws(RingBuilderError) -> PerRing<Int> {
         let isSettled = previous == nil
         let map = self
         let present = Set(devices.map(\.id))
-        func rebalance(_ builder: inout RingBuilder, _ deviceClass: DeviceClass?, seed: UInt64) throws(RingBuilderError) -> Int {
+        func rebalance(
+            _ builder: inout RingBuilder, _ deviceClass: DeviceClass?, seed: UInt64, keepsApart: Bool = false
+        ) throws(RingBuilderError) -> Int {
             if isSettled { builder.pretendMinPartHoursPassed() }
             let usable = map.usableDevices(deviceClass)
             let lost = builder.devices.compactMap { $0?.id }.filter { !present.contains($0) && !builder.removedDevices.contains($0) }
@@ -302,16 +311,12 @@ extension ClusterMap {
             for id in lost { try builder.remove(id) }
             let machines = Set(usable.map(\.node)).count
             // With a machine for each replica any of them may fail, whatever they weigh.
-            if Double(machines) >= builder.replicas {
+            if Double(machines) >= builder.replicas || keepsApart && machines > 1 {
                 let needed = try builder.requiredOverload()
                 if needed > builder.overload { try builder.setOverload(needed) }
             }
             return try builder.rebalance(now: now, seed: seed).movedParts
         }
-        map.grow(&builders.account)
-        map.grow(&builders.container)
-        let account = try rebalance(&builders.account, listingsAreOnSSDs ? .ssd : nil, seed: 1)
-        let container = try rebalance(&builders.container, listingsAreOnSSDs ? .ssd : nil, seed: 2)
         var objects: [Int] = []
         for index in builders.objects.indices {
             var builder = builders.objects[index]
@@ -324,6 +329,14 @@ extension ClusterMap {
             }
             builders.objects[index] = builder
         }
+        guard try stepListings(hasSettled: hasSettled, objectsMove: objects.contains { $0 > 0 }, now: now) else {
+            return PerRing(account: 0, container: 0, objects: objects)
+        }
+        map.grow(&builders.account)
+        map.grow(&builders.container)
+        let keepsApart = addedListingReplicas > 0
+        let account = try rebalance(&builders.account, map.listingClass, seed: 1, keepsApart: keepsApart)
+        let container = try rebalance(&builders.container, map.listingClass, seed: 2, keepsApart: keepsApart)
         return PerRing(account: account, container: container, objects: objects)
     }
 }

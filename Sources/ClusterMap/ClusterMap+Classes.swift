@@ -37,7 +37,9 @@ extension ClusterMap {
     /// Whether there are hard disks, and SSDs that keep the replicas of a listing as far apart as all devices do.
     private var hasEnoughSSDs: Bool {
         let (all, fast) = (usableDevices(), usableDevices(.ssd))
-        let replicas = Int(max(builders.account.replicas, builders.container.replicas).rounded(.up))
+        // Listings give up no replica to move to SSDs, and do not leave them to keep an added one.
+        let dispensable = listingsAreOnSSDs ? addedListingReplicas : 0
+        let replicas = Int(max(builders.account.replicas, builders.container.replicas).rounded(.up)) - dispensable
         guard isUpgraded, fast.count >= replicas, all.contains(where: { $0.deviceClass == .hdd }) else { return false }
         func domains(_ devices: [MapDevice]) -> [Int] {
             let ids = Set(devices.map(\.node))

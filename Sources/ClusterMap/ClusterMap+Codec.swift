@@ -115,6 +115,10 @@ extension ClusterMap {
             recentChanges: (json["recent_changes"]?.array ?? []).compactMap(\.string),
             encryptsLinks: json["encryption"] == .bool(true), settings: try [String: String].settings(in: json))
         listingsAreOnSSDs = json["listings_on_ssds"] == .bool(true)
+        addedListingReplicas = json["added_listing_replicas"]?.integer ?? 0
+        guard addedListingReplicas >= 0, addedListingReplicas < listingReplicas else {
+            throw ClusterMapError("the cluster map has a broken number of added replicas")
+        }
         if let text = settings.removeValue(forKey: Self.formatsSetting) {
             guard let level = Int(text) else { throw ClusterMapError("the cluster map has a broken format level") }
             finishedFormats = FormatLevel(rawValue: level)
@@ -138,7 +142,14 @@ extension ClusterMap {
                 JSONMember("encryption", .bool(encryptsLinks)),
                 JSONMember("policies", .array(policies.map(\.json))),
             ] + (storedSettings.isEmpty ? [] : [JSONMember("settings", storedSettings.json)])
-                + (listingsAreOnSSDs ? [JSONMember("listings_on_ssds", .bool(true))] : []))
+                + listingMembers)
+    }
+
+    private var listingMembers: [JSONMember] {
+        [
+            listingsAreOnSSDs ? JSONMember("listings_on_ssds", .bool(true)) : nil,
+            addedListingReplicas > 0 ? JSONMember("added_listing_replicas", .integer(addedListingReplicas)) : nil,
+        ].compactMap { $0 }
     }
 }
 

@@ -78,7 +78,7 @@ extension ClusterMap {
                 "One node holds up to \(records) of \(scheme.replicas) replicas of metadata and small objects. "
                     + "While a node is down, some reads return 503 too.")
         }
-        let metadata = min(scheme.replicas, Int(builders.container.replicas))
+        let metadata = min(scheme.replicas, plannedListingReplicas)
         let tolerated = metadata - Quorum(replicas: metadata).majority
         if tolerated < scheme.parity {
             found.append(

@@ -27,6 +27,8 @@ package struct ClusterMap: Sendable {
     package var settings: [String: String]
     /// Whether the rings of accounts and containers leave out the hard disks.
     package var listingsAreOnSSDs = false
+    /// The replicas that those rings have gained for storage policies.
+    var addedListingReplicas = 0
     /// The release that created the cluster or whose upgrade was last finished; `nil` before 0.12. Ask `formats`.
     package var finishedFormats: FormatLevel?
 

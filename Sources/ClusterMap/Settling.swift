@@ -27,6 +27,9 @@ package struct Settling: Sendable {
 
     package var isSettled: Bool { obstacles.isEmpty }
 
+    /// Whether a device is unreachable or sick.
+    package var lacksDevice: Bool { devices.contains { $0.status?.isSick ?? true } }
+
     /// Nothing moves, and nothing is waiting to.
     package var isDone: Bool { isSettled && !isExpected }
 

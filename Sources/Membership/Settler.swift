@@ -68,13 +68,16 @@ package final class Settler: Sendable {
         let isComplete = NIOLoopBoundBox(true, eventLoop: eventLoop)
         BoundedTasks.run(map.nodes.count, width: Self.width, on: eventLoop) { [self] index in
             let node = map.nodes[index]
-            guard !isOver.value else { return eventLoop.makeSucceededVoidFuture() }
+            guard !isOver.value || map.isRaisingListingQuorum else { return eventLoop.makeSucceededVoidFuture() }
             return status(of: node).map { status in
                 statuses.value[node.id] = status
                 if status == nil { isComplete.value = false }
                 if !Settling.obstacles(node, status, in: map).isEmpty { isOver.value = true }
             }
         }.assumeIsolated().whenComplete { [self] _ in
+            if map.isRaisingListingQuorum, Settling(map, statuses: statuses.value).lacksDevice {
+                return undoListingStep(map)
+            }
             guard !isOver.value, Settling(map, statuses: statuses.value).isSettled else {
                 return end(isComplete: isComplete.value, map)
             }
@@ -112,6 +115,16 @@ package final class Settler: Sendable {
                     "The data has settled, but the cluster map cannot be updated right now", metadata: ["reason": "\(error)"])
             }
             end(isComplete: true, map)
+        }
+    }
+
+    /// The earlier replicas may have a majority where the present ones do not.
+    private func undoListingStep(_ map: ClusterMap) {
+        self.map.propose(.rebalance(settled: false)) { [self] result in
+            if case .success = result {
+                self.map.logger.notice("A device is unavailable; listings get their next replica when it is back")
+            }
+            end(isComplete: false, map)
         }
     }
 

@@ -24,7 +24,7 @@ extension ClusterRings {
             // Without a storage policy that has come since: of that, the rings before the last change have to do.
             let last = before.flatMap { $0.ring(of: space) ?? former }
             let old = last.flatMap { $0.version == ring.version ? nil : $0.grown(to: ring.partPower) }
-            let held = old.map { $0.partitions(of: devices) } ?? [:]
+            let held = old.map { ring.partitionsInSync(on: devices, after: $0, settled: former) } ?? [:]
             for device in devices {
                 var new: [UInt32: UInt16?] = [:]
                 for partition in all[device] ?? [] where old != nil && !(held[device]?.contains(partition) ?? false) {
@@ -80,6 +80,18 @@ package struct DevicePlacement: Sendable {
 }
 
 extension Ring {
+    /// The partitions in which devices keep their vote when this ring follows `old`; see `ReplicaStep`.
+    func partitionsInSync(on devices: Set<UInt16>, after old: Ring, settled: Ring?) -> [UInt16: Set<UInt32>] {
+        let held = old.partitions(of: devices)
+        guard replicaCount < old.replicaCount, replicaCount > 1, let settled else { return held }
+        // With two replicas fewer, an acknowledged write may be on a minority of the rest.
+        guard max(old.replicaCount, settled.replicaCount) - replicaCount < 2 else { return [:] }
+        // The replica of an undone step has missed the writes of proxies that never knew of it.
+        guard settled.replicaCount < old.replicaCount else { return held }
+        let earlier = settled.partitions(of: devices)
+        return Dictionary(uniqueKeysWithValues: held.map { ($0.key, $0.value.intersection(earlier[$0.key] ?? [])) })
+    }
+
     /// The device that had a device's place in a partition in another ring, and has left the partition.
     fileprivate func formerHolder(of device: UInt16, _ partition: Int, in old: Ring?) -> UInt16? {
         guard let old, old.partPower == partPower else { return nil }

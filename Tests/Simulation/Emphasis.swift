@@ -48,6 +48,8 @@ package enum Emphasis: String, CaseIterable, Sendable {
     case sharing
     /// The syncs of all nodes fail at once, and the nodes reopen their devices.
     case syncs
+    /// Listings gain replicas and give them up again, and sometimes objects do too.
+    case replicas
 }
 
 extension Simulation.Shape {
@@ -77,6 +79,7 @@ extension Simulation.Shape {
         case .growth: (grows, ringChanges) = (true, true)
         case .sharing: (sharesBodies, upgrades, keys) = (true, false, max(keys, 3))
         case .syncs: sharesVolume = true
+        case .replicas: addReplicaSteps(using: &random)
         }
     }
 }

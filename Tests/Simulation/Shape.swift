@@ -62,6 +62,8 @@ extension Simulation {
         var sharesBodies = false
         /// The syncs of all nodes fail at once.
         var sharesVolume = false
+        /// Counted in the order accounts, containers, objects.
+        var ringsThatGainReplicas = 0
 
         /// One in three seeds from here on has compression. Lower ones keep the runs for which tests recorded them.
         private static let firstCompressionSeed: UInt64 = 17_985_000_000_000_000

@@ -11,6 +11,7 @@ extension Simulation {
         let node = world.pick(nodes)
         let other = world.pick(nodes)
         let time = world.microseconds(1_000...8_000_000)
+        if shape.ringsThatGainReplicas > 0, world.now >= quietFrom, changeReplicas() { return }
         if shape.isSparing {
             guard world.now >= quietFrom, nodes.allSatisfy({ $0.isExpected || $0.isWhole }) else { return }
             quietFrom = world.now + time + Self.notice
@@ -49,7 +50,7 @@ extension Simulation {
     }
 
     /// Whether everything is where the last change of the rings wants it.
-    private var isSettled: Bool {
+    var isSettled: Bool {
         nodes.allSatisfy { $0.isExpected || $0.rings.version == rings.version && $0.isSettled }
     }
 
@@ -72,6 +73,7 @@ extension Simulation {
         let version = rings.version + 1
         let others = builders[0].devices.count { ($0?.weight ?? 0) > 0 && $0?.id != device }
         guard weight > 0 || others >= shape.erasure?.fragments ?? 0 else { return }
+        guard weight > 0 || shape.ringsThatGainReplicas == 0 || others >= 5 else { return }
         let grows = shape.grows && builders[0].partPower < 6 && !nodes.contains(where: \.isOld)
         do {
             for index in builders.indices {
@@ -89,7 +91,7 @@ extension Simulation {
     }
 
     /// A node hears of the rings of today, some time later, unless it is cut off from those who have decided on them.
-    private func tell(_ node: SimulatedNode) {
+    func tell(_ node: SimulatedNode) {
         let isLate = isLoading && !shape.isSparing && world.chance(0.25)
         world.after(world.microseconds(1_000...(isLate ? 15_000_000 : 3_000_000)), in: outside) { [self] in
             if apart.contains(node.number) { tell(node) } else { node.adopt(rings) }

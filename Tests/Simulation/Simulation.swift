@@ -72,6 +72,9 @@ package final class Simulation {
     var faults = 0
     /// When the last fault is over, where there is one at a time.
     var quietFrom: UInt64 = 0
+    /// No ring gains or loses a replica before this time.
+    var nextReplicaStep: UInt64 = 0
+    package internal(set) var maxListingReplicas = 3
     /// The numbers of the nodes that are cut off from all others.
     var apart: Set<Int> = []
     /// Operations of clients that have had no answer.

@@ -56,6 +56,22 @@ struct SimulationTests {
         #expect(try simulation.run().steps > 0)
     }
 
+    @Test func listingsGainReplicasUnderFaults() throws {
+        var replicas: [Int] = []
+        for seed in 1...2 as ClosedRange<UInt64> {
+            let simulation = try Simulation(seed: seed, with: [.replicas, .small, .short, .partitions])
+            _ = try simulation.run()
+            replicas.append(simulation.maxListingReplicas)
+        }
+        #expect(replicas.contains(5))
+    }
+
+    @Test func listingsGiveUpTheirFourthReplicaWhileANodeIsDown() throws {
+        let simulation = MembershipSimulation(seed: 1)
+        simulation.addsListingReplicas = true
+        #expect(try simulation.run().steps > 0)
+    }
+
     @Test func compressionKeepsTheGuarantees() throws {
         let runs: [Set<Emphasis>] = [[], [.rot], [.crashes], [.erasure], [.wipes, .rings]]
         var saved: Int64 = 0

@@ -24,6 +24,8 @@ package final class MembershipSimulation: SeededRun, @unchecked Sendable {
     /// The probability that a request is lost, overtaken or duplicated.
     var messageFaults = 0.0
     var faults = 0
+    /// Whether the healed cluster then gets a policy for which its listings need more replicas.
+    package var addsListingReplicas = false
     private(set) var isLoading = true
     private var history = MapHistory()
     private var requested = 0
@@ -78,6 +80,7 @@ package final class MembershipSimulation: SeededRun, @unchecked Sendable {
             heal()
             try converge()
             try checkChangesWork()
+            if addsListingReplicas { try checkListingSteps() }
             try converge()
         }
         if let failure { throw failure }
@@ -294,6 +297,33 @@ package final class MembershipSimulation: SeededRun, @unchecked Sendable {
             guard expected.allSatisfy({ known[$0] != nil }) else { return "\(entry.name) lacks a user" }
         }
         return map.previous == nil ? nil : "map \(map.version) is not settled"
+    }
+
+    /// The fourth replica is taken back while a node is down, and the fifth comes when it is back.
+    private func checkListingSteps() throws {
+        guard let nodes = history.newest?.nodes, let process = members[0].process,
+            let other = members.last(where: { !$0.isLeaving })
+        else { throw Failure(description: "the healed cluster does not run") }
+        var changes = nodes.map { MapChange.addDevice(node: $0.name, NewDevice(name: "x", path: "x", weight: 100)) }
+        changes.append(.addPolicy(MapPolicy(name: "five"), replicas: 5))
+        changes.append(.finishUpgrade(.current, checked: nodes.map(\.id)))
+        for change in changes {
+            try runSecond()
+            process.loop.execute { process.map.propose(change) { _ in } }
+        }
+        try run(untilListingsHave: 4)
+        end(other, losesPower: false)
+        try run(untilListingsHave: 3)
+        start(other)
+        try run(untilListingsHave: 5)
+    }
+
+    private func run(untilListingsHave replicas: Int) throws {
+        for _ in 0..<10 * Self.recoverySeconds {
+            if history.newest?.listingReplicas == replicas { return }
+            world.run(until: world.now + Simulation.second / 10)
+        }
+        throw Failure(description: "the listings do not get to \(replicas) replicas")
     }
 
     private func checkChangesWork() throws {
