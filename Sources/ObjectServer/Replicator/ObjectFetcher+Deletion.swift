@@ -1,6 +1,7 @@
 import Daemon
 import DeviceLog
 import NIOCore
+import Ring
 import StorageWire
 
 extension ObjectFetcher {
@@ -41,6 +42,19 @@ extension ObjectFetcher {
                 }
             }
         }
+    }
+
+    /// Sends the row of an object that this device has missed and another primary has supplied. If that write has
+    /// failed, the other disk may have its only row.
+    ///
+    /// A backfill sends none, and neither does a copy from a handoff, which can be older than a purged deletion.
+    func list(_ object: ObjectReply, _ key: ObjectKey, from source: UInt16, on device: UInt16, _ log: DeviceLog) {
+        guard log.standing(.objects(key.policy), key.hash) == .full,
+            rings()[key.policy]?.primaries(of: key.hash).contains(Int(source)) == true,
+            let head = try? ObjectHead(decoding: object.head), let target = rowTarget(head, key.policy, device)
+        else { return }
+        let row = TableRow(object: head, policy: key.policy, timestamp: object.timestamp)
+        tell(PutRow(row, to: target), by: log, isPatient: true) { _ in }
     }
 
     /// For each deletion its row, where it ends an object whose name can be read.

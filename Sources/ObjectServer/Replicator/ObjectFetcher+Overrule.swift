@@ -39,6 +39,7 @@ extension ObjectFetcher {
         _ log: DeviceLog
     ) {
         switch outcome {
+        case .stored: if let object { list(object, key, from: source, on: device, log) }
         case .outdated:
             // It meets what stands against it here.
             let fetch = FetchObjects(device: source, source: device, policy: key.policy, hashes: [key.hash])
