@@ -102,6 +102,17 @@ extension ObjectRequest {
         }
     }
 
+    private func placeForChange(then: @escaping (ObjectTarget) -> Void) {
+        place { [self] target in
+            guard s3.parameters.contains("legal-hold") || s3.parameters.contains("retention"), let facts,
+                VersionName.decode(target.object)?.id.isNull ?? true
+            else { return then(target) }
+            loop.afterLockIsKnown(of: facts.head) { [self] failure in
+                if let failure { fail(failure) } else { then(target) }
+            }
+        }
+    }
+
     func readObject(then: @escaping (ObjectHead) -> Void) {
         place { [self] target in
             ObjectRemoval.find(loop, target) { [self] found in
@@ -126,7 +137,7 @@ extension ObjectRequest {
     ///   - change: `nil` leaves the object as it is.
     ///   - then: whether it was there and has been changed.
     func changeObject(_ change: @escaping (ObjectHead) -> ObjectHead?, then: @escaping (Bool) -> Void) {
-        place { [self] target in
+        placeForChange { [self] target in
             var (isMark, hasMoved) = (false, false)
             let changed = { [self] (reply: ObjectReply) -> ObjectHead? in
                 let object = live(reply)
@@ -152,8 +163,9 @@ extension ObjectRequest {
 
 /// The version `null` moves from its key to the other versions, also while a request for it runs.
 enum S3NullVersion {
+    /// Another node can move it before this one has heard of versioning, so the bucket's settings do not matter.
     static func isNamed(by request: ObjectRequest) -> Bool {
-        request.facts?.hasVersions == true && request.s3.parameters.value(of: "versionId")?.equals("null") == true
+        request.s3.parameters.value(of: "versionId")?.equals("null") == true
     }
 
     /// Looks for it again if the request names it, and goes on. Without `otherwise`, responds if it is gone.

@@ -76,7 +76,8 @@ enum ObjectRemoval {
             switch found {
             case .unavailable(let failure): then(.failure(failure))
             case .found(_, let object): then(.success(object.currentVersion != nil))
-            case .missing: then(.success(false))
+            case .missing where target.isEventual: then(.success(false))
+            case .missing: NullVersion.newest(loop, target) { then($0.map { $0 != nil }) }
             }
         }
     }

@@ -353,7 +353,7 @@ package final class ObjectUpload {
         links?.seal(recordedAt: timestamp)
         let outcome = Outcome.stored(timestamp, etag: etag, size: size)
         guard let admission = BucketAdmission(loop, target) else { return end(outcome) }
-        admission.afterWrite(at: timestamp) { [self] failure in end(failure.map { .unavailable($0) } ?? outcome) }
+        admission.afterWrite(to: target, at: timestamp) { [self] failure in end(failure.map { .unavailable($0) } ?? outcome) }
         release()
     }
 

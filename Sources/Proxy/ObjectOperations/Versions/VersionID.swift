@@ -104,7 +104,10 @@ package enum Versioning: Equatable, Sendable {
     }
 
     init(_ container: TableHead) {
-        if container.value(of: "X-Versions-Enabled")?.equals("True") ?? false {
+        // A suspension can race with the request that enables object lock.
+        if let enabled = container.value(of: "X-Versions-Enabled"),
+            enabled.equals("True") || container.storedItem(S3Item.lock) != nil
+        {
             self = .kept
         } else if let name = container.value(of: "X-Versions-Location") {
             self = .archived(PercentEncoding.decoded(name), restores: true)
