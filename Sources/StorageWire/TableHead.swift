@@ -57,8 +57,9 @@ package struct TableHead: Equatable, Sendable {
         self.metadata = metadata
     }
 
-    /// Whether the table exists, given the number of its rows: a container that was deleted while a row was on its way lives on.
-    package func isLive(rows: Int64) -> Bool { put > deleted || rows > 0 && !isDeletedAccount }
+    /// Whether the table exists, given the number of its rows: a container that was deleted while a row was on its way lives on,
+    /// unless it was closed first.
+    package func isLive(rows: Int64) -> Bool { put > deleted || rows > 0 && !isDeletedAccount && !isDeletionFinal }
 
     /// An account that was deleted and not made again. What it lists is still to be removed.
     package var isDeletedAccount: Bool { container.isEmpty && deleted > put }
@@ -178,7 +179,7 @@ package struct TableHead: Equatable, Sendable {
     /// access lists above all.
     package mutating func forgetMetadataOfDeletedContainer() {
         guard !container.isEmpty, deleted > .never, deleted >= put else { return }
-        metadata.removeAll { !$0.name.isEmpty && $0.timestamp <= deleted }
+        metadata.removeAll { !$0.name.isEmpty && $0.timestamp <= deleted && !$0.isBindingClosure }
     }
 
     /// An account's metadata ends with it, on replicas too that hear of the deletion late. Not a container's: it may live on.

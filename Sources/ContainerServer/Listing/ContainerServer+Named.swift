@@ -4,7 +4,7 @@ package import Ring
 package import StorageWire
 
 extension ContainerServer {
-    /// Containers of a device with names that begin with `prefix`, in the order of their hashes and from `first` on.
+    /// Containers of a device with names that begin with `prefix`, and deleted ones that have rows, in the order of their hashes and from `first` on.
     ///
     /// Fails when the device can't be read; one that is not here has none.
     ///
@@ -21,24 +21,31 @@ extension DeviceLog {
     fileprivate func containers(
         from first: PathHash, withNamesIn prefix: [UInt8], limit: Int
     ) throws(DeviceLogError) -> (tables: [TableHead], next: PathHash?) {
-        var candidates: [(hash: PathHash, info: ByteBuffer)] = []
+        var candidates: [(hash: PathHash, head: TableHead)] = []
         var next: PathHash?
         try tables(.container, from: first, through: HashRange.all.last) { hash, info, stats in
             guard candidates.count < limit else {
                 next = hash
                 return false
             }
-            if let info, stats.total.rows > 0 { candidates.append((hash, info)) }
+            guard let head = info.flatMap({ try? TableHead(decoding: $0) }) else { return true }
+            if stats.total.rows > 0 || head.isDeletionFinal && head.shardTotals?.rows ?? 0 > 0 {
+                candidates.append((hash, head))
+            }
             return true
         }
         var containers: [TableHead] = []
-        for (hash, info) in candidates {
+        for (hash, head) in candidates {
+            guard !head.isDeletionFinal else {
+                containers.append(head)
+                continue
+            }
             var hasName = false
             try scan(TableKey(kind: .container, hash: hash), from: .at(prefix)) { name, _ in
                 hasName = name.starts(with: prefix)
                 return .stop
             }
-            guard hasName, let head = try? TableHead(decoding: info) else { continue }
+            guard hasName else { continue }
             if head.sharding.map({ $0.isShard ? $0.isActive : $0.stage == .open }) ?? true { containers.append(head) }
         }
         return (containers, next)

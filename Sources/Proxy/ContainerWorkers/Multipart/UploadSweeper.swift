@@ -43,8 +43,10 @@ package final class UploadSweeper: @unchecked Sendable {
     package func start() {
         eventLoop.execute { [self] in
             let versions = PendingVersionSweep(walk)
+            walk.visitsDeleted = true
             walk.start { [self] container, state in
-                versions.visit(container, state).flatMap { [self] in sweep(container, state) }
+                guard state.isLive else { return LateWriteSweep(walk: walk, bucket: container).run() }
+                return versions.visit(container, state).flatMap { [self] in sweep(container, state) }
             }
         }
     }

@@ -310,7 +310,7 @@ extension GatewayRequest {
             guard standing.isUsable else { return then(.success(nil)) }
             let target = TableTarget(cluster: loop.cluster, account: account, container: container)
             let asked = loop.eventLoop.now
-            TableRead.run(loop, target, acceptsMinority: loop.cluster.acceptsMinority) { [self] outcome in
+            BucketClosure.read(loop, target, acceptsMinority: loop.cluster.acceptsMinority) { [self] outcome in
                 switch outcome {
                 case .unavailable(let failure): then(.failure(failure))
                 case .state(let state):

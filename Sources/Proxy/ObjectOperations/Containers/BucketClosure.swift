@@ -1,9 +1,10 @@
+import Daemon
 import NIOCore
 import StorageWire
 
 /// The mark of a bucket that is about to be deleted. Writes wait while it is there. See decision 77.
 enum BucketClosure {
-    static let item = Array("s3-closed".utf8)
+    static let item = TableHead.closureName
 
     /// A deletion that takes longer closes the bucket again.
     static let validity = TimeAmount.seconds(5)
@@ -14,10 +15,13 @@ enum BucketClosure {
     /// For all closures together.
     private static let maxWait = TimeAmount.seconds(15)
     private static let pause = TimeAmount.milliseconds(25)
+    private static let beingDeleted = StorageFailure(.busy, "the bucket is being deleted")
 
     /// Yields the time of the closure, or `nil` if the bucket is gone.
     static func close(_ loop: ProxyLoop, _ table: TableTarget, then: @escaping StorageCallback<Timestamp?>) {
-        let metadata = [ObjectHead.Header(name: item, value: Array("1".utf8))]
+        // Earlier releases ignore a closure, and so does the store when it writes to its own containers.
+        let isBinding = loop.cluster.formats >= .release12 && table.account != LeftSegments.account
+        let metadata = [ObjectHead.Header(name: item, value: isBinding ? TableHead.bindingClosure : Array("1".utf8))]
         TableChanges.update(loop, table, creates: false, policy: UpdateTable.anyPolicy, metadata: metadata) { outcome in
             switch outcome {
             case .stored(let time, _): then(.success(time))
@@ -35,6 +39,28 @@ enum BucketClosure {
         ) { _, _ in then() }
     }
 
+    /// Reads a bucket for a request that may write to it.
+    ///
+    /// A creation or a reopening that only a minority has is completed first. Another majority could otherwise find the
+    /// bucket deleted, and take an acknowledged write for a failed one.
+    static func read(
+        _ loop: ProxyLoop, _ table: TableTarget, acceptsMinority: ((TableState) -> Bool)? = nil,
+        then: @escaping (TableRead.Outcome) -> Void
+    ) {
+        TableRead.run(loop, table, acceptsMinority: acceptsMinority) { outcome in
+            guard case .state(let state) = outcome, !state.isStartKnown, let head = state.head,
+                head.put > head.deleted, !loop.cluster.isEventual(head.policy)
+            else { return then(outcome) }
+            TableChanges.restore(loop, table, head, undoing: head.deleted) { restored in
+                switch restored {
+                case .stored: then(outcome)
+                case .unavailable(let failure): then(.unavailable(failure))
+                case .missing, .deleted, .notEmpty, .policyConflict: then(.unavailable(beingDeleted))
+                }
+            }
+        }
+    }
+
     /// Reads the bucket until it is open or deleted.
     static func awaitEnd(_ loop: ProxyLoop, _ table: TableTarget, then: @escaping StorageCallback<TableState>) {
         awaitEnd(loop, table, seen: nil, until: loop.eventLoop.now + maxWait, then: then)
@@ -44,7 +70,7 @@ enum BucketClosure {
         _ loop: ProxyLoop, _ table: TableTarget, seen: (closure: Timestamp, since: NIODeadline)?,
         until deadline: NIODeadline, then: @escaping StorageCallback<TableState>
     ) {
-        TableRead.run(loop, table) { outcome in
+        read(loop, table) { outcome in
             switch outcome {
             case .unavailable(let failure): then(.failure(failure))
             case .state(let state):
@@ -52,9 +78,7 @@ enum BucketClosure {
                     return then(.success(state))
                 }
                 let now = loop.eventLoop.now
-                guard now < deadline else {
-                    return then(.failure(StorageFailure(.busy, "the bucket is being deleted")))
-                }
+                guard now < deadline else { return then(.failure(beingDeleted)) }
                 let since = seen.flatMap { $0.closure == closure ? $0.since : nil } ?? now
                 func again() {
                     loop.eventLoop.assumeIsolated().scheduleTask(in: pause) {
@@ -76,9 +100,4 @@ enum BucketClosure {
         let ticks = UInt64(validity.nanoseconds / 1_000_000_000) * SwiftTimestamp.ticksPerSecond
         TableChanges.restore(loop, table, open, undoing: Timestamp(ticks: closure.ticks + ticks)) { _ in then() }
     }
-}
-
-extension TableHead {
-    /// When the bucket was closed, if it is.
-    var closure: Timestamp? { metadata.first { !$0.value.isEmpty && $0.name == BucketClosure.item }?.timestamp }
 }

@@ -55,7 +55,7 @@ package struct TableState: Sendable {
     package var sums: [TableSum]
     /// Timestamp of the newest row, deleted ones included.
     package var lastChange: Timestamp
-    /// Whether a majority knows when the container was made anew. If not, that PUT was cut off, and the others may still have metadata from before.
+    /// Whether a majority knows when the container was made anew or reopened. If not, that write was cut off, and the others may still have metadata from before.
     package var isStartKnown = true
     /// Whether a majority holds the same rows. If not, `sums` are one replica's and may miss acknowledged writes.
     var areSumsAgreed = true

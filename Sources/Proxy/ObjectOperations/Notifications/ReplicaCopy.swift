@@ -106,7 +106,7 @@ final class ReplicaCopy {
                     return completion(.away("the other bucket is not there, or keeps no versions"))
                 }
                 let facts = ContainerFacts(of: table.hash, head: head)
-                guard let target = facts.target(order.key, in: cluster) else {
+                guard let target = facts.ownTarget(order.key, in: cluster) else {
                     return completion(.away("the storage policy of the other bucket is not known"))
                 }
                 let quotas = Quotas(container: head, account: account.head, policy: cluster.policyName(head.policy))

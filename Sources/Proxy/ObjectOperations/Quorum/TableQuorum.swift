@@ -88,11 +88,13 @@ package struct TableQuorum: Sendable {
             state.lastChange = max(state.lastChange, totals.lastChange)
         }
         if state.isSharded { state.areSumsAgreed = false }
-        if let start = head?.start {
+        let reopening = head?.closure == nil ? head?.closureItem : nil
+        if let head, head.start != nil || reopening != nil {
             let heads = try replies.compactMap { $0?.head }.map { encoded throws(WireError) in
                 try TableHead(decoding: encoded)
             }
-            state.isStartKnown = heads.count { $0.start == start } >= majority
+            state.isStartKnown =
+                heads.count { $0.start == head.start && (reopening == nil || $0.closureItem == reopening) } >= majority
         }
         return state
     }

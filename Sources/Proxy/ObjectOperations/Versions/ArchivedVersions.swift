@@ -9,7 +9,7 @@ final class ArchivedVersions {
     private let target: ObjectTarget
     private let container: TableTarget
     /// Of the container that has the versions.
-    private var policy: UInt8 = 0
+    private var facts: ContainerFacts?
     /// The last change of the only object that `remove` may delete or replace; `nil`: any.
     var expected: Timestamp?
     private var hasChanged = false
@@ -35,9 +35,10 @@ final class ArchivedVersions {
 
     private func place(_ name: [UInt8]) -> ObjectTarget? {
         var place = ObjectTarget(
-            cluster: loop.cluster, policy: policy, account: target.account, container: container.container,
+            cluster: loop.cluster, policy: facts?.head.policy ?? 0, account: target.account, container: container.container,
             containerHash: container.hash, object: name)
         place?.reserveAccess = target.reserveAccess
+        place?.bucket = facts
         return place
     }
 
@@ -92,7 +93,7 @@ final class ArchivedVersions {
             case .unavailable: then(OperationError(.unavailable))
             case .state(let state):
                 guard state.isLive, let head = state.head else { return then(OperationError(.preconditionFailed)) }
-                policy = head.policy
+                facts = ContainerFacts(of: container.hash, head: head)
                 then(nil)
             }
         }
