@@ -63,3 +63,15 @@ extension SimulatedLoop: OutboundNetwork {
         if let outbound { outbound(request, then) } else { then(nil) }
     }
 }
+
+extension SimulatedLoop: DrivenEventLoop {
+    func run<Value: Sendable>(until future: EventLoopFuture<Value>) throws -> Value {
+        nonisolated(unsafe) var result: Result<Value, any Error>?
+        future.whenComplete { result = $0 }
+        for _ in 0..<60_000 {
+            world.run(until: world.now + Simulation.second / 1_000)
+            if let result { return try result.get() }
+        }
+        throw Simulation.Failure(description: "a command has waited for a minute")
+    }
+}

@@ -367,9 +367,9 @@ final class SimulatedNode: @unchecked Sendable {
     }
 
     /// While the node is off, one of its disks makes room for an empty one.
-    func replaceDisk() {
+    func replaceDisk(_ device: UInt16? = nil) {
         guard running == nil else { return }
-        let place = Int.random(in: 0..<disks.count, using: &world.random)
+        let place = disks.firstIndex { $0.id == device } ?? Int.random(in: 0..<disks.count, using: &world.random)
         disks[place].files.destroy()
         disks[place].files = FaultyFileSystem(seed: world.random.next())
     }

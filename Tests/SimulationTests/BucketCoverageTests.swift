@@ -25,11 +25,8 @@ struct BucketCoverageTests {
             "Keys come from the system's randomness, so a seed would not repeat.",
             ["S3EncryptionPut", "S3EncryptionDelete"]
         ),
-        (
-            "It makes the store write reports or events, which the model has no place for.",
-            ["S3LoggingPut", "S3NotificationsPut", "S3InventoryPut", "S3InventoryDelete"]
-        ),
-        ("The check of the far site needs the rule until the end.", ["S3ReplicationDelete"]),
+        ("The names of access logs come from the system's randomness.", ["S3LoggingPut"]),
+        ("The final checks need the rule until the end.", ["S3ReplicationDelete", "S3InventoryDelete"]),
         ("It parses another kind of body, and then writes as a PUT does.", ["S3FormPost", "FormPost", "ArchivePut"]),
         (
             "It deletes each object as a DELETE does, and its response does not name the delete markers.",
@@ -55,19 +52,19 @@ struct BucketCoverageTests {
 
     @Test func everyPairOfFeaturesMeetsAndEveryChangingOperationIsSimulatedOrListed() throws {
         let features = BucketFeature.allCases
-        // Replication needs versioning.
+        // Replication needs versioning, which ends container sync.
         var unmet = Set(features.flatMap { first in features.map { Set([first, $0]) } })
-            .subtracting([[.suspension, .secondSite]])
+            .subtracting([[.suspension, .secondSite], [.containerSync, .secondSite]])
         var unreached = try Self.changingHandlers()
         let listed = Set(Self.unsimulated.flatMap(\.handlers))
         #expect(listed.subtracting(unreached) == [], "These are listed, but no route has them.")
         unreached.subtract(listed)
-        for seed: UInt64 in 1...150 where !unmet.isEmpty || !unreached.isEmpty {
+        for seed: UInt64 in 1...300 where !unmet.isEmpty || !unreached.isEmpty {
             var random = SeededGenerator(seed: seed)
             // A pair that has not met yet, among half of the other features.
             let pair = unmet.min { $0.map(\.rawValue).sorted().lexicographicallyPrecedes($1.map(\.rawValue).sorted()) }
             let chosen = Set(features.filter { _ in Bool.random(using: &random) }).union(pair ?? [])
-            let wanted = pair?.contains(.suspension) == true ? chosen.subtracting([.secondSite]) : chosen
+            let wanted = pair?.isDisjoint(with: [.suspension, .containerSync]) == false ? chosen.subtracting([.secondSite]) : chosen
             let simulation = try BucketSimulation(seed: seed, features: wanted)
             let names = wanted.map(\.rawValue).sorted().joined(separator: " ")
             #expect(simulation.brokenPromise()?.description == nil, "--seed \(seed) --features \(names)")

@@ -5,6 +5,9 @@ extension BucketCall {
     static let lastDay = 30
     /// The bucket of the sources of copies and links, and of copies of the model's objects.
     static let otherBucket = "other"
+    /// The destinations of inventories and of container sync.
+    static let reportBucket = "reports"
+    static let mirrorBucket = "mirror"
 
     static func body(_ content: Content) -> [UInt8] {
         let pattern = Array("\(content);".utf8)
@@ -75,6 +78,10 @@ extension BucketCall {
         case .bypass: headers.append(("x-amz-bypass-governance-retention", "true"))
         }
         if action == .metadata { headers.append(("X-Object-Meta-Call", "\(number)")) }
+        if action == .sync { headers.append(("X-Container-Sync-Key", "key")) }
+        if action == .sync, bucket == Self.modelledBucket {
+            headers.append(("X-Container-Sync-To", "//realm/home/\(BucketOwner.account)/\(Self.mirrorBucket)"))
+        }
         return headers
     }
 
@@ -106,7 +113,7 @@ extension BucketCall {
             )
         case .tag: ("PUT", "?tagging", xml("Tagging/TagSet/Tag", "<Key>call</Key><Value>\(number)</Value>"))
         case .untag: ("DELETE", "?tagging", [])
-        case .metadata: ("POST", "", [])
+        case .metadata, .sync: ("POST", "", [])
         case .beginUpload: ("POST", "?uploads", [])
         case .putPart(let content, let upload):
             ("PUT", "?partNumber=1&uploadId=\(upload)", means == .copy ? [] : Self.body(content))
@@ -125,6 +132,8 @@ extension BucketCall {
         case .lifecycle(let rule?): ("PUT", "?lifecycle", document(of: rule))
         case .lifecycle(nil): ("DELETE", "?lifecycle", [])
         case .replication: ("PUT", "?replication", replicationDocument)
+        case .notifications: ("PUT", "?notification", notificationDocument)
+        case .inventory: ("PUT", "?inventory&id=all", inventoryDocument)
         }
     }
 
@@ -152,6 +161,23 @@ extension BucketCall {
             xml("Destination/Bucket", "arn:ringfort:replication::\(SimulatedSites.remote):\(bucket)"),
         ]
         return xml("ReplicationConfiguration", text(xml("Role", "") + xml("Rule", text(fields.joined()))))
+    }
+
+    private var notificationDocument: [UInt8] {
+        let fields = [
+            xml("Id", "all"), xml("Topic", "arn:aws:sns:us-east-1:owner:hook"), xml("Event", "s3:ObjectCreated:*"),
+            xml("Event", "s3:ObjectRemoved:*"),
+        ]
+        return xml("NotificationConfiguration/TopicConfiguration", text(fields.joined()))
+    }
+
+    private var inventoryDocument: [UInt8] {
+        let destination = xml("Bucket", "arn:aws:s3:::\(Self.reportBucket)") + xml("Format", "CSV")
+        let fields = [
+            xml("Id", "all"), xml("IsEnabled", "true"), xml("Destination/S3BucketDestination", text(destination)),
+            xml("Schedule/Frequency", "Daily"), xml("IncludedObjectVersions", "All"),
+        ]
+        return xml("InventoryConfiguration", text(fields.joined()))
     }
 
     private func xml(_ path: String, _ inner: String) -> [UInt8] {

@@ -72,6 +72,7 @@ extension BucketCall {
         case .restore, .replication: [400, 404]
         case .get, .abort, .createBucket, .deleteBucket, .versioning, .enableLock: [404, 409]
         case .beginUpload, .putPart, .list, .listVersions, .lifecycle: [404]
+        case .notifications, .inventory, .sync: []
         }
     }
 }

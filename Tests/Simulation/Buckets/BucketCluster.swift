@@ -19,6 +19,8 @@ final class BucketCluster {
         var disconnects = false
     }
 
+    typealias Server = (OutboundMessage, @escaping (OutboundReply?) -> Void) -> Void
+
     let world: World
     let timeline: Timeline
     let network: Network
@@ -48,9 +50,13 @@ final class BucketCluster {
     var isDisturbed = false
     var hasLostDisk = false
     var mayShard = false
-    /// Prepares each process before it starts its work.
-    var onStart: (SimulatedNode.Running) -> Void = { _ in }
-    var settings: ProxySettings?
+    /// When the bucket's own table was lost, with its settings.
+    var settingsLost: ClosedRange<UInt64>?
+    /// The servers that its nodes can reach, by how the paths of their requests begin.
+    var outbound: [(prefix: String, serve: Server)] = []
+    /// By their names. To be set before the start.
+    var settingValues: [String: String] = [:]
+    private var settings: ProxySettings?
     private var failure: (any Error)?
 
     static let keys = ObjectKeys(clusterKey: ClusterKey(secret: Array("simulation".utf8)))
@@ -66,7 +72,8 @@ final class BucketCluster {
         mayShard = features.contains(.shards)
         used = features.intersection([.erasureCoding, .singleProxy, .skew])
         let erasure = features.contains(.erasureCoding) ? ErasureScheme(data: 2, parity: 1) : nil
-        let built = try Simulation.builders(devices: 3, withoutLast: false, erasure: erasure).map { $0.ring() }
+        let devices = features.contains(.lostListings) ? 9 : 3
+        let built = try Self.rings(devices: devices, erasure: erasure)
         var rings = ClusterRings(
             version: 1, hasher: PathHasher(prefix: [], suffix: Array("\(world.random.next())".utf8)),
             account: built[0], container: built[1], objects: [built[2], built[3]], previous: nil,
@@ -81,8 +88,8 @@ final class BucketCluster {
         skews = (1...3).map { _ in features.contains(.skew) ? world.pick(0...3 * Int64(WallClock.ticksPerSecond)) : 0 }
         nodes = (1...3).map { number in
             let node = SimulatedNode(
-                number, devices: [UInt16(number - 1)], world: world, network: network, skew: skews[number - 1],
-                rings: rings, times: times, isExpected: false, logger: logger,
+                number, devices: stride(from: number - 1, to: devices, by: 3).map { UInt16($0) }, world: world,
+                network: network, skew: skews[number - 1], rings: rings, times: times, isExpected: false, logger: logger,
                 onCrash: { [unowned self] in restart($0) })
             node.objectKeys = Self.keys
             node.mayShard = { [unowned self] in
@@ -94,16 +101,51 @@ final class BucketCluster {
         }
     }
 
-    func start() { for node in nodes { start(node) } }
+    /// Of accounts, containers and two policies. Devices beyond the first three hold the containers, as SSDs would.
+    private static func rings(devices: Int, erasure: ErasureScheme?) throws -> [Ring] {
+        try (0..<4).map { index in
+            let replicas = index == 2 ? erasure?.fragments ?? 3 : 3
+            var builder = try RingBuilder(partPower: 3, replicas: Double(replicas), minPartHours: 0)
+            for device in 0..<devices {
+                let isUsed = devices == 3 || (index == 1) == (device >= 3)
+                try builder.add(
+                    RingDevice(
+                        zone: device % 3, ip: "10.0.0.\(device % 3)", port: 1, device: "d\(device)",
+                        weight: isUsed ? 1 : 0))
+            }
+            _ = try builder.rebalance(now: 0, seed: UInt64(index + 1))
+            return builder.ring()
+        }
+    }
+
+    func start() throws {
+        settings = try ProxySettings(settingValues, proxies: 3)
+        for node in nodes { start(node) }
+    }
 
     func start(_ node: SimulatedNode) {
         attempt { try node.start(nodes: nodes) }
         guard let process = node.running else { return }
         process.services.use(settings)
-        onStart(process)
+        process.loop.outbound = { [unowned self, life = process.life, unowned loop = process.loop] request, then in
+            guard let server = outbound.first(where: { request.target.starts(with: $0.prefix.utf8) }) else {
+                return then(nil)
+            }
+            let latency = world.microseconds(1_000...20_000)
+            world.after(latency, in: outside) { [self, loop] in
+                server.serve(request) { [self] reply in world.after(latency, in: life, on: loop) { then(reply) } }
+            }
+        }
     }
 
     func destroy() { for node in nodes { node.destroy() } }
+
+    var modelledCalls: [BucketCall] { calls.filter { $0.bucket == BucketCall.modelledBucket } }
+
+    /// Whether the bucket has been neither deleted nor lost.
+    var hasKeptSettings: Bool {
+        settingsLost == nil && !modelledCalls.contains { $0.action == .deleteBucket && $0.outcome != .refused }
+    }
 
     /// The names of the handlers that have got a request.
     var handlerNames: Set<String> { handlers.all }
@@ -120,6 +162,15 @@ final class BucketCluster {
 
     func wait(for calls: [BucketCall]) throws {
         try wait(for: "\(pending)") { calls.allSatisfy { $0.ended > 0 } }
+    }
+
+    /// Repeats a check for two minutes, while it returns a complaint.
+    func retry(_ check: () throws -> String?) throws {
+        let end = world.now + 120 * Self.second
+        while let complaint = try check() {
+            guard world.now < end else { throw Simulation.Failure(description: complaint) }
+            world.run(until: world.now + 4 * Self.second)
+        }
     }
 
     func settle() throws {
@@ -159,10 +210,16 @@ final class BucketCluster {
         }
     }
 
-    /// Takes a request of the other site. The response is empty or cut off if the connection breaks.
-    func receive(_ bytes: [UInt8], _ delivery: Delivery, then: @escaping ([UInt8]) -> Void) {
-        guard !proxies.isEmpty else { return then([]) }
-        transmit(bytes, to: world.pick(proxies), delivery, isTruncated: false, then: then)
+    /// Takes the request of a worker. There is no reply if the connection breaks.
+    func receive(_ request: OutboundMessage, breaks: Bool, then: @escaping (OutboundReply?) -> Void) {
+        guard !proxies.isEmpty else { return then(nil) }
+        transmit(request.bytes, to: world.pick(proxies), Delivery(disconnects: breaks), isTruncated: false) { [self] in
+            let response = HTTPResponse($0, hasBody: request.method != "HEAD")
+            timeline.add(
+                "  \(name)a worker's \(request.method) \(String(decoding: request.target, as: UTF8.self)) "
+                    + "\(response?.status ?? 0)")
+            then(response.map(OutboundReply.init))
+        }
     }
 
     private func transmit(

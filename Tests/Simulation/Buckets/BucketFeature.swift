@@ -1,15 +1,16 @@
 /// What a run of the bucket simulation may contain. Each seed has some of them.
 package enum BucketFeature: String, CaseIterable, Sendable {
     case swift, versioning, suspension, conditions, locks, multipart, copies, tags, lifecycle, transitions, expiry
-    case largeObjects, symlinks, bucketDeletion
+    case largeObjects, symlinks, bucketDeletion, events, inventory, containerSync
     case erasureCoding, shards, secondSite, singleProxy
-    case disconnects, slowClients, crashes, linkFaults, diskFaults, skew
+    case disconnects, slowClients, crashes, linkFaults, diskFaults, lostListings, skew
 
     static func some(in world: World) -> Set<BucketFeature> { Set(allCases.filter { world.chance($0.probability) }) }
 
     private var probability: Double {
         switch self {
         case .erasureCoding, .shards, .secondSite, .singleProxy, .linkFaults, .diskFaults, .skew: 0.25
+        case .events, .inventory, .containerSync, .lostListings: 0.15
         default: 0.5
         }
     }

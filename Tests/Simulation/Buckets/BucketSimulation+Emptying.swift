@@ -8,7 +8,10 @@ extension BucketSimulation {
     func deleteEverything() throws {
         // Every retention ends, and every interrupted completion can be aborted.
         cluster.skip(days: BucketCall.lastDay + 1)
-        for bucket in [BucketCall.modelledBucket, BucketCall.otherBucket] { try delete(bucket) }
+        let buckets = [
+            BucketCall.modelledBucket, BucketCall.otherBucket, BucketCall.reportBucket, BucketCall.mirrorBucket,
+        ]
+        for bucket in buckets where cluster.calls.contains(where: { $0.bucket == bucket }) { try delete(bucket) }
         var left: [String] = []
         for _ in 0..<40 {
             left = try cluster.serving.flatMap(\.order).flatMap { try Self.leftovers(on: $0.log) }

@@ -6,6 +6,7 @@ package final class BucketSimulation: SeededRun {
     let cluster: BucketCluster
     private let timeline: Timeline
     private let sites: SimulatedSites?
+    private let followers: BucketFollowers
     private let clients: BucketWorkload
     /// The features that have had an effect.
     package private(set) var usedFeatures: Set<BucketFeature> = []
@@ -17,6 +18,7 @@ package final class BucketSimulation: SeededRun {
         let features = features ?? BucketFeature.some(in: world)
         cluster = try BucketCluster(world, timeline, features)
         sites = features.contains(.secondSite) ? try SimulatedSites(world, cluster, features) : nil
+        followers = BucketFollowers(cluster, features)
         clients = BucketWorkload(world, cluster, far: sites?.far, features)
         timeline.add(
             "keys \(clients.keys), features \(BucketFeature.allCases.filter(features.contains).map(\.rawValue))")
@@ -50,33 +52,35 @@ package final class BucketSimulation: SeededRun {
             try clients.run()
             cluster.mayShard = false
             sites?.isFlaky = false
+            followers.isFlaky = false
             // Paused workers go on, and slow requests arrive.
             world.run(until: world.now + 6 * Simulation.second)
             try cluster.settle()
-            usedFeatures = cluster.used.union(cluster.calls.flatMap(\.features))
+            usedFeatures = Set(cluster.modelledCalls.flatMap(\.features))
             let reads = Result {
                 if let sites { try awaitReplication(to: sites.far) }
                 try readAll()
+                try followers.check(clients.keys)
             }
+            usedFeatures.formUnion(cluster.used)
             // The model's violation says more than a read that fails because of it.
             try check()
             try reads.get()
-            // A lost disk may have had the only pending row of a failed write, whose object then stays unlisted.
-            let mayHaveUnlisted = cluster.hasLostDisk && cluster.calls.contains { $0.outcome == .unknown }
-            if sites == nil, world.chance(0.3), !mayHaveUnlisted { try deleteEverything() }
+            if sites == nil, world.chance(0.3) { try deleteEverything() }
         } catch { throw error as? Failure ?? Failure(description: "\(error)") }
         return figures
     }
 
     private func start() throws {
-        cluster.start()
-        sites?.far.start()
+        try cluster.start()
+        try sites?.far.start()
         // The store counts whole seconds, so it would not round an age from the first one up to the next midnight.
         world.run(until: Simulation.second)
         try cluster.settle()
         try sites?.far.settle()
         try cluster.insist(on: BucketCall(.createBucket))
         if clients.usesOtherBucket { try cluster.insist(on: BucketCall(.createBucket, in: BucketCall.otherBucket)) }
+        try followers.connect()
         try sites?.connect()
     }
 
@@ -100,9 +104,8 @@ package final class BucketSimulation: SeededRun {
 
     /// Waits until the far site has every version that clients have made here, and nothing that was refused.
     private func awaitReplication(to far: BucketCluster) throws {
-        let calls = cluster.calls.filter { $0.bucket == BucketCall.modelledBucket }
-        var missing: [BucketCall.Entry] = []
-        for _ in 0..<12 {
+        let calls = cluster.modelledCalls
+        try cluster.retry {
             let here = try cluster.insist(on: BucketCall(.listVersions)).entries
             let there = try far.insist(on: BucketCall(.listVersions)).entries
             if let refused = calls.first(where: { call in
@@ -110,23 +113,29 @@ package final class BucketSimulation: SeededRun {
             }) {
                 throw Failure(description: "a refused write is at the far site: \(refused)")
             }
-            // A recreated bucket has no rule, and links are replicated as such.
-            guard !calls.contains(where: { $0.action == .deleteBucket && $0.outcome != .refused }) else { return }
+            // Links are replicated as such.
             let acknowledged = calls.filter { $0.outcome == .done && $0.means != .symlink }.compactMap(\.content)
-            missing = here.filter { entry in
+            let missing = here.filter { entry in
                 acknowledged.contains { $0 == entry.content }
                     && !there.contains { $0.content == entry.content && $0.version == entry.version }
             }
-            if missing.isEmpty { return }
-            world.run(until: world.now + 10 * Simulation.second)
+            return missing.isEmpty || !cluster.hasKeptSettings ? nil : "the far site lacks \(missing)"
         }
-        throw Failure(description: "the far site lacks \(missing)")
+    }
+
+    /// To the model, the repair of a lost table may create the bucket again, and may turn on versioning.
+    private var repairedSettings: [BucketCall] {
+        guard let span = cluster.settingsLost else { return [] }
+        return [BucketCall.Action.createBucket, .versioning(isOn: true)].map { action in
+            let call = BucketCall(action)
+            (call.began, call.ended) = (span.lowerBound, span.upperBound)
+            return call
+        }
     }
 
     private func check() throws {
         let model = BucketModel(
-            calls: cluster.calls.filter { $0.bucket == BucketCall.modelledBucket }, days: cluster.days,
-            disturbances: cluster.disturbances)
+            calls: cluster.modelledCalls + repairedSettings, days: cluster.days, disturbances: cluster.disturbances)
         let violations = model.violations()
         for violation in violations { timeline.add("FAILURE: \(violation)") }
         if let worst = violations.first(where: { $0.kind == .lockBroken }) ?? violations.first {

@@ -32,6 +32,7 @@ final class BucketWorkload {
             try plan(for: chosen.isEmpty || world.chance(0.3) ? nil : world.pick(chosen))
             if world.chance(0.05) { try rest() }
         }
+        if has(.lostListings) { try plan(for: .lostListings) }
     }
 
     private func plan(for feature: BucketFeature?) throws {
@@ -47,7 +48,8 @@ final class BucketWorkload {
         case .lifecycle: try changeRule()
         case .transitions: try transition()
         case .copies: try copy()
-        case .expiry: try rest()
+        case .expiry, .containerSync: try rest()
+        case .lostListings where !cluster.used.contains(.lostListings): try loseListings()
         default: try step(someCall(world.pick(keys)))
         }
     }
@@ -184,6 +186,18 @@ final class BucketWorkload {
         for _ in 0..<3 {
             if try step(BucketCall(.createBucket, api: someAPI())).outcome == .done { break }
         }
+    }
+
+    /// Clients and workers go on before the repair, and during it.
+    private func loseListings() throws {
+        if has(.multipart) { try upload() }
+        for key in keys { try step(BucketCall(.put(newContent(), nil, nil), key), risk: 0) }
+        try cluster.loseListings()
+        try step(BucketCall(.listVersions), against: [BucketCall(.list)], risk: 0)
+        try rest()
+        for _ in 0..<3 { cluster.send(someCall(world.pick(keys)), .init(delay: world.microseconds(0...500_000))) }
+        try cluster.repairListings()
+        try step(BucketCall(.listVersions))
     }
 
     private func transition() throws {

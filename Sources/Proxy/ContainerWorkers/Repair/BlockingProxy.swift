@@ -1,6 +1,18 @@
-import NIOCore
+package import NIOCore
 import Ring
 import StorageWire
+
+/// An event loop that runs only while somebody waits for it, as that of a simulation does.
+package protocol DrivenEventLoop {
+    func run<Value: Sendable>(until future: EventLoopFuture<Value>) throws -> Value
+}
+
+extension EventLoopFuture where Value: Sendable {
+    fileprivate func block() throws -> Value {
+        guard let driven = eventLoop as? any DrivenEventLoop else { return try wait() }
+        return try driven.run(until: self)
+    }
+}
 
 /// Runs the operations of a proxy for a command, which waits for each. Not for use on an event loop.
 struct BlockingProxy {
@@ -17,12 +29,12 @@ struct BlockingProxy {
     init(_ loop: NIOLoopBound<ProxyLoop>, maxAttempts: Int) throws {
         self.loop = loop
         self.maxAttempts = maxAttempts
-        cluster = try loop.eventLoop.submit { loop.value.cluster }.wait()
+        cluster = try loop.eventLoop.submit { loop.value.cluster }.block()
     }
 
-    func now() throws -> Timestamp { try loop.eventLoop.submit { [loop] in loop.value.timestamps.next() }.wait() }
+    func now() throws -> Timestamp { try loop.eventLoop.submit { [loop] in loop.value.timestamps.next() }.block() }
 
-    func pause(for time: TimeAmount) throws { try loop.eventLoop.scheduleTask(in: time) {}.futureResult.wait() }
+    func pause(for time: TimeAmount) throws { try loop.eventLoop.scheduleTask(in: time) {}.futureResult.block() }
 
     /// - Throws: the `StorageFailure` of the last attempt.
     func run<Value: Sendable>(
@@ -39,8 +51,8 @@ struct BlockingProxy {
         for first in stride(from: 0, to: items.count, by: Self.width) {
             let running = items[first...].prefix(Self.width).map { start($0, operation) }
             // None is left running when this throws.
-            _ = try EventLoopFuture.whenAllComplete(running, on: loop.eventLoop).wait()
-            values += try running.map { try $0.wait() }
+            _ = try EventLoopFuture.whenAllComplete(running, on: loop.eventLoop).block()
+            values += try running.map { try $0.block() }
         }
         return values
     }

@@ -32,6 +32,10 @@ final class BucketCall: CustomStringConvertible {
         case enableLock
         case lifecycle(Rule?)
         case replication
+        case notifications
+        case inventory
+        /// Sets the key for container sync, and for the modelled bucket the destination.
+        case sync
     }
 
     /// A variant of an action.

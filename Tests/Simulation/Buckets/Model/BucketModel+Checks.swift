@@ -69,14 +69,12 @@ extension BucketModel {
         return found.compactMap { $0 }
     }
 
-    /// A write with an unknown outcome can still land after the deletion, and bring the bucket back.
     private func checkBucket(_ read: BucketCall) -> Violation? {
         guard read.status < 300, read.outcome == .done, read.action != .createBucket else { return nil }
         let deletion = effective(on: "").last { $0.action == .deleteBucket && $0.outcome == .done && $0.precedes(read) }
         guard let deletion else { return nil }
         let mayBeBack = calls.contains {
-            ($0.action == .createBucket && $0.outcome == .done || $0.outcome == .unknown && $0.status != 404)
-                && !$0.precedes(deletion) && !read.precedes($0)
+            $0.action == .createBucket && $0.outcome != .refused && !$0.precedes(deletion) && !read.precedes($0)
         }
         return mayBeBack ? nil : Violation(kind: .bucketRevived, write: deletion, read: read)
     }

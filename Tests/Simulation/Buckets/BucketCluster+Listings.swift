@@ -1,0 +1,50 @@
+import NIOCore
+import Proxy
+import Ring
+import Storage
+import StorageWire
+
+/// The loss of more disks than a listing has replicas, and its repair.
+extension BucketCluster {
+    /// Empties all disks of one of the containers' partitions, and perhaps a fourth. The objects are on other disks.
+    func loseListings() throws {
+        // A listing that keeps only one replica may lack its latest changes, so there are none.
+        let wasSharding = mayShard
+        mayShard = false
+        defer { mayShard = wasSharding }
+        try settle()
+        world.run(until: world.now + 8 * Simulation.second)
+        try settle()
+        try wait(for: "the replicas to agree") { nodes.allSatisfy { $0.leftToDo == nil } }
+        let rings = nodes[0].rings
+        let bucket = rings.hasher.hash(
+            account: Array(BucketOwner.account.utf8), container: Array(BucketCall.modelledBucket.utf8))
+        let own = rings.container.primaries(of: bucket).deviceIDs
+        let other = rings.container.primaries(of: world.pick(0..<rings.container.partitionCount)).deviceIDs
+        let lost = Set((wasSharding && world.chance(0.7) ? other : own) + [world.pick(3..<9)])
+        timeline.add("devices \(lost.sorted()) are lost; the bucket's own table is on \(own.sorted())")
+        if lost.isSuperset(of: own) { settingsLost = world.now...world.now }
+        for node in nodes {
+            node.end(losesPower: false)
+            for device in node.devices where lost.contains(device) { node.replaceDisk(device) }
+        }
+        breakConnections()
+        for node in nodes { start(node) }
+        hasLostDisk = true
+        faults += 1
+        used.insert(.lostListings)
+        try settle()
+    }
+
+    /// `ringfort bucket repair --all`.
+    func repairListings() throws {
+        guard let process = serving.first else { return }
+        let proxy = try process.loop.run(
+            until: process.loop.submit { process.proxy.map { NIOLoopBound($0, eventLoop: process.loop) } })
+        guard let proxy else { return }
+        for report in try ListingRepair(proxy).run(only: { _ in true }, progress: { _ in }).reports {
+            timeline.add("repaired \(report.bucket.path): \(report.losses.map(\.rawValue)), \(report.rows) rows")
+        }
+        settingsLost = settingsLost.map { $0.lowerBound...world.now }
+    }
+}
