@@ -91,7 +91,8 @@ struct StatusCommand: ParsableCommand {
         print(
             problems.isEmpty ? "Health: ok" : "Health: \(problems.count) problem(s); `ringfort doctor` shows the fixes")
         for problem in problems { print("  " + problem.message) }
-        for note in cloud.findings where !note.isProblem { print("\nNote: \(note.message)") }
+        let listings = ClusterHealth(map: map, nodes: nodes, data: options.data).listingFindings
+        for note in listings + cloud.findings where !note.isProblem { print("\nNote: \(note.message)") }
         for warning in warnings(map, nodes) { print("\nWarning: \(warning)") }
     }
 

@@ -42,13 +42,13 @@ package struct ClusterClient {
         return map
     }
 
-    /// Changes the map, and warns of failures that a policy with erasure coding no longer rides out.
+    /// Changes the map, and warns of failures that a policy or its listings no longer ride out.
     ///
     /// - Parameter other: the node that is to propose it, if not this one.
     package func change(_ change: MapChange, by other: MapNode? = nil) throws -> ChangeResult {
-        let known = (try? map().erasureWarnings) ?? []
+        let known = (try? map().policyWarnings) ?? []
         let result = try propose(change, by: other)
-        for warning in (try? map().erasureWarnings) ?? [] where !known.contains(warning) {
+        for warning in (try? map().policyWarnings) ?? [] where !known.contains(warning) {
             let line = "Warning: \(warning)\n"
             _ = write(STDERR_FILENO, line, line.utf8.count)
         }
@@ -132,9 +132,17 @@ extension ClusterClient {
 }
 
 extension ClusterMap {
-    fileprivate var erasureWarnings: [String] {
-        policies.indices.flatMap { index in weaknesses(ofPolicy: index).map { "Policy \(policies[index].name): \($0)" }
+    fileprivate var policyWarnings: [String] {
+        var warnings: [String] = []
+        for (index, policy) in policies.enumerated() {
+            var found = weaknesses(ofPolicy: index)
+            if let weakness = listingWeakness(ofPolicy: index) { found.append("\(weakness.message) \(weakness.fix)") }
+            warnings += found.map { "Policy \(policy.name): \($0)" }
         }
+        if listingReplicas == 1, plannedListingReplicas > 1 {
+            warnings.append("Listings have one replica. Requests return 503 while the second is copied.")
+        }
+        return warnings
     }
 }
 

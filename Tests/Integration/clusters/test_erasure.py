@@ -281,7 +281,8 @@ class DiskTests(ErasureTestCase):
         bodies = {str(size): data(size) for size in (100, 100_000, MIB + 1, 2 * MIB)}
         for key, body in bodies.items():
             self.bucket.put_object(Key=key, Body=body)
-        # One at a time, because listings have three replicas.
+        # The listings may still be gaining replicas.
+        ringfort("rebalance", "status", "--watch", "--data", self.store.data)
         for device in sorted(self.store.data.glob("devices/*"))[: None if IS_FULL else 1]:
             self.restart(lambda device=device: (shutil.rmtree(device), device.mkdir()))
             for key, body in bodies.items():

@@ -1,4 +1,4 @@
-"""Objects have four replicas and listings three, and three of four disks are lost at once."""
+"""Most disks are lost at once, before and after the listings have as many replicas as the objects."""
 # run.py: level=ci part=cluster
 
 import concurrent.futures
@@ -79,8 +79,60 @@ class LostListingTests(JoinTestCase):
             s3.put_object_legal_hold(Bucket=bucket, Key=KEYS[0], LegalHold={"Status": "ON"})
         s3.delete_object(Bucket=bucket, Key=KEYS[-1])
 
+    def lose_disks(self, survivor):
+        node = self.nodes[0]
+        self.assertEqual(node.stop(), 0)
+        for device in (node.data / "devices").iterdir():
+            if device.name != survivor:
+                shutil.rmtree(device)
+                device.mkdir()
+        node.start()
+
+    def test_listings_gain_replicas_and_survive_what_their_objects_do(self):
+        node = self.nodes[0]
+        s3 = self.s3(node)
+        s3.create_bucket(Bucket="plain")
+        self.command("rebalance", "pause")
+        fifth = node.data / "devices" / "d5"
+        fifth.mkdir()
+        self.command("device", "add", fifth)
+        self.assertEqual(self.command("policy", "add", "precious", "--replicas", 5, "--default").stderr, "")
+        buckets = [f"bucket-{number}" for number in range(3)]
+        for bucket in buckets:
+            self.fill(s3, bucket, is_versioned=False)
+        before = {bucket: self.listing(s3, bucket) for bucket in buckets}
+        survivor = min({f"d{number}" for number in range(1, 6)} - self.holders(f"AUTH_admin/{buckets[0]}"))
+
+        self.command("rebalance", "resume")
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            settled = pool.submit(self.settle)
+            # These objects come to have fewer replicas than their listing.
+            for number in itertools.count():
+                is_last = settled.done()
+                etag = s3.put_object(Bucket="plain", Key="key", Body=str(number))["ETag"]
+                self.assertEqual(self.listing(s3, "plain"), [("key", "null", True, etag)])
+                if is_last:
+                    break
+            settled.result()
+        self.assertEqual(len(self.holders("AUTH_admin")), 5)
+        self.assertNotIn("weak-listings", self.command("doctor", "--json", check=False).stdout)
+
+        self.lose_disks(survivor)
+        self.settle()
+        s3 = self.s3(node)
+        self.assertEqual({bucket: self.listing(s3, bucket) for bucket in buckets}, before)
+        self.assertEqual([one["Name"] for one in s3.list_buckets()["Buckets"]], [*buckets, "plain"])
+
+        removed = self.command("device", "remove", "one/d5", "--force")
+        self.assertIn("get 4 of the 5 replicas", removed.stderr)
+        self.command("device", "remove", "one/d4", "--force")
+        eventually(lambda: len(self.holders("AUTH_admin")) == 3, "the rings have changed")
+        eventually(lambda: {bucket: self.listing(s3, bucket) for bucket in buckets} == before, "the listings are whole")
+
     def test_lost_tables_are_errors_until_they_are_repaired(self):
         node = self.nodes[0]
+        # That keeps the listings at three replicas.
+        self.command("rebalance", "pause")
         self.command("policy", "add", "precious", "--replicas", 4, "--default")
         # The account survives. Of the buckets' own tables two do not, and a quarter of all other tables is lost too.
         survivor = min(self.holders("AUTH_admin"))
@@ -100,13 +152,10 @@ class LostListingTests(JoinTestCase):
 
         eventually(lambda: counts() == dict.fromkeys(buckets, len(KEYS) - 1), "the account has the counts")
         self.assertEqual(self.lost_buckets(), {})
-        self.assertEqual(node.stop(), 0)
+        self.assertIn("Listings have 3 of 4 replicas", self.command("status").stdout)
         swift.close()
-        for device in (node.data / "devices").iterdir():
-            if device.name != survivor:
-                shutil.rmtree(device)
-                device.mkdir()
-        node.start()
+        self.lose_disks(survivor)
+        self.command("rebalance", "resume")
         self.settle()
 
         s3 = self.s3(node)

@@ -74,6 +74,8 @@ class Run:
         # Half of the containers use erasure coding. Two parity fragments let writes go on without one node.
         code = f"{len(self.cluster.members) - 2}+2"
         ringfort("policy", "add", "cold", "--erasure", code, "--data", self.cluster.members[0].data)
+        # Listings do not ride out every fault while they gain replicas for it.
+        ringfort("rebalance", "status", "--watch", "--data", self.cluster.members[0].data, timeout=300)
         for number, container in enumerate(CONTAINERS):
             policy = {"X-Storage-Policy": "cold"} if number % 2 else {}
             answer = first.ask(self.cluster.members[0], "PUT", f"/{container}", headers=policy)

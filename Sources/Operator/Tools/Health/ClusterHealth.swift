@@ -24,7 +24,7 @@ package struct ClusterHealth {
     package var findings: [Finding] { nodes.flatMap(findings(of:)) + sharedFindings }
 
     /// Those that belong to no single node.
-    var sharedFindings: [Finding] { clockFindings + replicaFindings + layoutFindings }
+    var sharedFindings: [Finding] { clockFindings + replicaFindings + listingFindings + layoutFindings }
 
     func findings(of view: NodeView) -> [Finding] { nodeFindings(view) + deviceFindings(view) }
 
@@ -151,6 +151,24 @@ package struct ClusterHealth {
                 + "Then run \(command("rebalance status --watch"))."
             return .problem("too-few-replicas", message, fix: fix).about([name])
         }
+    }
+
+    /// Listings that have fewer replicas than a storage policy.
+    package var listingFindings: [Finding] {
+        var findings: [Finding] = map.policies.enumerated().compactMap { index, policy in
+            map.listingWeakness(ofPolicy: index).map {
+                Finding.note("weak-listings", "Policy \(policy.name): \($0.message)", fix: $0.fix).about([policy.name])
+            }
+        }
+        let planned = map.plannedListingReplicas
+        let complete = min(map.listingReplicas, map.previous.map { Int($0.container.replicaCount) } ?? .max)
+        if complete < planned {
+            findings.append(
+                .note(
+                    "weak-listings", "Listings have \(complete) of \(planned) replicas so far.",
+                    fix: "They get the others while all devices work: \(command("rebalance status --watch"))."))
+        }
+        return findings
     }
 
     private var layoutFindings: [Finding] {
