@@ -150,6 +150,7 @@ package struct ObjectTarget {
     /// A write to its replicas and their rows.
     var writeShape: ReplicatedWrite.Shape {
         var shape = ReplicatedWrite.Shape(replicas: primaries.count)
+        (shape.bucket, shape.object) = (bucket, object)
         let containers = cluster.containers.primaries(of: rowTable)
         if primaries.count > containers.count {
             shape.rowDevices = primaries.indices.compactMap { containers.partner(of: $0, in: primaries) }

@@ -35,6 +35,9 @@ package final class ReplicatedWrite {
         package var floor = Timestamp.never
         /// Replies of a replica that end the write at once.
         package var refuses: (StorageReply, Int) -> Bool = { _, _ in false }
+        /// For the `BucketAdmission` of a later round.
+        var bucket: ContainerFacts?
+        var object: [UInt8] = []
 
         package init(replicas: Int) { self.replicas = replicas }
     }
@@ -45,6 +48,8 @@ package final class ReplicatedWrite {
     private let sendToHandoff: (Int, Int, Timestamp) -> Bool
     private let sendRow: ((Int, Timestamp) -> Void)?
     private var completion: ((Result) -> Void)?
+    /// The completion, between two rounds.
+    private var suspended: ((Result) -> Void)?
     private var quorum: WriteQuorum
     private var timestamp: Timestamp
     private var round = 0
@@ -147,7 +152,7 @@ package final class ReplicatedWrite {
         }
     }
 
-    package func cancel() { completion = nil }
+    package func cancel() { (completion, suspended) = (nil, nil) }
 
     private func act(on action: WriteQuorum.Action) {
         switch action {
@@ -202,6 +207,17 @@ package final class ReplicatedWrite {
         guard round < loop.limits.maximumWriteRounds else {
             return finish(.unavailable(StorageFailure(.busy, "newer writes kept arriving")))
         }
+        guard let admission = BucketAdmission(loop, shape.bucket, shape.object) else { return restart(above: newest) }
+        // What is newer may be a version or a lock that the write does not know of. Replies are ignored meanwhile.
+        suspended = completion.take()
+        admission.beforeWrite { [self] failure in
+            completion = suspended.take()
+            guard completion != nil else { return }
+            if let failure { finish(.unavailable(failure)) } else { restart(above: newest) }
+        }
+    }
+
+    private func restart(above newest: Timestamp) {
         awaitingHandoff = []
         handoffs = 0
         handedOff = shape.handedOff

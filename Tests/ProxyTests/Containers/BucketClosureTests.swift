@@ -1,0 +1,93 @@
+import Daemon
+import NIOCore
+import S3Protocol
+import StorageWire
+import Testing
+
+@testable import Proxy
+
+/// Writes that meet a bucket which has changed since it admitted them.
+@Suite(.serialized) struct BucketClosureTests {
+    private static func withDeletedBucket(formats: FormatLevel = .current) async throws -> TestCluster {
+        let cluster = try await TestCluster(formats: formats)
+        #expect(await cluster.create().isStored)
+        let closure: Result<Timestamp?, StorageFailure> = await cluster.run { loop, done in
+            BucketClosure.close(loop, cluster.container(), then: done)
+        }
+        #expect(try closure.get() != nil)
+        #expect(await cluster.deleteContainer().isStored)
+        return cluster
+    }
+
+    /// A node of an earlier release may have acknowledged it.
+    @Test(arguments: [false, true])
+    func aLateWriteIsRemovedOnceTheUpgradeIsFinished(isFinished: Bool) async throws {
+        let cluster = try await Self.withDeletedBucket(formats: isFinished ? .current : .original)
+        _ = await cluster.commits { #expect(await cluster.put("late", [1]).isStored) }
+        #expect(await cluster.isThere() == !isFinished)
+        try await cluster.sweepUploads()
+        #expect(await cluster.get("late") == (isFinished ? .missing : .body([1])))
+        try await cluster.stop()
+    }
+
+    @Test func aCreationOnOneReplicaIsCompletedBeforeItAdmitsAWrite() async throws {
+        let cluster = try await Self.withDeletedBucket()
+        let state = try #require(await cluster.admittingState())
+        _ = await cluster.commits {
+            for node in cluster.nodes.dropFirst() { node.fault = .refuses(.unreachable) }
+            let table = cluster.container()
+            let metadata = state.head.map { [TableHead.madeAnew(after: $0.deleted)] } ?? []
+            let reply: Result<StorageReply, StorageFailure> = await cluster.run { loop, done in
+                let creation = UpdateTable(
+                    table: table.address(0), timestamp: loop.timestamps.next(), creates: true,
+                    account: table.account, container: table.container, policy: 0, metadata: metadata)
+                loop.ask(.updateTable(creation), of: 0, then: done)
+            }
+            #expect((try? reply.get()) != nil)
+        }
+        cluster.nodes[1].fault = nil
+        #expect(await cluster.admittingState()?.isLive == true)
+        cluster.heal()
+        cluster.nodes[0].fault = .refuses(.unreachable)
+        #expect(await cluster.isThere() == true)
+        try await cluster.stop()
+    }
+
+    @Test func aWriteIsNotRetriedAboveWhatVersioningProtects() async throws {
+        let cluster = try await TestCluster(skews: [0, 30 * 100_000], formats: .current)
+        #expect(await cluster.create().isStored)
+        let old = ContainerFacts(of: cluster.container().hash, head: try #require(await cluster.admittingState()?.head))
+        #expect(await cluster.put("o", [1], proxy: 1).isStored)
+        #expect(await cluster.create(metadata: [Self.versioning("True")]).isStored)
+        let deletion: TestCluster.Written = await cluster.run { loop, done in
+            var target = cluster.target("o")
+            target.bucket = old
+            ObjectChanges.delete(loop, target) { done(TestCluster.written($0)) }
+        }
+        #expect(deletion.isUnavailable)
+        #expect(await cluster.get("o") == .body([1]))
+        try await cluster.stop()
+    }
+
+    @Test func objectLockOutweighsASuspension() throws {
+        var head = TableHead(account: [1], container: [1], policy: 0, created: .never, put: .never)
+        try head.merge(Self.versioning("False"), at: Timestamp(ticks: 2))
+        #expect(Versioning(head) == .off)
+        try head.merge(.init(name: S3Item.lock, value: LockConfiguration().stored), at: Timestamp(ticks: 1))
+        #expect(Versioning(head) == .kept)
+    }
+
+    private static func versioning(_ value: String) -> ObjectHead.Header {
+        ObjectHead.Header(name: Array("X-Versions-Enabled".utf8), value: Array(value.utf8))
+    }
+}
+
+extension TestCluster {
+    fileprivate func admittingState() async -> TableState? {
+        await run { loop, done in
+            BucketClosure.read(loop, self.container()) { outcome in
+                if case .state(let state) = outcome { done(state) } else { done(nil) }
+            }
+        }
+    }
+}
