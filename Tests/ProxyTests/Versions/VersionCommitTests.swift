@@ -64,6 +64,26 @@ import Testing
         try await cluster.stop()
     }
 
+    /// Replication would complete the deletion, and hide the write.
+    @Test func aMarkerAboveALaterWriteIsNotTakenForInterrupted() async throws {
+        let cluster = try await Self.cluster(skews: [0, 30 * 100_000])
+        #expect(await cluster.putVersion([1]) != nil)
+        for node in cluster.nodes { node.fault = .slow(.milliseconds(5)) }
+        await cluster.run(proxy: 1) { (loop, done: @escaping (()) -> Void) in
+            ObjectRemoval.run(loop, cluster.key) { _ in done(()) }
+        }
+        cluster.heal()
+        let later = try #require(await cluster.putVersion([2]))
+        let facts: [Bool] = await cluster.run { loop, done in
+            KeyState.read(loop, cluster.key) { result in
+                let state = try? result.get()
+                done([state?.newest?.head.isMarker == true, state?.pointer.id == later, state?.isBehind == false])
+            }
+        }
+        #expect(facts == [true, true, true])
+        try await cluster.stop()
+    }
+
     @Test func aRuleDeletesNoCurrentVersion() async throws {
         let cluster = try await Self.cluster()
         let first = try #require(await cluster.putVersion([1]))

@@ -142,7 +142,7 @@ final class ObjectMove {
 
     private func write(_ text: [UInt8]) {
         var head = object
-        if type.written == nil, reply.dataTimestamp.ticks != reply.timestamp.ticks, !VersionName.isOne(target.object) {
+        if type.written == nil, reply.dataTimestamp.ticks != reply.timestamp.ticks {
             type.written = reply.dataTimestamp
         }
         head.contentType = type.bytes

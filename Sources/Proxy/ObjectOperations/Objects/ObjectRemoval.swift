@@ -202,8 +202,15 @@ enum ObjectRemoval {
 enum DeletionMark {
     static let contentType = Array("application/x-deleted;swift_versions_deleted=1".utf8)
 
-    static func write(_ loop: ProxyLoop, _ target: ObjectTarget, completion: @escaping (StorageFailure?) -> Void) {
+    /// When the object or pointer was written that the marker is to replace, in decimal; 0 if the key had none.
+    static let replacedItem = Array("s3-replaces".utf8)
+
+    static func write(
+        _ loop: ProxyLoop, _ target: ObjectTarget, replacing replaced: Timestamp? = nil,
+        completion: @escaping (StorageFailure?) -> Void
+    ) {
         var metadata = ObjectMetadata(contentType: contentType)
+        if let replaced { metadata.items.append(MetadataItem(name: replacedItem, value: Array("\(replaced.rawValue)".utf8))) }
         if let origin = target.replicaOrigin { ReplicaOrigin.mark(&metadata, origin) }
         EmptyObject.write(loop, target, metadata, then: completion)
     }

@@ -92,7 +92,7 @@ final class ReservedDeletion {
     }
 
     private func mark(_ key: ReservedObject, as id: VersionID) {
-        DeletionMark.write(loop, target.version(id)) { [self] failure in
+        DeletionMark.write(loop, target.version(id), replacing: key.reply?.dataTimestamp ?? .never) { [self] failure in
             if let failure { end(.unavailable(failure)) } else { remove(key, marker: id) }
         }
     }

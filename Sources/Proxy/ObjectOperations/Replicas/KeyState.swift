@@ -18,7 +18,14 @@ struct KeyState {
     private static let maxCandidates = 16
 
     /// Whether the write of the newest version has yet to reach the pointer: it is under way, or was interrupted.
-    var isBehind: Bool { newest.map { pointerTime < $0.reply.dataTimestamp } ?? false }
+    var isBehind: Bool {
+        guard let newest else { return false }
+        // A later write through a node whose clock is behind can be dated before the marker.
+        if let replaced = newest.head.item(DeletionMark.replacedItem)?.decimal {
+            return pointer != .nothing && pointerTime.rawValue == replaced
+        }
+        return pointerTime < StoredType(newest.head.contentType).written ?? newest.reply.dataTimestamp
+    }
 
     /// - Parameter excluded: a version that is about to be deleted.
     static func read(
