@@ -30,16 +30,23 @@ private final class HangingRepository: BackupRepository {
     let late = Mutex<[String]>([])
 
     let retries: Bool
+    let beforePut: @Sendable () throws -> Void
 
-    init(_ store: MemoryDiskStore, retries: Bool) {
+    init(_ store: MemoryDiskStore, retries: Bool, beforePut: @escaping @Sendable () throws -> Void = {}) {
+        self.beforePut = beforePut
         base = StoreRepository(store: store)
         self.retries = retries
     }
 
     func get(_ name: String) throws -> [UInt8]? { try base.get(name) }
-    func contains(_ name: String) throws -> Bool { try base.contains(name) }
-    func put(_ name: String, _ bytes: [UInt8]) throws { try base.put(name, bytes) }
-    func list(prefix: String, after marker: String) throws -> [String] { try base.list(prefix: prefix, after: marker) }
+    func size(of name: String) throws -> Int? { try base.size(of: name) }
+    func put(_ name: String, _ bytes: [UInt8]) throws {
+        try beforePut()
+        try base.put(name, bytes)
+    }
+    func list(prefix: String, after marker: String) throws -> [RepositoryEntry] {
+        try base.list(prefix: prefix, after: marker)
+    }
 
     func delete(_ name: String) throws { try base.delete(name) }
 
@@ -53,7 +60,13 @@ private final class HangingRepository: BackupRepository {
 
 struct BackupArchiveTests {
     private let store = MemoryDiskStore()
-    private var archive: BackupArchive { BackupArchive(StoreRepository(store: store), project: "p") }
+    private var archive: BackupArchive {
+        var archive = earlierArchive
+        archive.isUpgraded = true
+        return archive
+    }
+
+    private var earlierArchive: BackupArchive { BackupArchive(StoreRepository(store: store), project: "p") }
 
     @discardableResult
     private func backUp(_ id: String, _ chunks: [Int: UInt8], since parent: String? = nil) throws -> Int {
@@ -143,10 +156,71 @@ struct BackupArchiveTests {
         #expect(store.names.isEmpty)
     }
 
+    @Test(arguments: ["p/backups/a", "p/spare-backups/a"], [false, true])
+    func oneCopyOfAManifestIsEnoughAndARepairRestoresTheOther(copy: String, isAltered: Bool) throws {
+        try backUp("a", [0: 1])
+        try backUp("b", [0: 2])
+        let original = try #require(try archive.repository.get(copy))
+        let page = try #require(try archive.manifest(of: "a")?.pages[0]).hex
+        try store.delete([copy])
+        if isAltered {
+            let altered = String(decoding: original, as: UTF8.self).replacing(page, with: String(page.reversed()))
+            try archive.repository.put(copy, Array(altered.utf8))
+        }
+        try delete("b")
+        #expect(try archive.backups() == ["a"])
+        #expect(try restore("a") == [0: 1])
+        try archive.repairManifest(of: "a")
+        #expect(try archive.repository.get(copy) == original)
+    }
+
+    @Test(arguments: ["p/backups/a", "p/spare-backups/a"])
+    func aRepairDoesNotReviveABackupThatIsDeletedMeanwhile(missing: String) throws {
+        try backUp("a", [0: 1])
+        try store.delete([missing])
+        var repairing = BackupArchive(HangingRepository(store, retries: false) { try delete("a") }, project: "p")
+        repairing.isUpgraded = true
+        try repairing.repairManifest(of: "a")
+        #expect(store.names.isEmpty)
+    }
+
+    @Test func aSpareThatAnEarlierReleaseHasLeftStopsNoDeletion() throws {
+        try backUp("a", [0: 1])
+        try store.delete(store.names.filter { $0 != "p/spare-backups/a" })
+        try backUp("b", [0: 2])
+        try delete("b")
+        #expect(store.names == ["p/spare-backups/a"])
+    }
+
+    @Test func aBackupFromBeforeTheUpgradeHasNoSpareAndServesAsAParent() throws {
+        let manifest = try earlierArchive.create("a", of: PatternDisk([0: 1]), since: nil, details: .null) { _ in }
+        try earlierArchive.repairManifest(of: "a")
+        #expect(try archive.repository.get("p/backups/a") == manifest.encoded)
+        #expect(!store.names.contains("p/spare-backups/a"))
+        #expect(try [backUp("b", [0: 1], since: "a"), backUp("c", [0: 1], since: "b")] == [0, 0])
+    }
+
+    @Test(arguments: [false, true], [false, true])
+    func aTruncatedChunkIsReplacedAndNotReused(isIncremental: Bool, isEncrypted: Bool) throws {
+        let plain = StoreRepository(store: store)
+        var archive = BackupArchive(plain, project: "p", key: isEncrypted ? try BackupKey() : nil)
+        archive.isUpgraded = true
+        _ = try archive.create("a", of: PatternDisk([0: 1, 1: 2]), since: nil, details: .null) { _ in }
+        let hex = archive.name(ChunkHash(of: [UInt8](repeating: 1, count: Chunk.size))).hex
+        let name = try #require(store.names.first { $0.hasSuffix(hex) })
+        let bytes = try #require(try plain.get(name))
+        try plain.replace(name, bytes.dropLast())
+        let disk = PatternDisk([0: 1, 1: 2])
+        let manifest = try archive.create("b", of: disk, since: isIncremental ? "a" : nil, details: .null) { _ in }
+        let reads = disk.reads.load(ordering: .relaxed)
+        #expect(reads == (isIncremental ? 1 : 2))
+        #expect(try archive.restore(manifest, skipsDamage: true, to: { _, _ in }, progress: { _ in }).isEmpty)
+    }
+
     @Test func aDeletionThatCannotRecordItsIntentRemovesNoChunk() throws {
         struct LeaseLost: Error {}
         try backUp("a", [0: 1])
-        let chunks = store.names.filter { !$0.contains("/backups/") }
+        let chunks = store.names.filter { !$0.contains("backups/") }
         #expect(throws: LeaseLost.self) {
             try archive.delete(["a"], keeping: [], journal: { _, _ in throw LeaseLost() }, progress: { _ in })
         }

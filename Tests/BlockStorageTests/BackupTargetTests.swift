@@ -22,6 +22,25 @@ struct BackupTargetTests {
         #expect(try folder.run { 1 } == 1)
     }
 
+    @Test func whatAFolderHasFailedToSyncIsWrittenAgain() throws {
+        let path = "/tmp/ringfort-folder-\(UInt64.random(in: .min ... .max))"
+        try #require(mkdir(path, 0o700) == 0)
+        defer { for name in ["p/a", "p", "ringfort-folder", ""] { remove("\(path)/\(name)") } }
+        let (folder, id) = (MountedFolder(path: path), try FolderRepository.identify(path, mayWrite: true))
+        let working = FolderRepository(folder: folder, id: id)
+        let failing = FolderRepository(folder: folder, id: id) {
+            throw FileError(operation: "sync", path: $0, code: EIO)
+        }
+        #expect(throws: BackupError.self) { try failing.put("p/a", [1]) }
+        #expect(try DirectoryListing.names(in: path) == ["ringfort-folder"])
+        try working.put("p/a", [1])
+        #expect(throws: BackupError.self) { try failing.put("p/a", [1]) }
+        #expect(try working.size(of: "p/a") == nil)
+        #expect(try working.get("p/a") == [1])
+        try working.put("p/a", [1])
+        #expect(try working.size(of: "p/a") == 1)
+    }
+
     @Test func locksAdvanceInStepsAndKeepOlderReleasesOut() throws {
         var endpoint = try RemoteEndpoint(
             api: .s3, url: "https://s3.example.com", bucket: "b", user: "u", secret: "s", region: nil)

@@ -3,6 +3,7 @@ import BlockStorage
 import Daemon
 import JSON
 import Logging
+import Membership
 import NIOCore
 import PlatformKit
 import VirtualDisk
@@ -41,6 +42,7 @@ final class BlockStorageAssembly: ServiceAssembly {
             world: context.world)
         configuration.keys = { context.keys }
         configuration.freeShare = { try ClusterClient.freeShare(askingNodeIn: context.directory) }
+        configuration.hasRelease12Formats = { [map = context.machine.member.map] in map.formats >= .release12 }
         let blockStorage = try afterJobs.start("service") {
             try BlockStorageService(configuration, logger: context.logger)
         } stop: {

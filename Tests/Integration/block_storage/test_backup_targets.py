@@ -219,9 +219,15 @@ class BackupTargetTests(TargetTestCase):
         self.refused(403, "POST", f"{path}/forget")
         self.backup("forget", "mobile", "first")
         self.assertEqual(self.backup("list", "mobile"), [])
+        originals = [*copy.glob("**/backups/*"), *copy.glob("**/servers/*")]
+        self.assertEqual(len(originals), 3)
+        for file in originals:
+            file.unlink()
         self.backup("import", "usb")
         self.assertTrue(self.restored("mobile") == DATA)
         self.target("usb", "--no-read-only")
+        self.backup("verify", "mobile", "first")
+        self.assertTrue(all(file.exists() for file in originals))
         self.backup("delete", "mobile", "first")
         self.assertEqual({file.name for file in copy.rglob("*") if file.is_file()}, {"key-check", "ringfort-folder"})
 

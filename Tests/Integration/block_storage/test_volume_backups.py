@@ -151,6 +151,19 @@ class BackupTests(VolumeTestCase):
             backup = self.api.make("backup", incremental=True, **request)
             self.assert_holds(self.api.make("volume", backup_id=backup), FIRST)
 
+    def test_a_backup_replaces_a_truncated_chunk(self):
+        volume = self.filled()
+        for api in ("s3", "swift"):
+            name = f"cut-{api}"
+            self.make_target(name, api)
+            self.api.make("backup", volume_id=volume, container=name)
+            stored = self.stored(name)
+            chunk = f"/{name}/{max(stored, key=stored.get)}"
+            whole = self.remote("GET", chunk).body
+            self.remote("PUT", chunk, whole[:-1])
+            self.api.make("backup", volume_id=volume, container=name, incremental=True)
+            self.assertTrue(self.remote("GET", chunk).body == whole)
+
     def test_a_change_of_a_target_leaves_what_it_does_not_name(self):
         def change(*options):
             ringfort("volume", "backup-target", "add", "usual", *options, "--data", self.store.data)

@@ -3,6 +3,9 @@ package import DiskImages
 /// A chunk has a usual name, which all releases read, and a few spare ones. An index page always has a spare copy, and
 /// any chunk has one while a late deletion may remove it under its usual name.
 extension BackupArchive {
+    /// `size` is that of the object under the usual name.
+    typealias StoredChunk = (hash: ChunkHash, size: Int, addedBytes: Int)
+
     private static let spareCount = 4
 
     /// The contents of the first copy that is intact.
@@ -18,29 +21,35 @@ extension BackupArchive {
 
     /// Makes sure that so many copies exist which no pending deletion names.
     ///
-    /// - Parameter readsBack: whether a copy that exists is checked, and replaced if it is damaged.
-    func store(_ contents: [UInt8], copies: Int, readsBack: Bool) throws -> (hash: ChunkHash, addedBytes: Int) {
+    /// - Parameter readsBack: whether even a copy of the expected size is checked, and replaced if it is damaged.
+    func store(_ contents: [UInt8], copies: Int, readsBack: Bool) throws -> StoredChunk {
         let hash = ChunkHash(of: contents)
         let all = objects(of: hash)
         let lasting = all.filter { !pendingDeletions.contains($0) }.prefix(copies)
         guard !lasting.isEmpty else {
             throw BackupError.refused("The backup target has left too many deletions of one chunk unconfirmed.")
         }
-        var addedBytes = 0
+        let stored = Chunk.encode(contents)
+        var result: StoredChunk = (hash, stored.count, 0)
         for object in all where object == all[0] || lasting.contains(object) {
             var isDamaged = false
             do {
-                if try readsBack ? read(object, expecting: hash) != nil : repository.contains(object) { continue }
+                // Another size is no proof of damage: another version of LZ4 may have written it.
+                if let size = try repository.size(of: object),
+                    try size == stored.count && !readsBack || read(object, expecting: hash) != nil
+                {
+                    if object == all[0], size > 0 { result.size = size }
+                    continue
+                }
             } catch BackupError.damaged { isDamaged = true }
-            let stored = Chunk.encode(contents)
             try isDamaged ? repository.replace(object, stored) : repository.put(object, stored)
-            addedBytes += stored.count
+            result.addedBytes += stored.count
         }
-        return (hash, addedBytes)
+        return result
     }
 
     /// Pages are small and each stands for a GiB, so they are always read back.
-    func store(page contents: [UInt8]) throws -> (hash: ChunkHash, addedBytes: Int) {
+    func store(page contents: [UInt8]) throws -> StoredChunk {
         try store(contents, copies: 2, readsBack: true)
     }
 
@@ -51,6 +60,11 @@ extension BackupArchive {
             let pages = try Self.parallelMap(batch) { try load($0) }
             guard (try? Self.parallelMap(pages) { try store(page: $0) }) != nil else { return }
         }
+    }
+
+    /// The same for the manifest. Verify the backup first, since a manifest of 0.11 or earlier has no checksum.
+    package func repairManifest(of backup: String) throws {
+        try manifests.repair(backup) { try BackupManifest(decoding: $0) }
     }
 
     /// The name of the chunk that an object in `chunks` or `spares` holds. `nil` for any other object.

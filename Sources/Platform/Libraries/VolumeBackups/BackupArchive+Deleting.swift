@@ -15,10 +15,14 @@ extension BackupArchive {
     package func delete(_ backups: [String], keeping others: [String], journal: DeletionJournal, progress: Progress)
         throws
     {
-        for backup in backups { try repository.delete(manifests + backup) }
-        var ids = Set(others)
-        try repository.forEachPage(prefix: manifests) { ids.formUnion($0) }
-        let live = try chunkNames(of: Array(ids.subtracting(backups)), progress: progress)
+        for backup in backups { try manifests.delete(backup) }
+        let ids = try manifests.ids(in: manifests.folder).union(others)
+        var live = try chunkNames(of: Array(ids.subtracting(backups)), progress: progress)
+        for id in try manifests.ids(in: manifests.spareFolder).subtracting(ids).subtracting(backups) {
+            do { live.formUnion(try chunkNames(of: [id], progress: progress)) } catch BackupError.damaged {
+                // A cloud of an earlier release has deleted this backup, and knew of no spare.
+            }
+        }
         var number = 0
         for folder in [chunks, spares] {
             try repository.forEachPage(prefix: folder) { names in

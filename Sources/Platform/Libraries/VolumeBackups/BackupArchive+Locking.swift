@@ -2,7 +2,7 @@ package import DiskImages
 
 extension BackupArchive {
     /// When the object lock on a backup ends, in seconds since 1970; `nil` if it has none.
-    package func lockEnd(of backup: String) throws -> Int64? { try repository.locks?.end(of: manifests + backup) }
+    package func lockEnd(of backup: String) throws -> Int64? { try manifests.lockEnd(of: backup) }
 
     /// Locks all that a backup needs, and returns until when. Safe to repeat.
     ///
@@ -40,14 +40,14 @@ extension BackupArchive {
             try encrypted.claim()
             try locks.extend(EncryptedRepository.keyCheck, until: date)
         }
-        return try locks.extend(manifests + backup, until: date)
+        return try manifests.lock(backup, until: date)
     }
 
     /// A later date than ours may be the bucket's default retention, which says nothing about older chunks.
     private func chunksLocked(by backup: String, until date: Int64, _ locks: ObjectLocks, progress: Progress) throws
         -> (names: Set<UInt64>, before: Int64)?
     {
-        guard let manifest = try locks.versions.original(of: locks.folder + manifests + backup),
+        guard let manifest = try locks.versions.original(of: locks.folder + manifests.folder + backup),
             try locks.end(of: manifest) == date
         else { return nil }
         do { return (try chunkNames(of: [backup], progress: progress), manifest.writtenAt) } catch BackupError.damaged {

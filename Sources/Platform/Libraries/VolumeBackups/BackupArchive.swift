@@ -12,10 +12,12 @@ package struct BackupArchive: Sendable {
     package var repairs = false
     /// Objects that an earlier deletion may still remove, as its `DeletionJournal` has them. `create` relies on none.
     package var pendingDeletions: Set<String> = []
+    /// Whether to write what 0.12 has added: spares and checksums of manifests, and sizes in fingerprints.
+    package var isUpgraded = false
     private let key: BackupKey?
     let chunks: String
     let spares: String
-    let manifests: String
+    private let project: String
 
     private static let threadCount = 4
     /// Chunks between two reports of progress.
@@ -27,35 +29,34 @@ package struct BackupArchive: Sendable {
         self.key = key
         chunks = "\(project)/chunks/"
         spares = "\(project)/spares/"
-        manifests = "\(project)/backups/"
+        self.project = project
+    }
+
+    var manifests: MirroredObjects { mirrored("backups", in: "\(project)/") }
+    /// What the backups of servers have besides their disks, for all projects.
+    package var serverRecords: MirroredObjects { mirrored("servers", in: "") }
+
+    private func mirrored(_ name: String, in parent: String) -> MirroredObjects {
+        MirroredObjects(
+            repository: repository, folder: "\(parent)\(name)/", spareFolder: "\(parent)spare-\(name)/",
+            writesSpares: isUpgraded)
     }
 
     /// `nil` if there is no such backup.
     package func manifest(of backup: String) throws -> BackupManifest? {
-        try repository.get(manifests + backup).map { try BackupManifest(decoding: $0) }
+        try manifests.get(backup) { try BackupManifest(decoding: $0) }
     }
 
     /// The ids of the backups that the repository lists.
-    package func backups() throws -> Set<String> {
-        var ids: Set<String> = []
-        try repository.forEachPage(prefix: manifests) { ids.formUnion($0) }
-        return ids
-    }
+    package func backups() throws -> Set<String> { try manifests.ids() }
 
     /// Backs up `source`. Ranges that have not changed since the backup `parent` are not read, if the repository still
-    /// lists their chunks. Safe to repeat.
+    /// lists their chunks at the same size. Safe to repeat.
     package func create(
         _ backup: String, of source: any BlockSource, since parent: String?, details: JSONValue, progress: Progress
     ) throws -> BackupManifest {
         let earlier = try parent.flatMap { try self.manifest(of: $0) }?.pages ?? []
-        var present: Set<UInt64> = []
-        if !earlier.isEmpty {
-            try repository.forEachPage(prefix: chunks) { names in
-                try progress(0)
-                let lasting = names.lazy.filter { !pendingDeletions.contains(chunks + $0) }
-                present.formUnion(lasting.compactMap { ChunkHash(hex: $0)?.prefix })
-            }
-        }
+        let present = try earlier.isEmpty ? [:] : listedSizes(progress: progress)
         let wanted = Self.chunkNumbers(in: try source.allocatedRanges())
         var pages = [ChunkHash?](repeating: nil, count: BackupManifest.pageCount(size: source.size))
         var (done, chunkCount, addedBytes) = (0, 0, 0)
@@ -63,13 +64,12 @@ package struct BackupArchive: Sendable {
             $0.key < $1.key
         }) {
             let old = try page(number < earlier.count ? earlier[number] : nil)
-            let usable = old.entries.filter { present.contains(name($0.hash).prefix) }
-            let known = Dictionary(uniqueKeysWithValues: usable.map { ($0.slot, $0) })
+            let known = Dictionary(uniqueKeysWithValues: old.entries.map { ($0.slot, $0) })
             var page = IndexPage()
             for batch in Self.batches(of: members) {
                 try progress(Double(done) / Double(wanted.count))
                 let results = try Self.parallelMap(batch) {
-                    try store(chunk: $0, of: source, known: known[$0 % IndexPage.slotCount])
+                    try store(chunk: $0, of: source, known: known[$0 % IndexPage.slotCount], present: present)
                 }
                 page.entries += results.compactMap(\.entry)
                 addedBytes += results.reduce(0) { $0 + $1.addedBytes }
@@ -84,13 +84,13 @@ package struct BackupArchive: Sendable {
         try progress(1)
         let manifest = BackupManifest(
             size: source.size, details: details, chunkCount: chunkCount, addedBytes: addedBytes, pages: pages)
-        try repository.put(manifests + backup, manifest.encoded)
+        try copy(manifest, as: backup)
         return manifest
     }
 
     /// Stores a backup under a second id, so that either can be deleted.
     package func copy(_ manifest: BackupManifest, as backup: String) throws {
-        try repository.put(manifests + backup, manifest.encoded)
+        try manifests.put(backup, isUpgraded ? manifest.encodedWithChecksum : manifest.encoded)
     }
 
     // MARK: Chunks
@@ -112,19 +112,41 @@ package struct BackupArchive: Sendable {
         return names
     }
 
+    /// Of the chunks that no pending deletion names, by the prefixes of their names.
+    private func listedSizes(progress: Progress) throws -> [UInt64: Int32?] {
+        var sizes: [UInt64: Int32?] = [:]
+        try repository.forEachPageOfEntries(prefix: chunks) { entries in
+            try progress(0)
+            for entry in entries where !pendingDeletions.contains(chunks + entry.name) {
+                guard let name = ChunkHash(hex: entry.name) else { continue }
+                sizes.updateValue(entry.size.map { Int32(clamping: $0) }, forKey: name.prefix)
+            }
+        }
+        return sizes
+    }
+
     private func store(
-        chunk number: Int, of source: any BlockSource, known: IndexPage.Entry?
+        chunk number: Int, of source: any BlockSource, known: IndexPage.Entry?, present: [UInt64: Int32?]
     ) throws -> (entry: IndexPage.Entry?, addedBytes: Int) {
         let start = Int64(number * Chunk.size)
         let range = start..<min(source.size, start + Int64(Chunk.size))
-        let fingerprint = source.fingerprint(of: range).map { ChunkHash(of: $0) }
-        if let known, known.fingerprint == fingerprint { return (known, 0) }
+        let origin = source.fingerprint(of: range).map { ChunkHash(of: $0) }
+        func entry(_ hash: ChunkHash, size: Int) -> IndexPage.Entry {
+            let fingerprint = origin.map { isUpgraded ? ChunkHash(of: $0.bytes + Array("\(size)".utf8)) : $0 }
+            return IndexPage.Entry(
+                slot: number % IndexPage.slotCount, hash: hash, fingerprint: fingerprint ?? Self.noFingerprint)
+        }
+        if let known, let origin, let listed = present[name(known.hash).prefix],
+            let size = try listed.map({ Int($0) }) ?? repository.size(of: chunks + name(known.hash).hex)
+        {
+            let unchanged = entry(known.hash, size: size)
+            if known.fingerprint == unchanged.fingerprint || known.fingerprint == origin { return (unchanged, 0) }
+        }
         var contents = [UInt8](repeating: 0, count: range.count)
         try contents.withUnsafeMutableBytes { try source.read(into: $0, at: start) }
         guard !contents.withUnsafeBytes(\.isAllZeros) else { return (nil, 0) }
-        let (hash, addedBytes) = try store(contents, copies: 1, readsBack: repairs)
-        let slot = number % IndexPage.slotCount
-        return (IndexPage.Entry(slot: slot, hash: hash, fingerprint: fingerprint ?? Self.noFingerprint), addedBytes)
+        let stored = try store(contents, copies: 1, readsBack: repairs)
+        return (entry(stored.hash, size: stored.size), stored.addedBytes)
     }
 
     func name(_ hash: ChunkHash) -> ChunkHash { key?.name(of: hash) ?? hash }

@@ -27,11 +27,24 @@ package struct BackupManifest: Equatable, Sendable {
             JSONMember("pages", .array(pages.map { $0.map { .string($0.hex) } ?? .null })),
         ]).encoded
     }
+
+    /// With a last member that has the hash of all bytes before it.
+    var encodedWithChecksum: [UInt8] { Self.appendingChecksum(to: encoded.dropLast()) }
+
+    private static let checksumStart = Array(", \"sha256\": \"".utf8)
+    private static let checksumLength = checksumStart.count + 2 * ChunkHash.length + 2
+
+    private static func appendingChecksum(to members: [UInt8]) -> [UInt8] {
+        members + checksumStart + Array("\(ChunkHash(of: members).hex)\"}".utf8)
+    }
 }
 
 extension BackupManifest {
     init(decoding bytes: [UInt8]) throws {
         let damaged = BackupError.damaged("The manifest of the backup is damaged.")
+        if bytes.suffix(Self.checksumLength).starts(with: Self.checksumStart) {
+            guard bytes == Self.appendingChecksum(to: bytes.dropLast(Self.checksumLength)) else { throw damaged }
+        }
         guard let json = try? JSONValue(parsing: bytes), json["format"]?.string == Self.format else { throw damaged }
         guard json["version"]?.integer == Self.version else {
             throw BackupError.refused("The backup was made by a later version of Ringfort.")
@@ -55,7 +68,7 @@ struct IndexPage {
         /// The chunk's position in the page.
         let slot: Int
         let hash: ChunkHash
-        /// A hash of the source's fingerprint, or zeros. An equal one spares the next backup reading the chunk.
+        /// A hash of the source's fingerprint and the stored size, or zeros. With an equal one, the chunk is not read.
         let fingerprint: ChunkHash
     }
 

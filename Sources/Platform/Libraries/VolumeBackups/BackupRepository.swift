@@ -5,7 +5,8 @@ package protocol BackupRepository: Sendable {
     func get(_ name: String) throws -> [UInt8]?
     /// The same for an object that `decode` can tell from a damaged or forged one.
     func get(_ name: String, decode: ([UInt8]) throws -> [UInt8]) throws -> [UInt8]?
-    func contains(_ name: String) throws -> Bool
+    /// In bytes, or 0 if the repository does not tell. `nil` if there is no such object, or if it may not be durable.
+    func size(of name: String) throws -> Int?
     func put(_ name: String, _ bytes: [UInt8]) throws
     /// Writes over a damaged object, which `put` need not do.
     func replace(_ name: String, _ bytes: [UInt8]) throws
@@ -13,10 +14,22 @@ package protocol BackupRepository: Sendable {
     func delete(_ name: String) throws
     /// The same. Returns false if it had to repeat a request, because the first may still arrive.
     func deleteConfirming(_ name: String) throws -> Bool
-    /// The next page of names in ascending order; empty after the last.
-    func list(prefix: String, after marker: String) throws -> [String]
+    /// The next page in ascending order; empty after the last.
+    func list(prefix: String, after marker: String) throws -> [RepositoryEntry]
     /// `nil` unless backups have been locked here.
     var locks: ObjectLocks? { get }
+}
+
+/// An object in a listing.
+package struct RepositoryEntry: Sendable {
+    let name: String
+    /// In bytes; `nil` if only `size(of:)` tells.
+    let size: Int?
+
+    package init(name: String, size: Int?) {
+        self.name = name
+        self.size = size
+    }
 }
 
 extension BackupRepository {
@@ -35,14 +48,18 @@ extension BackupRepository {
 
     /// Calls `body` with each page of names, without their prefix.
     package func forEachPage(prefix: String, _ body: ([String]) throws -> Void) throws {
+        try forEachPageOfEntries(prefix: prefix) { try body($0.map(\.name)) }
+    }
+
+    func forEachPageOfEntries(prefix: String, _ body: ([RepositoryEntry]) throws -> Void) throws {
         var marker = ""
         while true {
-            let names = try list(prefix: prefix, after: marker)
-            guard let last = names.last else { return }
-            guard last > marker, names.allSatisfy({ $0.hasPrefix(prefix) }) else {
+            let entries = try list(prefix: prefix, after: marker)
+            guard let last = entries.last?.name else { return }
+            guard last > marker, entries.allSatisfy({ $0.name.hasPrefix(prefix) }) else {
                 throw BackupError.refused("The backup target returned an invalid listing.")
             }
-            try body(names.map { String($0.dropFirst(prefix.count)) })
+            try body(entries.map { RepositoryEntry(name: String($0.name.dropFirst(prefix.count)), size: $0.size) })
             marker = last
         }
     }

@@ -6,6 +6,8 @@ package struct EncryptedRepository: BackupRepository {
     private let key: BackupKey
 
     private static let folder = "encrypted/"
+    /// The bytes of the nonce and the tag.
+    private static let overhead = 28
     static let keyCheck = "key-check"
 
     package init(_ base: any BackupRepository, key: BackupKey) {
@@ -47,12 +49,16 @@ package struct EncryptedRepository: BackupRepository {
         try base.replace(Self.folder + name, key.box.seal(bytes, context: Array(name.utf8)))
     }
 
-    package func contains(_ name: String) throws -> Bool { try base.contains(Self.folder + name) }
+    package func size(of name: String) throws -> Int? { try base.size(of: Self.folder + name).map(Self.plainSize) }
     package func delete(_ name: String) throws { try base.delete(Self.folder + name) }
     package func deleteConfirming(_ name: String) throws -> Bool { try base.deleteConfirming(Self.folder + name) }
 
-    package func list(prefix: String, after marker: String) throws -> [String] {
+    package func list(prefix: String, after marker: String) throws -> [RepositoryEntry] {
         try base.list(prefix: Self.folder + prefix, after: marker.isEmpty ? "" : Self.folder + marker)
-            .map { String($0.trimmingPrefix(Self.folder)) }
+            .map {
+                RepositoryEntry(name: String($0.name.trimmingPrefix(Self.folder)), size: $0.size.map(Self.plainSize))
+            }
     }
+
+    private static func plainSize(_ stored: Int) -> Int { max(stored, overhead) - overhead }
 }

@@ -1,16 +1,29 @@
 import Daemon
 import Glibc
+import Synchronization
 
 /// Backups in a mounted folder, as files with the names that objects have in a bucket.
 ///
 /// A file in the folder holds a random id. It tells the folder from an empty mount point and from another disk.
-struct FolderRepository: BackupRepository {
-    let folder: MountedFolder
-    let id: String
+final class FolderRepository: BackupRepository {
+    private let folder: MountedFolder
+    private let id: String
+    private let syncDirectory: @Sendable (String) throws -> Void
+    /// Keeps other threads out of a new directory until it is durable.
+    private let directories = Mutex(())
 
     private static let idFile = "ringfort-folder"
     private static let maxFileBytes = 16 << 20
     private static let listingTimeout = Duration.seconds(600)
+
+    init(
+        folder: MountedFolder, id: String,
+        syncDirectory: @escaping @Sendable (String) throws -> Void = { try AtomicFile.syncDirectory($0) }
+    ) {
+        self.folder = folder
+        self.id = id
+        self.syncDirectory = syncDirectory
+    }
 
     /// Reads a folder's id, or gives it one.
     static func identify(_ path: String, mayWrite: Bool) throws -> String {
@@ -18,7 +31,7 @@ struct FolderRepository: BackupRepository {
             if let id = try storedID(in: path) { return id }
             guard mayWrite else { throw BackupError.refused("\(path) has no file \(idFile). Is it mounted?") }
             let id = "folder-" + String(UInt64.random(in: .min ... .max), radix: 16)
-            try write(Array("\(id)\n".utf8), to: idFile, in: path)
+            try FolderRepository(folder: MountedFolder(path: path), id: id).write(Array("\(id)\n".utf8), to: idFile)
             return id
         }
     }
@@ -30,7 +43,7 @@ struct FolderRepository: BackupRepository {
                 // A soft NFS mount reports a timeout as it does a bad sector. This call is not served from a cache.
                 sleep(1)
                 var facts = statvfs()
-                try FileError.check("stat", path) { statvfs(folder.path, &facts) }
+                try FileError.check("stat", path) { statvfs(self.folder.path, &facts) }
             }
             do { return try AtomicFile.read(path, limit: Self.maxFileBytes) } catch let error as FileError
                 where [EIO, EFBIG, EBADMSG].contains(error.code)
@@ -40,17 +53,19 @@ struct FolderRepository: BackupRepository {
         }
     }
 
-    func contains(_ name: String) throws -> Bool {
+    func size(of name: String) throws -> Int? {
         let path = try path(of: name)
         return try whileMounted(folder) {
-            var facts = stat()
-            return try Self.ignoring(ENOENT) { try FileError.check("stat", path) { stat(path, &facts) } } != nil
+            guard let size = try Self.size(at: path), try Self.size(at: Self.marker(of: path)) == nil else {
+                return nil
+            }
+            return size
         }
     }
 
     func put(_ name: String, _ bytes: [UInt8]) throws {
         _ = try path(of: name)
-        try whileMounted(folder) { try Self.write(bytes, to: name, in: folder.path) }
+        try whileMounted(folder) { try self.write(bytes, to: name) }
     }
 
     func delete(_ name: String) throws {
@@ -61,7 +76,7 @@ struct FolderRepository: BackupRepository {
     }
 
     /// One page has all names of the prefix's directory, because a directory has no order to continue in.
-    func list(prefix: String, after marker: String) throws -> [String] {
+    func list(prefix: String, after marker: String) throws -> [RepositoryEntry] {
         let directory = String(prefix.dropLast(prefix.reversed().prefix { $0 != "/" }.count))
         let path = try directory.isEmpty ? folder.path : path(of: String(directory.dropLast()))
         // A folder that hangs already shows within the usual timeout.
@@ -70,7 +85,7 @@ struct FolderRepository: BackupRepository {
             try Self.ignoring(ENOENT) { try DirectoryListing.names(in: path) } ?? []
         }
         return names.lazy.filter(ObjectName.isValid).map { directory + $0 }
-            .filter { $0.hasPrefix(prefix) && $0 > marker }.sorted()
+            .filter { $0.hasPrefix(prefix) && $0 > marker }.sorted().map { RepositoryEntry(name: $0, size: nil) }
     }
 
     private func path(of name: String) throws -> String {
@@ -82,7 +97,7 @@ struct FolderRepository: BackupRepository {
     private func whileMounted<Value: Sendable>(
         _ folder: MountedFolder, _ body: @escaping @Sendable () throws -> Value
     ) throws -> Value {
-        try folder.run {
+        try folder.run { [self] in
             try requireMounted()
             let result = Result { try body() }
             try requireMounted()
@@ -106,23 +121,52 @@ struct FolderRepository: BackupRepository {
     }
 
     /// Unlike `AtomicFile`, it sets no mode, which exFAT and SMB may refuse, and its drafts are unique among machines.
-    private static func write(_ bytes: [UInt8], to name: String, in root: String) throws {
-        var directory = root
-        for part in name.split(separator: "/").dropLast() {
-            let child = "\(directory)/\(part)"
-            let made = try ignoring(EEXIST) { try FileError.check("create", child) { mkdir(child, 0o700) } }
-            if made != nil { try ignoring(EINVAL) { try AtomicFile.syncDirectory(directory) } }
-            directory = child
-        }
+    ///
+    /// After a directory's sync has failed, its new entry is visible, and no later sync need write it. So a new directory
+    /// is removed again. A file may have replaced one that backups need, so it is marked instead.
+    private func write(_ bytes: [UInt8], to name: String) throws {
+        let (directory, path) = (try makeDirectories(for: name), "\(folder.path)/\(name)")
         let draft = "\(directory)/.draft-\(UInt64.random(in: .min ... .max))"
         do {
-            try create(draft, with: bytes)
-            try FileError.check("rename", draft) { rename(draft, "\(root)/\(name)") }
+            try Self.create(draft, with: bytes)
+            try FileError.check("rename", draft) { rename(draft, path) }
         } catch {
             unlink(draft)
             throw error
         }
-        try ignoring(EINVAL) { try AtomicFile.syncDirectory(directory) }
+        do { try Self.ignoring(EINVAL) { try syncDirectory(directory) } } catch {
+            try? Self.create(Self.marker(of: path), with: [])
+            throw error
+        }
+        unlink(Self.marker(of: path))
+    }
+
+    /// Returns the innermost one.
+    private func makeDirectories(for name: String) throws -> String {
+        try name.split(separator: "/").dropLast().reduce(folder.path) { parent, part in
+            let child = "\(parent)/\(part)"
+            try directories.withLock { _ in
+                let made = try Self.ignoring(EEXIST) { try FileError.check("create", child) { mkdir(child, 0o700) } }
+                guard made != nil else { return }
+                do { try Self.ignoring(EINVAL) { try syncDirectory(parent) } } catch {
+                    rmdir(child)
+                    throw error
+                }
+            }
+            return child
+        }
+    }
+
+    /// The empty file that says that this one has to be written again.
+    private static func marker(of path: String) -> String {
+        let length = path.reversed().prefix { $0 != "/" }.count
+        return "\(path.dropLast(length)).unsynced-\(path.suffix(length))"
+    }
+
+    private static func size(at path: String) throws -> Int? {
+        var facts = stat()
+        let found = try ignoring(ENOENT) { try FileError.check("stat", path) { stat(path, &facts) } }
+        return found == nil ? nil : facts.st_size
     }
 
     private static func create(_ path: String, with bytes: [UInt8]) throws {

@@ -32,8 +32,8 @@ struct LockedRepository: BackupRepository {
         return nil
     }
 
-    /// False behind a delete marker, which only costs a second upload.
-    func contains(_ name: String) throws -> Bool { try remote.contains(name) }
+    /// `nil` behind a delete marker, which only costs a second upload.
+    func size(of name: String) throws -> Int? { try remote.size(of: name) }
     func put(_ name: String, _ bytes: [UInt8]) throws { try remote.put(name, bytes) }
 
     func delete(_ name: String) throws { _ = try deleteConfirming(name) }
@@ -53,13 +53,14 @@ struct LockedRepository: BackupRepository {
         return isConfirmed
     }
 
-    func list(prefix: String, after marker: String) throws -> [String] {
-        var names: Set<String> = []
+    func list(prefix: String, after marker: String) throws -> [RepositoryEntry] {
+        var newest: [String: Int?] = [:]
         try versions.forEachPage(prefix: prefix, after: marker) { page in
-            names = Set(page.filter { !$0.isMarker && $0.name > marker }.map(\.name))
-            return names.isEmpty
+            let sizes = page.filter { !$0.isMarker && $0.name > marker }.map { ($0.name, $0.size) }
+            newest = Dictionary(sizes) { first, _ in first }
+            return newest.isEmpty
         }
-        return names.sorted()
+        return newest.map { RepositoryEntry(name: $0.key, size: $0.value) }.sorted { $0.name < $1.name }
     }
 
     private func contents(of version: ObjectVersions.Version) throws -> [UInt8]? {

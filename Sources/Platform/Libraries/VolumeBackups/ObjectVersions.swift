@@ -10,6 +10,7 @@ struct ObjectVersions: Sendable {
         let isMarker: Bool
         /// Seconds since 1970, by the bucket's clock.
         let writtenAt: Int64
+        let size: Int?
 
         /// The path and query of the version, or of a subresource whose name sorts before `versionId`.
         func target(_ subresource: String? = nil) -> String {
@@ -55,7 +56,9 @@ struct ObjectVersions: Sendable {
                 else { throw invalid }
                 let name = String(decoding: key, as: UTF8.self)
                 guard ObjectName.isValid(name) else { return nil }
-                return Version(name: name, id: id, isMarker: entry.has("DeleteMarker"), writtenAt: time)
+                return Version(
+                    name: name, id: id, isMarker: entry.has("DeleteMarker"), writtenAt: time,
+                    size: entry.string("Size").flatMap { Int($0) })
             }
             guard try body(versions), page.string("IsTruncated") == "true" else { return }
             guard let key = page.value(of: "NextKeyMarker").map(S3Text.unescaped) else { break }

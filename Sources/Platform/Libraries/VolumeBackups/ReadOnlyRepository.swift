@@ -7,8 +7,10 @@ struct ReadOnlyRepository: BackupRepository {
     var locks: ObjectLocks? { base.locks }
 
     func get(_ name: String) throws -> [UInt8]? { try base.get(name) }
-    func contains(_ name: String) throws -> Bool { try base.contains(name) }
-    func list(prefix: String, after marker: String) throws -> [String] { try base.list(prefix: prefix, after: marker) }
+    func size(of name: String) throws -> Int? { try base.size(of: name) }
+    func list(prefix: String, after marker: String) throws -> [RepositoryEntry] {
+        try base.list(prefix: prefix, after: marker)
+    }
     func put(_ name: String, _ bytes: [UInt8]) throws { throw Self.refusal }
     func delete(_ name: String) throws { throw Self.refusal }
 

@@ -26,7 +26,11 @@ final class RemoteRepository: BackupRepository {
         return response.isSuccess ? response.body : nil
     }
 
-    func contains(_ name: String) throws -> Bool { try send("HEAD", "/\(name)", allowsMissing: true).isSuccess }
+    func size(of name: String) throws -> Int? {
+        let response = try send("HEAD", "/\(name)", allowsMissing: true)
+        return response.isSuccess ? response.header("Content-Length").flatMap { Int($0) } ?? 0 : nil
+    }
+
     func put(_ name: String, _ bytes: [UInt8]) throws { _ = try send("PUT", "/\(name)", body: bytes) }
     func delete(_ name: String) throws { _ = try deleteConfirming(name) }
     func deleteConfirming(_ name: String) throws -> Bool { try sendDeletion("/\(name)") }
@@ -43,7 +47,7 @@ final class RemoteRepository: BackupRepository {
         }
     }
 
-    func list(prefix: String, after marker: String) throws -> [String] {
+    func list(prefix: String, after marker: String) throws -> [RepositoryEntry] {
         let (prefix, marker) = (prefix.replacing("/", with: "%2F"), marker.replacing("/", with: "%2F"))
         if endpoint.api == .s3 {
             var position = marker.isEmpty ? ("", "") : ("", "&start-after=\(marker)")
@@ -55,14 +59,25 @@ final class RemoteRepository: BackupRepository {
                     throw BackupError.refused("The backup target did not return an S3 listing.")
                 }
                 let keys = Self.values(of: "Key", in: tags)
-                guard keys.isEmpty, Self.values(of: "IsTruncated", in: tags) == ["true"] else { return keys }
+                guard keys.isEmpty, Self.values(of: "IsTruncated", in: tags) == ["true"] else {
+                    let sizes = Self.values(of: "Size", in: tags)
+                    return keys.indices.map {
+                        RepositoryEntry(name: keys[$0], size: sizes.count == keys.count ? Int(sizes[$0]) : nil)
+                    }
+                }
                 guard let token = Self.values(of: "NextContinuationToken", in: tags).first else { break }
                 position = ("continuation-token=\(Self.queryValue(xml: token))&", "")
             }
             throw BackupError.refused("The backup target returned an invalid listing.")
         } else {
-            let body = try send("GET", "?format=plain&limit=1000&marker=\(marker)&prefix=\(prefix)").body
-            return body.split(separator: 10).map { String(decoding: $0, as: UTF8.self) }
+            let body = try send("GET", "?format=json&limit=1000&marker=\(marker)&prefix=\(prefix)").body
+            if body.isEmpty { return [] }
+            let invalid = BackupError.refused("The backup target did not return a Swift listing.")
+            guard let rows = (try? JSONValue(parsing: body))?.array else { throw invalid }
+            return try rows.map { row in
+                guard let name = row["name"]?.string else { throw invalid }
+                return RepositoryEntry(name: name, size: row["bytes"]?.integer)
+            }
         }
     }
 

@@ -82,6 +82,7 @@ final class ScheduledVerification: Sendable {
                 try archive.verify(DiskWork.manifest(of: id, in: archive), intact: &intact) { _ in
                     guard goesOn() else { throw Fault.ending }
                 }
+                try archive.repairManifest(of: id.text)
             }
         } catch BackupError.damaged(let problem) { damage = problem }
         try context.write(expecting: [backup.lock]) { change in

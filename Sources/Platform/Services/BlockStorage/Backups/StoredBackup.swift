@@ -89,7 +89,7 @@ extension RestorePoint: StoredBackup {
     var isDamaged: Bool { status == .damaged }
 
     func requireRecord(in archive: BackupArchive) throws {
-        _ = try ServerBackupRecord.read(id, from: archive.repository)
+        try ServerBackupRecord.verify(id, in: archive.serverRecords)
     }
 
     mutating func record(damage: String?) {

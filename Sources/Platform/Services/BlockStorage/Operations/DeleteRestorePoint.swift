@@ -27,7 +27,7 @@ struct DeleteRestorePoint: VolumeOperation {
         if let location = archive {
             let archive = try work.lockArchive(at: location, exclusively: true)
             do {
-                try archive.repository.delete(ServerBackupRecord.folder + point.id.text)
+                try archive.serverRecords.delete(point.id.text)
             } catch BackupError.locked(let end) where !isForced {
                 return { try keep(until: end, $0) }
             }

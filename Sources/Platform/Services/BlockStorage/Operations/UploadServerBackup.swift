@@ -31,13 +31,13 @@ struct UploadServerBackup: VolumeOperation {
             }
             _ = try work.backUp(part.existingSnapshot(), as: part.id, to: archive, since: earlier, details: details)
         }
-        try objects.repository.put(ServerBackupRecord.folder + point.id.text, ServerBackupRecord(point).stored.encoded)
-        let lockEnd = try work.context.lockDate(at: archive).flatMap { date in
+        try objects.serverRecords.put(point.id.text, ServerBackupRecord(point).stored.encoded)
+        let lockEnd = try work.context.lockDate(at: archive).map { date in
             for part in point.parts {
                 let earlier = try? parent?.part(of: part.volumeID)
                 try objects.lock(part.id.text, until: date, since: earlier?.id.text) { _ in try work.progress(1) }
             }
-            return try objects.repository.locks?.extend(ServerBackupRecord.folder + point.id.text, until: date)
+            return try objects.serverRecords.lock(point.id.text, until: date)
         }
         return { change in
             try header.settlePoint(as: .available, event: "create", change) { point in

@@ -18,12 +18,13 @@ struct VerifyServerBackup: VolumeOperation {
         let archive = try work.context.writableArchive(at: archive)
         var damage: String?
         do {
-            _ = try ServerBackupRecord.read(RestorePointID(header.resourceID), from: archive.repository)
+            try ServerBackupRecord.verify(RestorePointID(header.resourceID), in: archive.serverRecords)
             try work.forEachPart(of: work.point()) { part in
                 try work.notingDamage(at: self.archive) {
                     let manifest = try DiskWork.manifest(of: part.id, in: archive)
                     try archive.restore(manifest, to: { _, _ in }, progress: work.progress)
                     try archive.repairIndex(of: manifest, progress: work.progress)
+                    try archive.repairManifest(of: part.id.text)
                 }
             }
         } catch BackupError.damaged(let problem) { damage = problem }

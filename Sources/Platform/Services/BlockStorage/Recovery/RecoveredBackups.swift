@@ -90,12 +90,8 @@ struct RecoveredBackups {
 
     /// Returns the ids of their disks' manifests.
     private func reconcileServerBackups() throws -> Set<String> {
-        let repository = archive(at: location(of: "")).repository
-        var unknown = try recovery.fetch("records") {
-            var ids: Set<String> = []
-            try repository.forEachPage(prefix: ServerBackupRecord.folder) { ids.formUnion($0.filter(UUIDText.isOne)) }
-            return ids
-        }
+        let records = archive(at: location(of: "")).serverRecords
+        var unknown: Set<String> = try recovery.fetch("records") { try records.ids().filter(UUIDText.isOne) }
         // Clouds that share a target all have a project `admin`, so only the server tells whose backup it is.
         let servers = Set(
             try merge.texts("SELECT instance_id FROM attachment UNION SELECT server_id FROM restore_point"))
@@ -117,8 +113,8 @@ struct RecoveredBackups {
         for id in unknown.sorted() {
             do {
                 let (record, lockEnd) = try recovery.fetch("record \(id)") {
-                    let record = try ServerBackupRecord.read(RestorePointID(id), from: repository)
-                    return (record, try repository.locks?.end(of: ServerBackupRecord.folder + id))
+                    let record = try ServerBackupRecord.read(RestorePointID(id), from: records)
+                    return (record, try records.lockEnd(of: id))
                 }
                 parts.formUnion(record.parts.map(\.id.text))
                 guard servers.contains(record.serverID.text), recovery.projects.contains(record.projectID) else {

@@ -18,10 +18,9 @@ struct ServerBackupImport: Sendable {
     }
 
     private func importPage(_ request: BackupImportRequest, _ call: Call) throws -> BackupImport {
-        let folder = ServerBackupRecord.folder
-        let repository = try context.archive(at: location(request, project: "")).repository
-        let ids = try repository.list(prefix: folder, after: request.marker.map { folder + $0 } ?? "")
-            .map { String($0.trimmingPrefix(folder)) }.filter(UUIDText.isOne).prefix(Self.pageSize)
+        let records = try context.archive(at: location(request, project: "")).serverRecords
+        let marker = request.marker ?? ""
+        let ids = try records.ids().filter { UUIDText.isOne($0) && $0 > marker }.sorted().prefix(Self.pageSize)
         var result = BackupImport()
         result.marker = ids.last
         for id in ids.map({ RestorePointID($0) }) {
@@ -31,9 +30,9 @@ struct ServerBackupImport: Sendable {
                 continue
             }
             do {
-                let record = try ServerBackupRecord.read(id, from: repository)
+                let record = try ServerBackupRecord.read(id, from: records)
                 guard request.sourceProjectID ?? record.projectID == record.projectID else { continue }
-                let lockEnd = try repository.locks?.end(of: folder + id.text)
+                let lockEnd = try records.lockEnd(of: id.text)
                 try insert(record, at: location(request, project: record.projectID), lockEnd: lockEnd, call)
                 result.imported.append(id)
             } catch BackupError.damaged(let problem) { result.problems.append(problem) }

@@ -6,7 +6,6 @@ import VolumeBackups
 
 /// What a backup target knows about a server's backup besides its disks. It is written last, and deleted first.
 struct ServerBackupRecord: StoredValue {
-    static let folder = "servers/"
     private static let currentVersion = 1
 
     let version: Int
@@ -48,17 +47,31 @@ struct ServerBackupRecord: StoredValue {
             createdAt: max(0, createdAt), updatedAt: now, lockedUntil: lockEnd.map { $0 * Moment.perSecond })
     }
 
-    static func read(_ id: RestorePointID, from repository: any BackupRepository) throws -> ServerBackupRecord {
-        let damaged = BackupError.damaged("The record of backup \(id.text.prefix(100)) is missing or damaged.")
-        guard UUIDText.isOne(id.text), let bytes = try repository.get(folder + id.text),
-            let json = try? JSONValue(parsing: bytes)
-        else { throw damaged }
+    static func read(_ id: RestorePointID, from records: MirroredObjects) throws -> ServerBackupRecord {
+        guard UUIDText.isOne(id.text), let record = try records.get(id.text, decode: { try decode($0, as: id) }) else {
+            throw damage(of: id)
+        }
+        return record
+    }
+
+    /// Throws unless one copy is intact, and restores the other.
+    static func verify(_ id: RestorePointID, in records: MirroredObjects) throws {
+        _ = try read(id, from: records)
+        try records.repair(id.text) { try decode($0, as: id) }
+    }
+
+    private static func damage(of id: RestorePointID) -> BackupError {
+        .damaged("The record of backup \(id.text.prefix(100)) is missing or damaged.")
+    }
+
+    private static func decode(_ bytes: [UInt8], as id: RestorePointID) throws -> ServerBackupRecord {
+        guard let json = try? JSONValue(parsing: bytes) else { throw damage(of: id) }
         guard json["version"]?.integer == currentVersion else {
             throw BackupError.damaged("Backup \(id) was made by a later version of Ringfort.")
         }
         guard let record = try? ValueDecoder.decode(Self.self, from: json, named: "record", source: .lenientRequest),
             record.id == id, record.parts.allSatisfy({ (1...VolumeLimits.maxSize).contains($0.size) })
-        else { throw damaged }
+        else { throw damage(of: id) }
         return record
     }
 }
