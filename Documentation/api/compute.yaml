@@ -9512,6 +9512,7 @@ components:
         snapshot: {anyOf: [{$ref: "#/components/schemas/ServerPointView"}, {type: "null"}]}
         backup: {anyOf: [{$ref: "#/components/schemas/ServerPointView"}, {type: "null"}]}
         request_id: {type: string}
+        skipped_devices: {type: [array, "null"], items: {type: string}}
       required: [request_id]
       additionalProperties: false
     TaskView:

@@ -348,6 +348,21 @@ class ProtectionTests(ComputeTestCase):
         visitor.submit(visitor.get(""), user=user, password=password)
         return visitor
 
+    def test_a_rewind_names_a_volume_that_was_attached_again(self):
+        server, volume = self.boot_with_volume("again")
+        self.addCleanup(self.admin.remove, server)
+        rewind = ("server", "rewind", server)
+        self.command(*rewind, "--window", "1h")
+        eventually(lambda: self.command(*rewind)["earliest"], "the history begins")
+        before = now()
+        self.overwrite(server, volume, NEW)
+        self.assertIn("vdb was not rewound", ringfort(*rewind, "--to", before, "--data", self.store.data).stdout)
+        visitor = self.visitor("admin", self.store.credentials()["ST_KEY"])
+        page = visitor.do(visitor.get("servers", id=server, tab="backups"), "Rewind", time=before)
+        self.assertIn("stay as they are: /dev/vdb", str(page.body))
+        self.admin.settle(server)
+        self.assert_holds(volume, NEW)
+
     def test_a_member_uses_the_dashboard(self):
         server = self.user.boot(self.image, networks=[{"uuid": self.user.network()}])
         visitor = self.visitor(self.user.name, "secret")

@@ -45,6 +45,8 @@ package struct StartedServerPointView: Document {
     @Field(.omitsNil) package var snapshot: ServerPointView?
     @Field(.omitsNil) package var backup: ServerPointView?
     package var requestID = ""
+    /// The disks that a rewind leaves as they are, because they were last attached after its time.
+    @Field(.omitsNil) package var skippedDevices: [String]?
 
     package init() {}
 }

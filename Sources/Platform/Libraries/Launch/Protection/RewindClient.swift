@@ -46,9 +46,17 @@ package struct RewindClient {
         ProgressLog().step(
             "Taking \(present.serverName) back to \(name). If it is running, it shuts down and boots again.")
         try session.awaitAction(on: server, response)
+        let skipped = try response.view(StartedServerPointView.self).skippedDevices ?? []
+        let notes = skipped.map {
+            "\n\($0) was not rewound, because it was last attached after that time. To include it, name it with --disk."
+        }
         return CommandResult(
-            ["server_id": server.stored, "snapshot": ["id": present.id.stored, "name": present.name.stored]],
-            "\(present.serverName) is back at \(name). The snapshot \(present.name) has its state until now.")
+            [
+                "server_id": server.stored, "snapshot": ["id": present.id.stored, "name": present.name.stored],
+                "skipped_devices": .array(skipped.map { .string($0) }),
+            ],
+            "\(present.serverName) is back at \(name). The snapshot \(present.name) has its state until now."
+                + notes.joined())
     }
 
     /// Turns `10m ago` into a time. The service checks everything else.

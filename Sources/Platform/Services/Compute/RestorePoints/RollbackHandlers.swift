@@ -39,9 +39,11 @@ struct RollbackHandlers: Sendable {
         let source = try source(request, of: known, call)
         let past = try source.map { try ServerDescription(of: $0) } ?? ServerDescription(known)
         var chosen = try Self.disks(of: past, at: request.devices)
+        var skipped: [String] = []
         if request.devices == nil, let time = try request.time.map(Moment.instant) {
             let later = try known.protectedDisks.filter { try isAttached($0, to: known, after: time, call) }
             chosen.removeAll { later.map(\.volumeID).contains($0.volumeID) }
+            skipped = later.filter { !$0.isReadOnly && $0.role != .cdrom }.map(\.device)
         }
         let hasRoot = chosen.contains { $0.role == .root }
         // Its kernel may have been deleted since, or the flavor become too small.
@@ -64,7 +66,9 @@ struct RollbackHandlers: Sendable {
                 staged: server.stage(try missing.compactMap { try source?.copy(of: $0) }, change),
                 image: hasRoot ? past.image : nil, imageID: past.imageID)
         }
-        return try StartedServerPointView(points[0], call)
+        var view = try StartedServerPointView(points[0], call)
+        view.skippedDevices = skipped.isEmpty ? nil : skipped
+        return view
     }
 
     private static let noSource = Fault.invalid("rollback", "Give one of snapshot_id, backup_id and time.")
@@ -93,7 +97,7 @@ struct RollbackHandlers: Sendable {
         }
     }
 
-    /// Such a volume was not the server's at that time, so a rewind leaves it as it is.
+    /// Such a volume may hold what others have written since then, so a rewind leaves it as it is.
     private func isAttached(_ disk: ServerDisk, to server: Server, after time: Int64, _ call: Call) throws -> Bool {
         if let addedAt = disk.addedAt { return addedAt > time }
         // Only a volume that did not come with the server has a bus of its own.
