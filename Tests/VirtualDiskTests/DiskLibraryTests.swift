@@ -159,6 +159,28 @@ import Testing
         #expect(flushes.map(\.hasSucceeded) == [true, true])
     }
 
+    @Test func noFlushSucceedsUntilAFailedBatchIsStored() throws {
+        let session = try library.attach("disk")
+        store.isDelaying = true
+        let flushes = [Recorded<Void>(), Recorded<Void>()]
+        for (number, flush) in flushes.enumerated() {
+            try session.write(.pattern(number + 1, count: 10), at: 10 * number)
+            session.disk.flush(then: flush.completion)
+        }
+        store.isDelaying = false
+        store.delayed.removeLast()()
+        base.isFull = true
+        store.delayed.removeLast()()
+        #expect(flushes.map(\.error) == [.noSpace, .noSpace])
+        base.isFull = false
+        store.requestsUntilCrash = 0
+        for _ in 0..<2 { #expect(throws: DiskError.self) { try session.flush() } }
+        store.requestsUntilCrash = .max
+        try session.flush()
+        let expected = ByteBuffer(joining: [.pattern(1, count: 10), .pattern(2, count: 10)])
+        #expect(try library.attach("disk").read(0..<20) == expected)
+    }
+
     @Test func writesWaitWhileTheStoreIsSlow() throws {
         let session = try library.attach("disk")
         store.isDelaying = true

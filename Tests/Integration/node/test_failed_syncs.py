@@ -8,6 +8,7 @@ import unittest
 from harness import failing_volume, isolation
 from harness.operating import scratch_directory
 from harness.ringfort import Store, free_port, ringfort, ringfort_json
+from harness.volume_api import VolumeAPI
 from harness.volume_export import Export, Volumes
 from harness.waiting import eventually
 
@@ -99,6 +100,40 @@ class FailedSyncs:
         reader = Export(self.node.data, disk)
         self.addCleanup(reader.kill)
         self.assertEqual(reader.start().io("read -P 2 0 64k"), "")
+
+    def test_a_file_volume_a_folder_target_and_a_download(self):
+        port, folder, file = free_port(), self.volume.path / "backups", self.volume.path / "file"
+        self.node.arguments += ["--cloud-port", str(port), "--log-level", "info"]
+        (self.node.data / "cloud").mkdir(parents=True)
+        for name in ("volumes", "scratch"):
+            (self.volume.path / name).mkdir()
+            (self.node.data / "cloud" / name).symlink_to(self.volume.path / name)
+        api, data = VolumeAPI(self.node.start(), port), ("--data", self.node.data)
+        local = api.make("volume", size=1, volume_type=api.make_type("file", volume_backend_name="file"))
+        folder.mkdir()
+        ringfort("volume", "backup-target", "add", "usb", "--folder", folder, *data)
+        source = api.make("volume", size=1)
+        api.write(source, OLD)
+        api.make("backup", volume_id=source, container="usb")
+        api.write(source, NEW)
+        file.write_bytes(OLD)
+        self.node.client()("PUT", "/bucket")
+        self.node.client()("PUT", "/bucket/file", NEW)
+
+        with api.export(local) as export:
+            self.assertEqual(export.io("write -P 1 0 64k", "flush"), "")
+            with self.volume.failing():
+                self.assertIn("Input/output error", export.io("write -P 2 0 64k", "flush"))
+                self.assertIn("Input/output error", ringfort("cp", "s3://bucket/file", file, *data, check=False).stderr)
+                backup = api.begin("backup", volume_id=source, container="usb")
+                eventually(lambda: "cannot be used: Input/output error" in self.node.tail(0), "a chunk has failed")
+            self.assertNotEqual(export.io("flush"), "")
+        with api.export(local) as export:
+            self.assertEqual(export.io("flush", "read -P 1 0 64k"), "")
+        api.wait("backup", backup)
+        self.volume.remount()
+        self.assertTrue(api.read(api.make("volume", backup_id=backup), len(NEW)) == NEW)
+        self.assertTrue(file.read_bytes() == OLD)
 
     def test_audit_records_whose_sync_failed_are_written_again(self):
         self.node.data.mkdir()

@@ -47,6 +47,10 @@ struct PartialFile: Sendable {
     func publish(modified: ObjectTime?) throws {
         // Network file systems report failed writes on close. Closing a duplicate keeps the lock.
         try FileError.check("write", file.path) { close(dup(file.descriptor)) }
+        // Otherwise a power cut or a failed write could leave neither the old contents nor the new ones.
+        if replaced != nil {
+            try FileError.check("sync", file.path) { fdatasync(file.descriptor) == 0 || errno == EINVAL ? 0 : -1 }
+        }
         // Some file systems have no permissions or times to set, and only root can give a file away.
         if let replaced {
             fchown(file.descriptor, replaced.owner, replaced.group)

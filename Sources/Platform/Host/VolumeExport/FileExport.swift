@@ -29,7 +29,10 @@ struct FileExport {
         }
         defer { signals.stop() }
         let child = try start()
-        defer { unlink(socket) }
+        defer {
+            unlink(socket)
+            dropCachedPages()
+        }
         try onReady()
         var wasDetached = false
         while !stop.isSet.load(ordering: .relaxed), !wasDetached {
@@ -54,6 +57,7 @@ struct FileExport {
         }
         var output = ""
         for _ in 0..<Self.maxStartAttempts {
+            dropCachedPages()
             let child = try ChildProcess(
                 [
                     "qemu-nbd", "--persistent", "--shared=16", "--discard=unmap",
@@ -68,6 +72,17 @@ struct FileExport {
             usleep(UInt32(Self.pollMilliseconds) * 1000)
         }
         throw CommandError("qemu-nbd could not serve the volume: \(output)")
+    }
+
+    /// After a failed sync, `qemu-nbd` fails all further flushes. But the next process would find the lost writes in the
+    /// page cache, marked as clean, and its flushes would succeed without storing them.
+    private func dropCachedPages() {
+        let descriptor = open(file, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return }
+        defer { close(descriptor) }
+        // Only clean pages are dropped, and a sync leaves no others even if it fails.
+        fdatasync(descriptor)
+        posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
     }
 
     /// Each limit is a filter of its own, because one throttle group cannot limit both reads and the total.
