@@ -45,6 +45,8 @@ final class S3Call: APICall {
 
     /// Of the object that is copied.
     var sourceVersion: VersionChoice?
+    /// See `S3StoredVersion.keepsManifest`.
+    var copiesManifest = false
 
     /// The bucket of a request that was refused before it entered it; only its CORS rules are used.
     var refusedBucket: ContainerFacts?
@@ -91,7 +93,11 @@ final class S3Call: APICall {
     }
 
     override func readOptions(of request: GatewayRequest) -> ReadOptions {
-        if S3StoredVersion.isWanted(by: request) { return ReadOptions(wantsLink: true, keepsPointer: true) }
+        if S3StoredVersion.isWanted(by: request) {
+            var options = ReadOptions(wantsLink: true, keepsPointer: true)
+            options.wantsManifest = copiesManifest
+            return options
+        }
         return ReadOptions(partNumber: sourceVersion == nil ? parameters.value(of: "partNumber") : nil)
     }
 

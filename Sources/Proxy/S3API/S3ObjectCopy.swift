@@ -159,6 +159,11 @@ class S3ObjectCopy: ObjectCopy {
         return ObjectName(account: account, container: container, object: object)
     }
 
+    override func copy(_ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead, to target: ObjectTarget) {
+        s3.copiesManifest = S3StoredVersion.keepsManifest(of: object, hasLock: target.lock != nil)
+        super.copy(object, reply, read, to: target)
+    }
+
     override func metadata(of object: ObjectHead, keepsManifest: Bool) throws(OperationError) -> ObjectMetadata {
         let kept = object.headers.filter { MetadataItem(name: $0.name, value: $0.value).s3 != nil }
         var metadata =
@@ -179,7 +184,9 @@ class S3ObjectCopy: ObjectCopy {
         if let grants { metadata.items.append(MetadataItem(name: S3Item.accessControlList, value: grants.stored)) }
         metadata.items += locks
         let now = loop.timestamps.trustedSeconds
-        let isPointer = S3StoredVersion.isWanted(by: self) && S3StoredVersion.restore(object, in: &metadata, now: now)
+        let isPointer =
+            S3StoredVersion.isWanted(by: self)
+            && S3StoredVersion.restore(object, keepsManifest: keepsManifest, in: &metadata, now: now)
         if S3StoredVersion.isWanted(by: self), !mayExpire { metadata.deleteAt = nil }
         // A pointer's own checksum is not that of the bytes that readers get.
         algorithm = isPointer ? nil : checksumAlgorithm(for: object)

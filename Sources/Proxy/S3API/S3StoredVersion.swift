@@ -16,7 +16,14 @@ enum S3StoredVersion {
         return request.head.method == .head ? call.parameters.contains("versionId") : call.sourceVersion != nil
     }
 
-    static func describe(_ object: ObjectHead, _ reply: ObjectReply, in headers: inout ResponseHeaders) {
+    /// Whether the copy of a static large object names the same segments, which keeps its ETag.
+    ///
+    /// The parts of an upload belong to one version. So do the segments that a bucket's object lock has kept.
+    static func keepsManifest(of object: ObjectHead, hasLock: Bool) -> Bool {
+        object.isStaticManifest && object.upload == nil && !hasLock
+    }
+
+    static func describe(_ object: ObjectHead, _ reply: ObjectReply, hasLock: Bool, in headers: inout ResponseHeaders) {
         // A Swift POST changes `LastModified`. A `null` version is written again when it is replaced, but keeps its id.
         let null = VersionName.decode(object.object).flatMap { $0.id.isNull ? $0.id : nil }
         let written = min(object.modified(reply.timestamp), null?.timestamp ?? reply.dataTimestamp)
@@ -28,7 +35,8 @@ enum S3StoredVersion {
             if let account = link.account { headers.append("x-ringfort-target-account", bytes: account) }
             if let etag = link.etag { headers.append("x-ringfort-target-etag", bytes: etag) }
         } else if object.isStaticManifest {
-            if object.upload == nil { headers.append("x-ringfort-kind", "static-manifest") }
+            let kind = hasLock ? "lockable-manifest" : "static-manifest"
+            if object.upload == nil { headers.append("x-ringfort-kind", bytes: Array(kind.utf8)) }
         } else if let prefix = object.dynamicManifest {
             headers.append("x-ringfort-kind", "dynamic-manifest")
             headers.append("x-ringfort-target", bytes: PercentEncoding.encoded(PercentEncoding.decoded(prefix)))
@@ -36,15 +44,19 @@ enum S3StoredVersion {
     }
 
     /// Gives the copy of a version its expiry, if that is still to come, and its pointer. Returns whether it has one.
-    static func restore(_ object: ObjectHead, in metadata: inout ObjectMetadata, now: Int64) -> Bool {
+    static func restore(_ object: ObjectHead, keepsManifest: Bool, in metadata: inout ObjectMetadata, now: Int64)
+        -> Bool
+    {
         metadata.deleteAt = object.keyExpiry.flatMap { $0 > now ? $0 : nil }
-        guard object.link != nil || object.dynamicManifest != nil && !object.isStaticManifest else { return false }
+        let isManifest = object.isStaticManifest ? keepsManifest : object.dynamicManifest != nil
+        guard object.link != nil || isManifest else { return false }
         let names = [
             ObjectMetadata.manifest, ObjectMetadata.linkTarget, ObjectMetadata.linkAccount, ObjectMetadata.linkETag,
-            ObjectMetadata.linkBytes,
+            ObjectMetadata.linkBytes, ObjectMetadata.staticLargeObject,
         ]
         metadata.items += object.metadata.items.filter { names.contains($0.name) }
-        metadata.contentType = StoredType(visible: StoredType(metadata.contentType).visible, link: object.link).bytes
+        let (visible, whole) = (StoredType(metadata.contentType).visible, StoredType(object.contentType).whole)
+        metadata.contentType = StoredType(visible: visible, whole: whole, link: object.link).bytes
         metadata.policy = nil
         return true
     }

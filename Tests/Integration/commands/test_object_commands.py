@@ -302,7 +302,7 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
             found = swift("HEAD", f"{base}/{key}?symlink=get").headers
             self.assertEqual({name: found[name] for name in headers}, {n: v.strip('"') for n, v in headers.items()})
         again = self.json("bucket", "rewind", self.name, "--to", before)["copied"]
-        self.assertEqual([row["target"] for row in again], [f"{self.url}/a-static"])
+        self.assertEqual(again, [])
 
     def test_a_rewind_names_what_it_cannot_restore_and_does_the_rest(self):
         self.command("bucket", "set", self.name, "--versioning", "on")
@@ -358,17 +358,57 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         self.command("bucket", "rewind", self.name, "--to", before)
         self.assertEqual(self.objects(), {"key": b"old"})
 
-    def test_a_rewind_names_large_objects_that_may_lose_a_segment(self):
+    def test_a_rewind_keeps_the_etags_that_large_objects_name(self):
         self.command("bucket", "set", self.name, "--versioning", "on")
+        swift, base = self.store.client(), f"/{self.name}"
+        upload = {"Key": "in/upload", "UploadId": self.bucket.create_multipart_upload(Key="in/upload")["UploadId"]}
+        parts = [
+            {"PartNumber": number, "ETag": self.bucket.upload_part(**upload, PartNumber=number, Body=body)["ETag"]}
+            for number, body in enumerate((bytes((5 << 20) + 1), b"end"), 1)
+        ]
+        self.bucket.complete_multipart_upload(**upload, MultipartUpload={"Parts": parts})
+        self.put({"in/segment": b"old", "outside": b"old"})
+        manifests = {"in/inner": ["in/segment", "outside"], "in/outer": ["in/upload", "in/inner"], "top": ["in/outer"]}
+        for key, segments in manifests.items():
+            manifest = json.dumps([{"path": f"{base}/{segment}"} for segment in segments])
+            self.assertEqual(swift("PUT", f"{base}/{key}?multipart-manifest=put", manifest).status, 201)
+
+        def pin(link, key):
+            etag = swift("HEAD", f"{base}/{key}").headers["X-Manifest-Etag"]
+            headers = {"X-Symlink-Target": f"{self.name}/{key}", "X-Symlink-Target-Etag": etag}
+            self.assertEqual(swift("PUT", f"{base}/{link}", b"", headers).status, 201)
+
+        def overwrite_and_rewind(*keys, status):
+            before = self.checkpoint()
+            self.put(dict.fromkeys(keys, b"new"))
+            done = self.command("bucket", "rewind", f"{self.name}/in", "--to", before, "--json", status=status)
+            return sorted(row["name"].removeprefix(self.url) for row in json.loads(done.stdout)["failed"])
+
+        def listing():
+            return [(row["Key"], row["ETag"], row["Size"]) for row in self.bucket.list_objects_v2()["Contents"]]
+
+        pin("pinned", "in/inner")
+        pin("in/pinned", "in/upload")
+        then, listed = self.objects(), listing()
+        self.assertEqual(overwrite_and_rewind("in/upload", "in/segment", "in/inner", "in/outer", status=0), [])
+        self.assertEqual(listing(), listed)
+        self.assertTrue(self.objects() == then)
+        failed = overwrite_and_rewind("in/upload", "outside", "in/outer", status=1)
+        self.assertEqual(failed, ["/in/inner", "/in/outer"])
+        self.assertEqual(swift("GET", f"{base}/in/outer").body, b"new")
+
+    def test_a_rewind_under_object_lock_copies_the_bytes_of_a_large_object(self):
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        self.bucket.put_object_lock_configuration(ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
         swift, base = self.store.client(), f"/{self.name}"
         self.put({"segment": b"old"})
         for key, segment in (("inner", "segment"), ("outer", "inner")):
             swift("PUT", f"{base}/{key}?multipart-manifest=put", json.dumps([{"path": f"{base}/{segment}"}]))
         before = self.checkpoint()
-        self.assertEqual(self.command("bucket", "rewind", self.name, "--to", before).stderr, b"")
         self.put({"inner": b"new"})
-        done = self.command("bucket", "rewind", self.name, "--to", before)
-        self.assertIn(f"{self.url}/outer: it becomes unreadable", done.stderr.decode())
+        self.refused("/outer: an object that it names", "bucket", "rewind", self.name, "--to", before)
+        self.put({"segment": b"new"})
+        self.assertEqual(swift("GET", f"{base}/inner").body, b"old")
 
     def test_a_rewind_restores_no_expiry_where_deleting_is_denied(self):
         self.command("bucket", "set", self.name, "--versioning", "on")

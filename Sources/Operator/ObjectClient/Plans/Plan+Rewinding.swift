@@ -12,13 +12,12 @@ extension Plan {
         var plan = Plan()
         plan.removalsNeedCopies = false
         var batch: [ObjectHistory] = []
-        var dependents: [S3Location] = []
         var changesETags = false
         func planBatch() throws {
             let steps = try context.threads.map(count: batch.count) { [batch] in try rewind.step(for: batch[$0]) }
             for step in steps {
-                if case .dependent(let location) = step { try dependents.appendWithinLimit(location) }
-                if case .restore(let version, _) = step, version.changesETag { changesETags = true }
+                if case .dependent(let version) = step { try plan.dependents.appendWithinLimit(version) }
+                if case .restore(let version, _) = step, version.mayChangeETag { changesETags = true }
                 try plan.add(step)
             }
             batch = []
@@ -28,11 +27,7 @@ extension Plan {
             if batch.count == KeyRewind.batchSize { try planBatch() }
         }
         try planBatch()
-        if changesETags {
-            plan.notes += dependents.map {
-                "Note: \($0): it becomes unreadable if it names a large object that this rewind restores"
-            }
-        }
+        if !changesETags { plan.dependents = [] }
         return plan
     }
 
@@ -54,7 +49,7 @@ private struct KeyRewind: Sendable {
     enum Step: Sendable {
         case absent, unchanged
         /// Unchanged, but it names other objects by their ETags.
-        case dependent(S3Location)
+        case dependent(Restoration)
         case remove(ObjectEntry)
         case restore(Restoration, notes: [String])
         case fail(Failure)
@@ -111,7 +106,9 @@ private struct KeyRewind: Sendable {
                     + "Its last version is \(entry.versionID ?? "null").")
         }
         let restoration = Restoration(past, listedAs: entry, now: now)
-        if let current = history.current, try isRestored(restoration, past, as: current) { return .unchanged }
+        if let current = history.current, try isRestored(restoration, past, as: current) {
+            return past.needsTargets ? .dependent(restoration) : .unchanged
+        }
         return .restore(restoration, notes: notes(on: past))
     }
 
@@ -124,7 +121,7 @@ private struct KeyRewind: Sendable {
         }
         guard let version = found else { return .absent }
         guard let expiry = version.expiry, expiry <= now else {
-            return version.needsTargets ? .dependent(entry.location) : .unchanged
+            return version.needsTargets ? .dependent(Restoration(version, listedAs: entry, now: now)) : .unchanged
         }
         if expiry <= time { return .absent }
         return .restore(Restoration(version, listedAs: entry, now: now), notes: notes(on: version))
@@ -151,7 +148,9 @@ private struct KeyRewind: Sendable {
         var notes: [String] = []
         if let expiry = version.expiry, expiry <= now { notes.append("it expired at \(expiry), and now has no expiry") }
         let target = version.target
-        if version.isPointer, target.map({ $0.bucket == folder.bucket && $0.key.starts(with: folder.key) }) != true {
+        if version.isPointer, version.kind != .staticManifest,
+            target.map({ $0.bucket == folder.bucket && $0.key.starts(with: folder.key) }) != true
+        {
             notes.append("it points to \(target?.description ?? "another account"), which this rewind does not cover")
         }
         return notes

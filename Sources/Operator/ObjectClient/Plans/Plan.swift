@@ -4,6 +4,8 @@ import LocalNode
 package struct Plan: Sendable {
     var copies: [Copy] = []
     var removals: [Item] = []
+    /// Current versions that have to be readable after the copies.
+    var dependents: [Restoration] = []
     /// What cannot be copied. It does not stop the other copies.
     var failures: [Failure] = []
     var skipped: [LocalPath] = []
@@ -62,8 +64,8 @@ enum Copy: Sendable {
 
     var sourceName: String { source?.description ?? "-" }
     var size: Int64 { source?.size ?? 0 }
-    /// Whether it reads objects that other copies of the plan may have to restore first.
-    var runsLast: Bool { if case .restore(let version) = self { version.needsTargets } else { false } }
+    /// The version, if it names objects that other copies of the plan may have to restore first.
+    var dependent: Restoration? { if case .restore(let version) = self, version.needsTargets { version } else { nil } }
 
     var targetName: String {
         switch self {

@@ -35,7 +35,8 @@ package final class PlanRun: Sendable {
         defer { context.progress.end() }
         reportProblems()
         context.progress.begin(count: plan.copies.count, bytes: plan.copies.reduce(0) { $0 &+ $1.size })
-        for isLast in [false, true] { try copy(plan.copies.indices.filter { plan.copies[$0].runsLast == isLast }) }
+        try copy(plan.copies.indices.filter { plan.copies[$0].dependent == nil })
+        try restoreDependents()
         if !plan.removalsNeedCopies || report.withLock({ $0.failures.isEmpty }) { try removeAll() }
         return report.withLock { $0 }
     }
@@ -48,6 +49,32 @@ package final class PlanRun: Sendable {
             report.withLock { $0.copied.append((index, size)) }
             context.progress.list(copy.label)
             context.progress.advance(count: 1)
+        }
+    }
+
+    /// They can name each other, so each round restores those whose targets are back.
+    private func restoreDependents() throws {
+        var waiting = plan.copies.indices.compactMap { index in
+            plan.copies[index].dependent.map { (index: index, version: $0) }
+        }
+        while !waiting.isEmpty {
+            let checked = Array(zip(waiting, try haveTargets(waiting.map(\.version))))
+            let ready = checked.filter { $0.1 == true }.map { $0.0.index }
+            waiting = checked.filter { $0.1 == false }.map { $0.0 }
+            if ready.isEmpty { break }
+            try copy(ready)
+        }
+        let broken = zip(plan.dependents, try haveTargets(plan.dependents)).filter { $0.1 == false }.map { $0.0 }
+        for version in waiting.map(\.version) + broken {
+            record(
+                Failure(name: "\(version.entry.location)", reason: "an object that it names is missing or has changed"))
+        }
+    }
+
+    /// `nil` where the check itself has failed.
+    private func haveTargets(_ versions: [Restoration]) throws -> [Bool?] {
+        try context.threads.map(count: versions.count) { [self] index in
+            attempt("\(versions[index].entry.location)") { try versions[index].hasTargets(context.client) }
         }
     }
 

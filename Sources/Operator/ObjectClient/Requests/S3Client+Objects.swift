@@ -33,15 +33,18 @@ extension S3Client {
 
     /// Passes each byte of an object, or of a range, to `receive` once. A broken response continues where it ended.
     ///
-    /// - Parameter begin: called before the first byte of a whole object.
+    /// - Parameters:
+    ///   - begin: called before the first byte of a whole object.
+    ///   - finalStatus: an error response after which there is no further attempt.
     func read(
-        _ object: ObjectEntry, range: Range<Int64>? = nil, begin: (ObjectHead) throws -> Void = { _ in },
+        _ object: ObjectEntry, range: Range<Int64>? = nil, finalStatus: Int? = nil,
+        begin: (ObjectHead) throws -> Void = { _ in },
         receive: ([UInt8]) throws -> Void
     ) throws {
         var object = object
         var offset = range?.lowerBound ?? 0
         var end: Int64 { range?.upperBound ?? object.size }
-        try retrying {
+        try retrying(exceptAfter: finalStatus) {
             var request = S3Request("GET", object)
             let isWhole = range == nil && offset == 0
             request.headers =

@@ -54,10 +54,11 @@ package final class S3Client: Sendable {
     }
 
     /// Repeats `attempt` after temporary failures, with exponential backoff and jitter.
-    func retrying<Value>(_ attempt: () throws -> Value) throws -> Value {
+    func retrying<Value>(exceptAfter finalStatus: Int? = nil, _ attempt: () throws -> Value) throws -> Value {
         var pause = Self.firstPause
         for _ in 1..<(deadline == nil ? endpoint.maxAttempts : 1) {
             do { return try attempt() } catch  where isTemporary(error) {
+                if let failure = error as? S3Failure, failure.status == finalStatus { throw failure }
                 usleep(UInt32(pause / .microseconds(1) * Double.random(in: 0.5...1)))
                 pause = min(pause * 2, Self.maxPause)
             }

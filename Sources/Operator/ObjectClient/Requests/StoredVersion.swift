@@ -6,6 +6,8 @@ struct StoredVersion: Sendable {
     enum Kind: String {
         case plain, symlink
         case staticManifest = "static-manifest"
+        /// A static one in a bucket with object lock. Its copy holds the bytes.
+        case lockableManifest = "lockable-manifest"
         case dynamicManifest = "dynamic-manifest"
     }
 
@@ -25,9 +27,9 @@ struct StoredVersion: Sendable {
 
     var kind: Kind { field("kind").flatMap(Kind.init) ?? .plain }
     /// Whether a restored copy points to the same objects, and does not hold their bytes.
-    var isPointer: Bool { kind == .symlink || kind == .dynamicManifest }
+    var isPointer: Bool { kind != .plain && kind != .lockableManifest }
     /// Whether it can be read only while the objects that it points to are as they were.
-    var needsTargets: Bool { kind == .staticManifest || field("target-etag") != nil }
+    var needsTargets: Bool { kind == .staticManifest || kind == .lockableManifest || field("target-etag") != nil }
     /// When its bytes were written. Its listed time is later after a Swift POST.
     var written: ObjectTime? { time("written") }
     /// When its key was to expire.

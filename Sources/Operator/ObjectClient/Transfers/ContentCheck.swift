@@ -88,7 +88,7 @@ extension ObjectHead {
 
 extension TransferContext {
     /// `nil` if the endpoint does not tell where the parts end.
-    fileprivate func partSizes(of object: ObjectEntry, count: Int) throws -> [Int64]? {
+    func partSizes(of object: ObjectEntry, count: Int) throws -> [Int64]? {
         let sizes = try threads.map(count: count, width: TransferSettings.maxParallelParts) { index in
             try client.head(object, part: index + 1)?.header("Content-Length").map(ObjectEntry.size) ?? 0
         }

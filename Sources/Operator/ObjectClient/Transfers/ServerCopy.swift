@@ -24,19 +24,42 @@ struct ServerCopy: Sendable {
             return context.progress.advance(bytes: Int(source.size))
         }
         let head = try client.head(source)
+        let whole = 0..<head.entry.size
+        let partSize = context.settings.partSize(for: head.entry.size, default: Self.defaultPartSize)
+        try copy(
+            head, parts: (0..<whole.pieceCount(of: partSize)).map { whole.piece($0, of: partSize) }, headers: storage)
+    }
+
+    /// Copies a multipart upload in the parts that it has, which keeps its ETag. False if the endpoint refuses that.
+    func runKeepingParts(count: Int) throws -> Bool {
+        let head = try context.client.head(source)
+        guard let sizes = try context.partSizes(of: head.entry, count: count),
+            sizes.allSatisfy({ $0 > 0 && $0 <= TransferSettings.partSizes.upperBound })
+        else { return false }
+        var parts: [Range<Int64>] = []
+        for size in sizes {
+            let start = parts.last?.upperBound ?? 0
+            parts.append(start..<start + size)
+        }
+        let headers = head.storageHeaders + MultipartUpload.checksumHeaders
+        return try S3Failure.ignoring(400, 403) { try copy(head, parts: parts, headers: headers) } != nil
+    }
+
+    private func copy(_ head: ObjectHead, parts: [Range<Int64>], headers: [HTTPField]) throws {
+        let client = context.client
         let metadata = head.metadata.map { HTTPField($0.key, $0.value) }
         let tags = try client.tagHeader(of: source)
-        let upload = try MultipartUpload.create(target, headers: metadata + storage + tags, client)
-        let partSize = context.settings.partSize(for: head.entry.size, default: Self.defaultPartSize)
+        let upload = try MultipartUpload.create(target, headers: metadata + headers + tags, client)
         try upload.completeOrAbort {
-            try context.mapParts(of: head.entry.size, partSize: partSize) { index, range in
+            try context.threads.map(count: parts.count, width: TransferSettings.maxParallelParts) { index in
+                let range = parts[index]
                 var request = upload.request(forPart: index)
                 request.headers = [sourceHeader] + head.entry.condition("x-amz-copy-source-if-match")
                 request.headers.append(
                     HTTPField("x-amz-copy-source-range", "bytes=\(range.lowerBound)-\(range.upperBound - 1)"))
-                let etag = try client.document("CopyPartResult", request).required("ETag")
+                let part = try StoredPart(client.document("CopyPartResult", request))
                 context.progress.advance(bytes: range.count)
-                return StoredPart(etag: etag, crc: nil)
+                return part
             }
         }
     }
