@@ -33,6 +33,16 @@ package struct TableHead: Equatable, Sendable {
 
         /// Bytes of its encoded form.
         fileprivate var size: Int { name.count + value.count + 12 }
+
+        /// Whether a client has made up its name. The others grant access or delete objects, and are few.
+        fileprivate var isCustom: Bool {
+            guard name.first == UInt8(ascii: "X"), let prefix = Self.customPrefixes.first(where: { name.starts(with: $0) })
+            else { return false }
+            return !Self.keyNames.contains { $0.elementsEqual(name.dropFirst(prefix.count)) }
+        }
+
+        private static let customPrefixes = ["X-Container-Meta-", "X-Account-Meta-"].map { Array($0.utf8) }
+        private static let keyNames = ["Temp-Url-Key", "Temp-Url-Key-2"].map { Array($0.utf8) }
     }
 
     package static let version: UInt8 = 1
@@ -135,7 +145,8 @@ package struct TableHead: Equatable, Sendable {
         }
     }
 
-    /// The oldest removed item goes, and if all are live the oldest of them.
+    /// The oldest removed item goes, and if all are live the oldest of them. Removed custom names go first, so that a
+    /// replica that was away cannot bring back an ACL, a rule or a key.
     ///
     /// - Returns: its size, 0 when there is none.
     private mutating func forgetOne() -> Int {
@@ -146,7 +157,11 @@ package struct TableHead: Equatable, Sendable {
         }
         // What says that others are void has to stay.
         let named = metadata.indices.filter { !metadata[$0].name.isEmpty }
-        guard let index = named.min(by: { isSooner(metadata[$0], metadata[$1]) }) else { return 0 }
+        guard var index = named.min(by: { isSooner(metadata[$0], metadata[$1]) }) else { return 0 }
+        if !metadata[index].isCustom {
+            let custom = named.filter { metadata[$0].value.isEmpty && metadata[$0].isCustom }
+            index = custom.min { isSooner(metadata[$0], metadata[$1]) } ?? index
+        }
         return metadata.remove(at: index).size
     }
 

@@ -97,6 +97,17 @@ struct HeadTests {
         #expect(try TableHead(decoding: table.encoded()) == table)
     }
 
+    @Test(arguments: ["X-Container-Read", "s3-lifecycle", "X-Container-Meta-Temp-Url-Key"])
+    func aRemovedSettingOutlastsCustomNames(name: String) {
+        func named(_ name: String, _ value: [UInt8], _ time: Int) -> TableHead.Item {
+            TableHead.Item(name: Array(name.utf8), value: value, timestamp: Timestamp(rawValue: UInt64(time)))
+        }
+        var table = head([named(name, [], 2)])
+        for index in 0...TableHead.maximumItems { table.merge(named("X-Container-Meta-\(index)", [], index + 3)) }
+        table.merge(head([named(name, [1], 1)]))
+        #expect(table.metadata.contains(named(name, [], 2)))
+    }
+
     /// What is there must not give way to what a client sets.
     @Test func whatHasRoom() {
         func header(_ name: UInt8, _ size: Int) -> ObjectHead.Header {
