@@ -30,6 +30,7 @@ struct StorageCommand: ServingCommand {
 
     @OptionGroup var server: ServerOptions
     @OptionGroup var replication: ReplicationOptions
+    @OptionGroup var number: ProcessNumberOptions
     @OptionGroup var links: EncryptionOptions
 
     @Option(help: "The port for other nodes, as in the rings.")
@@ -62,8 +63,8 @@ struct StorageCommand: ServingCommand {
             rings: CurrentRings(rings),
             nodes: nodes, group: process.group, workers: process.workers, clock: process.clock,
             replication: replication.times,
-            tieBreak: try RandomBytes.makeUInt64(), isFounding: devices.allSatisfy(\.isEmpty), logger: process.logger,
-            mayShard: upgrade.isComplete)
+            tieBreak: try number.tieBreak(isOfWorkers: true), isFounding: devices.allSatisfy(\.isEmpty),
+            logger: process.logger, mayShard: upgrade.isComplete)
         let remote = table.connect(
             except: (server.listen, port, LocalNode(handler: storage.handler)), group: process.group,
             credentials: credentials, encryption: links.encryption, logger: process.logger)
@@ -109,6 +110,7 @@ struct ProxyCommand: ServingCommand {
     @OptionGroup var links: EncryptionOptions
     @OptionGroup var clients: ClientEncryptionOptions
     @OptionGroup var frontend: FrontendOptions
+    @OptionGroup var number: ProcessNumberOptions
 
     @Option(help: "The port for clients.")
     var port = 8080
@@ -160,7 +162,7 @@ struct ProxyCommand: ServingCommand {
             directory: directory, identity: identity, rings: rings, nodes: nodes, settings: settings,
             listen: server.listen, port: port, certificates: certificates, frontend: frontend, group: process.group,
             workers: process.workers, buffers: process.buffers, clock: process.clock, registry: process.registry,
-            tieBreak: try RandomBytes.makeUInt64(),
+            tieBreak: try number.tieBreak(isOfWorkers: false),
             logger: process.logger)
         let address = "\(encryption.scheme)://\(Quoting.authority(server.listen, proxy.listener.address.port ?? port))"
         ReadyAddress(kind: "proxy", address: address).print(json: server.json)

@@ -42,7 +42,10 @@ class ClusterSettingsTests(JoinTestCase):
         self.addCleanup(late.close)
         self.assertEqual(late("PUT", "/c/d", b"x").status, 405)
         settings = ringfort_json("settings", "--data", self.nodes[2].data)["settings"]
-        self.assertEqual([s["name"] for s in settings if s["set"]], ["read-only", "rate-limit.longest-wait", "swift.enforce-policies"])
+        self.assertEqual(
+            [s["name"] for s in settings if s["set"]],
+            ["read-only", "rate-limit.longest-wait", "swift.enforce-policies"],
+        )
 
     def test_the_first_one_needs_all_nodes(self):
         self.grow("two")
@@ -60,6 +63,7 @@ class ProxyTests(unittest.TestCase):
         cluster = Cluster(proxies=2)
         self.addCleanup(cluster.remove)
         cluster.proxies[1].arguments += ["--setting", "read-only=yes", "--setting", "name-check.forbidden=<="]
+        cluster.proxy.arguments += ["--process-number", "700"]
         cluster.start()
         client = cluster.client()
         self.addCleanup(client.close)
@@ -69,8 +73,16 @@ class ProxyTests(unittest.TestCase):
         self.assertEqual(refused.status, 405)
         info = json.loads(call(cluster.proxies[1].port, "GET", "/info").body)
         self.assertEqual(info["name_check"]["forbidden_chars"], "<=")
+        # A version's id ends with the low bits of its timestamp.
+        client("PUT", "/versions", b"", {"X-Versions-Enabled": "true"})
+        version = client("PUT", "/versions/a", b"x").headers["X-Object-Version-Id"]
+        self.assertEqual(int(version.split("_")[1], 16) >> 3, 700)
         cluster.proxy.stop()
-        for setting, problem in [("read-only=x", "yes or no"), ("nothing=1", "no setting nothing"), ("x", "NAME=VALUE")]:
+        for setting, problem in [
+            ("read-only=x", "yes or no"),
+            ("nothing=1", "no setting nothing"),
+            ("x", "NAME=VALUE"),
+        ]:
             done = ringfort("proxy", "--data", cluster.proxies[0].data, "--setting", setting, check=False)
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(problem, done.stderr)
