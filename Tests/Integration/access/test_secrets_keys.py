@@ -86,6 +86,24 @@ class KeyTestCase(CloudTestCase):
 
 
 class KeyTests(OnPostgreSQL, KeyTestCase):
+    def test_access_logs_wait_for_their_key(self):
+        ringfort("settings", "set", "--data", self.store.data, "s3.log-seconds", "1")
+        key = self.new_key()
+        default = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": key}}
+        self.bucket.put_bucket_encryption(ServerSideEncryptionConfiguration={"Rules": [default]})
+        self.bucket.put_bucket_acl(ACL="log-delivery-write")
+        self.command("kms", "disable", key)
+        eventually(lambda: self.put("probe", key) == DISABLED, "writes stop")
+        source = Bucket(connect(self.store), self.name + "-source")
+        source.create_bucket()
+        enabled = {"TargetBucket": self.name, "TargetPrefix": "log/"}
+        source.put_bucket_logging(BucketLoggingStatus={"LoggingEnabled": enabled})
+        source.put_object(Key="logged")
+        eventually(lambda: "access log of a bucket can't be written" in self.store.log.read_text(), "a delivery fails")
+        self.command("kms", "enable", key)
+        rows = eventually(lambda: self.bucket.list_objects_v2(Prefix="log/").get("Contents"), "the log arrives", 90)
+        self.assertIn(b"REST.PUT.OBJECT logged", outcome(self.bucket.get_object, Key=rows[-1]["Key"]))
+
     def test_a_disabled_key_stops_every_way_to_its_data(self):
         bucket, swift = self.bucket, self.store.client()
         # These name the key before it exists.

@@ -22,6 +22,8 @@ final class AccessLog: Sendable {
         var key: Key
         var text: [UInt8]
         var began: NIODeadline
+        /// Of its object. A retry keeps it, because the failed write may have been stored.
+        var name: [UInt8]?
     }
 
     private struct State {
@@ -29,6 +31,9 @@ final class AccessLog: Sendable {
         /// Of all of them.
         var bytes = 0
         var lost = 0
+        /// Batches whose delivery has failed, and their bytes.
+        var retries: [Batch] = []
+        var retryBytes = 0
     }
 
     private let state = Mutex(State())
@@ -37,6 +42,19 @@ final class AccessLog: Sendable {
     private static let full = 1 << 20
     /// Bytes of memory; past it lines are lost.
     private static let limit = 64 << 20
+    /// Retries have room of their own, so that one broken destination costs the others nothing.
+    private static let maxRetryBytes = 32 << 20
+    private static let maxRetries = 1_000
+
+    /// Keeps a batch for another delivery, one period from now.
+    func retry(_ batch: Batch, now: NIODeadline) {
+        state.withLock { state in
+            guard state.retries.count < Self.maxRetries, state.retryBytes + batch.text.count <= Self.maxRetryBytes
+            else { return state.lost += batch.text.count { $0 == UInt8(ascii: "\n") } }
+            state.retryBytes += batch.text.count
+            state.retries.append(Batch(key: batch.key, text: batch.text, began: now, name: batch.name))
+        }
+    }
 
     func add(_ line: [UInt8], to key: Key, now: NIODeadline) {
         state.withLock { state in
@@ -58,8 +76,11 @@ final class AccessLog: Sendable {
                 state.batches[batch.key] = nil
                 state.bytes -= batch.text.count
             }
+            let retries = Array(state.retries.prefix { $0.began <= deadline ?? .distantFuture })
+            state.retries.removeFirst(retries.count)
+            state.retryBytes -= retries.reduce(0) { $0 + $1.text.count }
             defer { state.lost = 0 }
-            return (due, state.lost)
+            return (retries + due, state.lost)
         }
     }
 }
@@ -74,7 +95,7 @@ extension Gateway {
         let seconds = loop.settings?.logSeconds ?? ProxySettings.standardLogSeconds
         let (batches, lost) = accessLog.take(begun: all ? nil : loop.eventLoop.now - .seconds(seconds))
         if lost > 0 {
-            logger.warning("Too many requests; dropping bucket access log entries", metadata: ["lines": "\(lost)"])
+            logger.warning("The buffer is full; dropping bucket access log entries", metadata: ["lines": "\(lost)"])
         }
         return EventLoopFuture.andAllComplete(batches.map { deliver($0, loop) }, on: loop.eventLoop)
     }
@@ -93,8 +114,16 @@ extension Gateway {
             }
             promise.succeed()
         }
+        let name = batch.name ?? logName(batch)
+        func endOrRetry(_ problem: String?) {
+            var named = batch
+            named.name = name
+            if problem != nil { accessLog.retry(named, now: loop.eventLoop.now) }
+            end(problem)
+        }
         let table = TableTarget(cluster: loop.cluster, account: logging.account, container: logging.bucket)
-        TableRead.run(loop, table) { [self] outcome in
+        TableRead.run(loop, table) { outcome in
+            if case .unavailable = outcome { return endOrRetry("the bucket cannot be read") }
             guard case .state(let state) = outcome, state.isLive, let head = state.head else {
                 return end("there is no such bucket")
             }
@@ -102,11 +131,10 @@ extension Gateway {
             guard head.takesLog(logging, ofBucket: batch.key.bucket, account: batch.key.account) else {
                 return end("the bucket does not allow that")
             }
-            let name = logName(batch)
             guard let target = ContainerFacts(of: table.hash, head: head).ownTarget(name, in: loop.cluster) else {
-                return end("the storage policy of the bucket is not known")
+                return endOrRetry("the storage policy of the bucket is not known")
             }
-            ObjectUpload.store(loop, target, batch.text, type: "text/plain", then: end)
+            ObjectUpload.store(loop, target, batch.text, type: "text/plain", then: endOrRetry)
         }
         return promise.futureResult
     }
