@@ -36,7 +36,9 @@ extension StorageServices {
     ) -> UploadSweeper {
         let eventLoop = surroundings.group.next()
         let source = TableSource(containers, rings, surroundings) {
-            containers.containers(on: $0, from: $1, withNamesIn: UploadSweeper.names, limit: 256, eventLoop: eventLoop)
+            containers.containers(
+                on: $0, from: $1, withNamesIn: UploadSweeper.names, orItem: UploadSweeper.item, limit: 256,
+                eventLoop: eventLoop)
         }
         return UploadSweeper(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,

@@ -8,18 +8,22 @@ extension ContainerServer {
     ///
     /// Fails when the device can't be read; one that is not here has none.
     ///
+    /// - Parameter item: also gives the containers with this metadata item, and all shards, which do not know theirs.
     /// - Returns: the heads of those among `limit` containers, and from where the next page goes on, if there may be one.
     package func containers(
-        on device: UInt16, from first: PathHash, withNamesIn prefix: [UInt8], limit: Int, eventLoop: any EventLoop
+        on device: UInt16, from first: PathHash, withNamesIn prefix: [UInt8], orItem item: [UInt8]? = nil, limit: Int,
+        eventLoop: any EventLoop
     ) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)> {
         guard let log = devices[device] else { return eventLoop.makeSucceededFuture(([], nil)) }
-        return log.workers.run(on: eventLoop) { try log.containers(from: first, withNamesIn: prefix, limit: limit) }
+        return log.workers.run(on: eventLoop) {
+            try log.containers(from: first, withNamesIn: prefix, orItem: item, limit: limit)
+        }
     }
 }
 
 extension DeviceLog {
     fileprivate func containers(
-        from first: PathHash, withNamesIn prefix: [UInt8], limit: Int
+        from first: PathHash, withNamesIn prefix: [UInt8], orItem item: [UInt8]?, limit: Int
     ) throws(DeviceLogError) -> (tables: [TableHead], next: PathHash?) {
         var candidates: [(hash: PathHash, head: TableHead)] = []
         var next: PathHash?
@@ -45,7 +49,8 @@ extension DeviceLog {
                 hasName = name.starts(with: prefix)
                 return .stop
             }
-            guard hasName else { continue }
+            let mayHaveItem = item != nil && (head.sharding?.isShard == true || head.metadata.contains { $0.name == item })
+            guard hasName || mayHaveItem else { continue }
             if head.sharding.map({ $0.isShard ? $0.isActive : $0.stage == .open }) ?? true { containers.append(head) }
         }
         return (containers, next)

@@ -61,6 +61,21 @@ extension GatewayRequest {
 }
 
 extension ObjectRequest {
+    /// `changeObject`, after which a large object that is locked has copies of its segments.
+    fileprivate func changeLock(_ change: @escaping (ObjectHead) -> ObjectHead?, then: @escaping (Bool) -> Void) {
+        guard let key = target() else { return }
+        var changed: ObjectHead?
+        changeObject { object in
+            changed = change(object)
+            return changed
+        } then: { [self] isFound in
+            guard isFound, let changed, SegmentRetention.isNeeded(for: changed, loop) else { return then(isFound) }
+            SegmentRetention.run(loop, key, storedAs: changed.object) { [self] result in
+                if case .failure(let failure) = result { fail(failure) } else { then(true) }
+            }
+        }
+    }
+
     /// Has a changed retention or legal hold replicated, and responds.
     fileprivate func finishLockChange() {
         guard var target = target() else { return }
@@ -134,7 +149,7 @@ final class S3RetentionPut: S3DocumentRequest {
             isRefused = !(object.retention?.allows(retention, bypassesGovernance: isBypassing, now: now) ?? true)
             return isRefused ? nil : object.with(S3Item.retention, retention?.stored).lasting
         }
-        changeObject(change) { [self] isFound in
+        changeLock(change) { [self] isFound in
             if isFound { return finishLockChange() }
             fail(isRefused ? S3Error(.accessDenied, "The object is locked") : S3Error(.noSuchKey))
         }
@@ -166,7 +181,7 @@ final class S3LegalHoldPut: S3DocumentRequest {
         }
         s3.fields = [MetadataItem(name: Array("x-amz-object-lock-legal-hold".utf8), value: status)]
         consultPolicyAsOwner("PutObjectLegalHold") { [self] in
-            changeObject({ $0.with(S3Item.legalHold, status).lasting }) { [self] isFound in
+            changeLock({ $0.with(S3Item.legalHold, status).lasting }) { [self] isFound in
                 if isFound { finishLockChange() } else { fail(OperationError(.notFound)) }
             }
         }

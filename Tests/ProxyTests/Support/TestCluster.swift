@@ -184,7 +184,8 @@ final class TestCluster: @unchecked Sendable {
                 devices: { servers.indices.map { UInt16($0) } },
                 page: {
                     servers[Int($0)].containers(
-                        on: $0, from: $1, withNamesIn: UploadSweeper.names, limit: 100, eventLoop: eventLoop)
+                        on: $0, from: $1, withNamesIn: UploadSweeper.names, orItem: UploadSweeper.item, limit: 100,
+                        eventLoop: eventLoop)
                 },
                 cluster: { cluster }))
         sweeper.start()

@@ -38,11 +38,19 @@ extension Verification {
             let head = try? ObjectHead(decoding: record.head)
         else { return nil }
         guard let next = ObjectReference(in: head, at: name), next.kind != .body else { return head }
-        return try resolve(next.name, policy: self.policy(of: next.name), depth: depth + 1)
+        let target = try place(of: next)
+        return try resolve(target, policy: self.policy(of: target), depth: depth + 1)
+    }
+
+    /// The object that a reader would open.
+    private func place(of reference: ObjectReference) throws -> ObjectName {
+        guard let copy = reference.copy else { return reference.name }
+        return ReplicaQuestions.newest(try heads(of: copy, policy: policy(of: copy))) == nil ? reference.name : copy
     }
 
     private func check(_ reference: ObjectReference, depth: Int) throws -> (problem: String?, head: ObjectHead?) {
-        let outcome = try object(reference.name, policy: policy(of: reference.name), depth: depth + 1)
+        let name = try place(of: reference)
+        let outcome = try object(name, policy: policy(of: name), depth: depth + 1)
         guard outcome.isSound else { return ("its \(reference.role) is not ok", outcome.head) }
         guard let head = outcome.head else {
             // A version that is a symlink may point to nothing.
@@ -57,7 +65,9 @@ extension Verification {
         do { text = try manifests.read(name, hash: hash(of: name), policy: policy, size: head.size) } catch {
             return "its manifest cannot be read: \(error)"
         }
-        guard let segments = ObjectReference.segments(in: text, at: name) else { return "its manifest is not valid" }
+        guard let segments = ObjectReference.segments(in: text, of: head, at: name) else {
+            return "its manifest is not valid"
+        }
         return try segments.compactMap { try check($0, depth: depth).problem }.first
     }
 

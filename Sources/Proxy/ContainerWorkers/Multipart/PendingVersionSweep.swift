@@ -2,7 +2,8 @@ import NIOCore
 import Ring
 import StorageWire
 
-/// Finds the `PendingVersion`s that interrupted writes have left, and settles them.
+/// Finds the `PendingVersion`s that interrupted writes have left, and settles them. It also completes the
+/// `SegmentCopies` of locked versions, such as those that an earlier release has locked.
 ///
 /// It has to list all versions, so it goes through a bucket at most once a day, and only after a change. Bound to its
 /// event loop.
@@ -35,21 +36,41 @@ final class PendingVersionSweep {
         return promise.futureResult
     }
 
-    /// - Parameter then: whether no pending version is left.
+    /// - Parameter then: whether nothing is left to do.
     private func sweep(
         _ bucket: TableTarget, _ facts: ContainerFacts, after marker: [UInt8], isClean: Bool,
         then: @escaping (Bool) -> Void
     ) {
-        let query = ListTable(table: bucket.address(0), limit: Self.page, marker: marker, endMarker: VersionName.end)
+        // A locked `null` version can be stored under its key.
+        let end = facts.lock == nil ? VersionName.end : []
+        let query = ListTable(table: bucket.address(0), limit: Self.page, marker: marker, endMarker: end)
         walk.list(bucket, query.within(bucket.shareRange)) { [self] page in
             guard let page else { return then(false) }
             let pending = page.rows.filter(\.isPending)
             let due = pending.filter { $0.timestamp.seconds + Self.minAgeSeconds < loop.timestamps.trustedSeconds }
+            let manifests = page.rows.filter { facts.lock != nil && $0.storedType?.hasNamedSegments == true }
             settle(due[...], bucket, facts) { [self] isSettled in
                 let isClean = isClean && isSettled && due.count == pending.count
-                guard let next = page.next else { return then(isClean) }
-                loop.afterOthers { [self] in sweep(bucket, facts, after: next, isClean: isClean, then: then) }
+                retainSegments(manifests[...], bucket, facts, isClean: isClean) { [self] isClean in
+                    guard let next = page.next else { return then(isClean) }
+                    loop.afterOthers { [self] in sweep(bucket, facts, after: next, isClean: isClean, then: then) }
+                }
             }
+        }
+    }
+
+    private func retainSegments(
+        _ rows: ArraySlice<TableRow>, _ bucket: TableTarget, _ facts: ContainerFacts, isClean: Bool,
+        then: @escaping (Bool) -> Void
+    ) {
+        guard let row = rows.first else { return then(isClean) }
+        guard !walk.isStopped, SegmentRetention.isAvailable(loop),
+            let key = facts.ownTarget(VersionName.decode(row.name)?.object ?? row.name, in: loop.cluster)
+        else { return then(false) }
+        SegmentRetention.run(loop, key, storedAs: row.name) { [self] result in
+            if case .failure(let failure) = result { walk.note(failure, bucket) }
+            let isClean = isClean && (try? result.get()) == .complete
+            loop.afterOthers { [self] in retainSegments(rows.dropFirst(), bucket, facts, isClean: isClean, then: then) }
         }
     }
 

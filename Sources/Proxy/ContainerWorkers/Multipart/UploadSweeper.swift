@@ -13,6 +13,8 @@ package final class UploadSweeper: @unchecked Sendable {
 
     /// What the names of marks, and of the versions that `PendingVersionSweep` looks at, begin with.
     package static let names: [UInt8] = [0]
+    /// A bucket with object lock is visited also without such names, for its `null` versions.
+    package static let item = S3Item.lock
 
     private let walk: ContainerWalk
     private var loop: ProxyLoop { walk.loop }

@@ -10,15 +10,15 @@ final class VersionBody {
     private let object: ObjectHead
     private let place: ObjectTarget
     private var segments: [Segment] = []
-    /// The containers that segments were found in.
-    private var containers: [[UInt8]: ContainerFacts] = [:]
-
-    private static let maxCachedContainers = 64
+    private let find: LinkedRead.Finder
 
     private init(_ link: ReplicationLink, _ object: ObjectHead, at place: ObjectTarget) {
         self.link = link
         self.object = object
         self.place = place
+        let objects = AccountObjects(link.loop, account: place.account)
+        objects.remember(link.facts)
+        find = SegmentCopies.finder(object.segmentCopies, at: place, link.loop, original: objects.find)
     }
 
     /// - Parameter place: where `object` is stored.
@@ -48,8 +48,7 @@ final class VersionBody {
     func stream(_ range: Range<Int64>) -> RemoteBucket.StreamOpener {
         { [self] onChunk, onEnd in
             let stream = SegmentStream(
-                link.loop, SegmentList(segments), range: range, of: place.account,
-                find: { [self] in find($0, then: $1) },
+                link.loop, SegmentList(segments), range: range, of: place.account, find: find,
                 onChunk: onChunk, onEnd: onEnd)
             stream.keepsCiphertext = ciphertext != nil
             return stream
@@ -98,7 +97,7 @@ final class VersionBody {
 
     private func check(_ segment: Segment, then: @escaping ReplicationCallback<Void>) {
         guard case .object(let wanted) = segment.content else { return then(.success(())) }
-        var read: LinkedRead? = LinkedRead(link.loop, wanted: .head) { [self] in find($0, then: $1) }
+        var read: LinkedRead? = LinkedRead(link.loop, wanted: .head, find: find)
         read?.start(wanted.name(in: place.account)) { [link] result in
             link.loop.turns.take { read = nil }
             switch result {
@@ -162,22 +161,6 @@ final class VersionBody {
                 }
                 then(.success(ListedSegments(link.loop, table, prefix: names[1], first: page)))
             }
-        }
-    }
-
-    private func find(_ name: ObjectName, then: @escaping (Result<ObjectTarget, OperationError>) -> Void) {
-        guard name.account == place.account else { return then(.failure(OperationError(.notFound))) }
-        if let facts = name.container == place.container ? link.facts : containers[name.container] {
-            let target = facts.target(name.object, in: link.loop.cluster)
-            return then(target.map { .success($0) } ?? .failure(OperationError(.unavailable)))
-        }
-        let table = TableTarget(cluster: link.loop.cluster, account: name.account, container: name.container)
-        TableRead.run(link.loop, table) { [self] outcome in
-            guard case .state(let state) = outcome else { return then(.failure(OperationError(.unavailable))) }
-            guard state.isLive, let head = state.head else { return then(.failure(OperationError(.notFound))) }
-            if containers.count >= Self.maxCachedContainers { containers = [:] }
-            containers[name.container] = ContainerFacts(of: table.hash, head: head)
-            find(name, then: then)
         }
     }
 }

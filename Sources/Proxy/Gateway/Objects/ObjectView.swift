@@ -40,6 +40,8 @@ struct ObjectView {
     var part: Part?
     /// The upload whose parts it is made of.
     var upload: [UInt8]?
+    /// See `StoredType.segmentCopies`.
+    var segmentCopies: [UInt8]?
 
     /// The object's own bytes.
     init(_ object: ObjectHead) {
@@ -131,6 +133,7 @@ extension ObjectRequest {
         view.size = UInt64(clamping: whole.size)
         view.isLarge = true
         view.upload = whole.upload
+        view.segmentCopies = type.segmentCopies
         guard head.method != .head || part != nil else { return then(.success(view)) }
         func show(_ manifest: ParsedManifest) {
             view.body = .segments { manifest.source }
@@ -210,7 +213,8 @@ extension ObjectRequest {
         guard case .segments(let source) = view.body else {
             return read.pull(range, of: reply, outlet: outlet, onChunk: onChunk, onEnd: onEnd)
         }
-        let find = LinkedRead.finder(partsOf: view.upload, at: read.target) { [self] in reach($0, .read, then: $1) }
+        var find = LinkedRead.finder(partsOf: view.upload, at: read.target) { [self] in reach($0, .read, then: $1) }
+        find = SegmentCopies.finder(view.segmentCopies, at: read.target, loop, original: find)
         let stream = SegmentStream(
             loop, source(), range: range, of: view.account, find: find, key: customerKey, onChunk: onChunk, onEnd: onEnd
         )

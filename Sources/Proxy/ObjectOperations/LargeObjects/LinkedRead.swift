@@ -112,7 +112,7 @@ final class LinkedRead {
     private let loop: ProxyLoop
     private let wanted: ReadObject.Wanted
     private let newest: Bool
-    private let find: Finder
+    private var find: Finder
     private(set) var walk: LinkWalk
     private var read: ObjectRead?
     /// What was read last.
@@ -228,6 +228,7 @@ final class LinkedRead {
         do throws(OperationError) {
             if let next = try walk.next(after: object) {
                 deleteAt = 0
+                if let target { find = SegmentCopies.finder(object.segmentCopies, at: target, loop, original: find) }
                 read?.end()
                 open(next)
             } else if var found {

@@ -12,6 +12,8 @@ package struct ObjectReference {
 
     package let kind: Kind
     package let name: ObjectName
+    /// What readers get in its place, if that exists: one of the `SegmentCopies`.
+    package private(set) var copy: ObjectName?
     private var segment: SegmentObject?
     private var etag, largeETag: [UInt8]?
 
@@ -34,6 +36,7 @@ package struct ObjectReference {
             // The ETag of no bytes is also that of a dynamic symlink, which may lead anywhere.
             etag = link.etag == ByteText.hex(head.etag) ? nil : link.etag
             largeETag = link.largeETag
+            findCopy(type.segmentCopies, at: owner)
         } else if let body = type.body, let policy = type.policy, head.size > 0 {
             name.object = UploadName.part(1, of: body, in: policy)
             self.init(.body, name)
@@ -42,12 +45,20 @@ package struct ObjectReference {
         }
     }
 
+    private mutating func findCopy(_ id: [UInt8]?, at owner: ObjectName) {
+        guard let id else { return }
+        let object = SegmentCopies(id: id, holder: owner.object).name(of: name)
+        copy = ObjectName(account: owner.account, container: owner.container, object: object)
+    }
+
     /// Whether the body of an object is a manifest that `segments` reads.
     package static func hasManifest(_ head: ObjectHead) -> Bool { head.isStaticManifest }
 
     /// The parts or segments in a manifest; `nil` if it is not valid.
-    package static func segments(in manifest: [UInt8], at owner: ObjectName) -> [ObjectReference]? {
+    package static func segments(in manifest: [UInt8], of head: ObjectHead, at owner: ObjectName) -> [ObjectReference]?
+    {
         let source = StaticSegments(manifest)
+        let copies = head.segmentCopies
         var references: [ObjectReference] = []
         while true {
             switch source.next() {
@@ -58,6 +69,7 @@ package struct ObjectReference {
                 let isPart = object.object.starts(with: UploadName.parts)
                 var reference = ObjectReference(isPart ? .part : .segment, object.name(in: owner.account))
                 reference.segment = object
+                reference.findCopy(copies, at: owner)
                 references.append(reference)
             }
         }

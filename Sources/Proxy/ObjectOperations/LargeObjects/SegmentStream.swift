@@ -18,7 +18,7 @@ package protocol BodyStream: AnyObject {
 /// read when their turn comes. Bound to its event loop.
 package final class SegmentStream: BodyStream {
     /// Manifests inside manifests; same as in OpenStack Swift.
-    private static let deepest = 10
+    static let deepest = 10
     /// Segments that are asked for ahead, at most.
     private static let mostAhead = 16
     /// Segments that are gone through, and sent, before others on the event loop have their turn. Nodes in this process answer at once, or before the event loop
@@ -217,9 +217,8 @@ package final class SegmentStream: BodyStream {
         case .object(let object):
             let start = object.range.lowerBound
             let range = start + own.lowerBound..<start + own.upperBound
-            guard object.isManifest else {
-                return ask(for: object, range, (level.source as? NestedSegments)?.find ?? find)
-            }
+            let find = (level.source as? NestedSegments)?.find ?? find
+            guard object.isManifest else { return ask(for: object, range, find) }
             guard level.depth < Self.deepest else { return fail("manifests are nested too deeply") }
             enter(NestedSegments(loop, object, of: account, find: find), range, depth: level.depth + 1)
         }
@@ -249,7 +248,11 @@ package final class SegmentStream: BodyStream {
             if case .success(let found) = result, object.isMet(by: found.object) {
                 return loop.findKey(of: found.object) { [weak self] in self?.unlock(found, with: $0, object, piece) }
             }
-            if case .failure(let error) = result { piece.isUnavailable = error.kind == .unavailable }
+            if case .failure(let error) = result {
+                // No client can delete a part by its name, so its loss is the store's fault.
+                let isLostPart = error.kind == .notFound && object.object.starts(with: UploadName.parts)
+                piece.isUnavailable = error.kind == .unavailable || isLostPart
+            }
             problem = problem ?? "\(String(decoding: object.path, as: UTF8.self)) is not there as it was"
             piece.state = .failed
             goOn()
@@ -400,6 +403,7 @@ private final class NestedSegments: SegmentSource {
             if case .failure(let error) = result { isUnavailable = error.kind == .unavailable }
             guard case .success(let found) = result, object.isMet(by: found.object) else { return answered(nil) }
             find = LinkedRead.finder(partsOf: found.object.upload, at: found.read.target, otherwise: find)
+            find = SegmentCopies.finder(found.object.segmentCopies, at: found.read.target, loop, original: find)
             found.read.gather(found.reply) { [weak self] manifest in
                 self?.isUnavailable = manifest == nil
                 self?.answered(manifest)

@@ -105,6 +105,8 @@ package struct StoredType: Equatable, Sendable {
     var order: Timestamp?
     /// When a client wrote its bytes, if a move has dated them later. The id of a `NullVersion` follows from that.
     var written: Timestamp?
+    /// Of a static large object that has been locked: the id of its `SegmentCopies`.
+    var segmentCopies: [UInt8]?
 
     /// What parameters begin with that are not the client's.
     static let reserved: StaticString = "swift_"
@@ -144,6 +146,7 @@ package struct StoredType: Equatable, Sendable {
         policy = value("swift_policy")?.decimal.flatMap { UInt8(exactly: $0) }
         storageClass = value("swift_class").flatMap { NominalStorageClass(name: $0) }
         body = value("swift_body")
+        segmentCopies = value("swift_copies")
         modified = value("swift_modified")?.decimal.map { Timestamp(ticks: $0) }
         order = value("swift_order")?.decimal.map { Timestamp(rawValue: $0) }
         written = value("swift_written")?.decimal.map { Timestamp(ticks: $0) }
@@ -193,6 +196,7 @@ package struct StoredType: Equatable, Sendable {
         add("swift_policy", digits(policy.map { Int64($0) }))
         add("swift_class", storageClass?.name)
         add("swift_body", body)
+        add("swift_copies", segmentCopies)
         add("swift_modified", digits(modified.map { Int64($0.ticks) }))
         add("swift_written", digits(written.map { Int64($0.ticks) }))
         add("swift_order", order.map { Array(String($0.rawValue).utf8) })
@@ -215,6 +219,7 @@ package struct StoredType: Equatable, Sendable {
         var other = StoredType(visible: type[...], whole: whole, link: link, version: version)
         (other.policy, other.body, other.checksum) = (policy, body, checksum)
         other.storageClass = storageClass
+        other.segmentCopies = segmentCopies
         (other.order, other.written) = (order, written)
         return other
     }

@@ -72,7 +72,7 @@ extension TableRow {
     /// The upload that an object has its bytes from, if its parts go with it.
     var upload: [UInt8]? {
         (try? ObjectRowValue(decoding: value)).map { StoredType($0.contentType) }.flatMap {
-            $0.whole?.upload ?? $0.body
+            $0.whole?.upload ?? $0.body ?? $0.segmentCopies
         }
     }
 

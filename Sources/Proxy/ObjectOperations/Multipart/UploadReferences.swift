@@ -55,7 +55,7 @@ struct UploadReferences {
 
     private func refers(_ head: ObjectHead) -> Bool {
         let type = StoredType(head.contentType)
-        return type.whole?.upload == id || type.body == id
+        return type.whole?.upload == id || type.body == id || type.segmentCopies == id
     }
 
     /// The key first: its object becomes a version before it is replaced.

@@ -233,6 +233,29 @@ final class ReplicaCopy {
 
     /// Has the object's name lead to the version, unless it leads to a newer one.
     private func lead(to version: VersionID, _ object: ObjectHead, _ target: ObjectTarget) {
+        guard StoredType(object.contentType).hasNamedSegments else { return point(to: version, object, target) }
+        retainSegments(of: version, target, copies: object.segmentCopies) { [self] in
+            point(to: version, object, target)
+        }
+    }
+
+    /// - Parameter copies: the id of the source's `SegmentCopies`. It may get them, and lose its segments, meanwhile.
+    private func retainSegments(
+        of version: VersionID, _ target: ObjectTarget, copies: [UInt8]?, then: @escaping () -> Void
+    ) {
+        let place = source.version(version)
+        SegmentRetention.run(loop, target, version, source: (place, copies)) { [self] result in
+            if case .failure(let failure) = result { return fail(failure) }
+            guard case .success(.incomplete) = result, copies == nil else { return then() }
+            ObjectRemoval.find(loop, place) { [self] found in
+                if case .unavailable(let failure) = found { return fail(failure) }
+                guard case .found(_, let object) = found, let copies = object.segmentCopies else { return then() }
+                retainSegments(of: version, target, copies: copies, then: then)
+            }
+        }
+    }
+
+    private func point(to version: VersionID, _ object: ObjectHead, _ target: ObjectTarget) {
         let isNewer = { [loop] (reply: ObjectReply?) in
             guard let reply, let present = ObjectHead(live: reply, loop) else { return true }
             return (present.currentVersion?.timestamp ?? reply.dataTimestamp) < version.timestamp

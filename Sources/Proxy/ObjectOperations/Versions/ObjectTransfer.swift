@@ -15,6 +15,7 @@ final class ObjectTransfer {
     private let amend: (inout ObjectHead) -> Void
     private var condition: ObjectUpload.Condition?
     private var preparation: ObjectUpload.Preparation?
+    private var sharesBody = false
     private var completion: ((Outcome) -> Void)?
     private var read: ObjectRead?
     private var upload: ObjectUpload?
@@ -34,13 +35,16 @@ final class ObjectTransfer {
     ///   - amend: makes the head of the copy another one than the original's.
     ///   - condition: what must hold of the object that is replaced.
     ///   - preparation: see `ObjectUpload.preparation`.
+    ///   - sharesBody: whether the copy shares the files of a large body where it can.
     static func run(
         _ loop: ProxyLoop, _ source: ObjectTarget, to destination: @escaping (ObjectHead, ObjectReply) -> ObjectTarget?,
         amend: @escaping (inout ObjectHead) -> Void = { _ in }, condition: ObjectUpload.Condition? = nil,
-        preparation: ObjectUpload.Preparation? = nil, completion: @escaping (Outcome) -> Void
+        preparation: ObjectUpload.Preparation? = nil, sharesBody: Bool = false,
+        completion: @escaping (Outcome) -> Void
     ) {
         let transfer = ObjectTransfer(loop, to: destination, amend: amend, completion: completion)
         (transfer.condition, transfer.preparation) = (condition, preparation)
+        transfer.sharesBody = sharesBody
         transfer.open(source)
     }
 
@@ -108,8 +112,18 @@ final class ObjectTransfer {
             upload.write(body)
             return upload.finish()
         }
+        guard sharesBody, target.mayShareBodies, object.size > loop.limits.inlineBody,
+            target.policy == StoredType(object.contentType).policy ?? read.storedPolicy
+        else { return stream(object.size, of: reply, into: upload) }
+        upload.share(read.sources(of: reply), etag: object.etag) { [self] in
+            stream(object.size, of: reply, into: upload)
+        }
+    }
+
+    private func stream(_ size: Int64, of reply: ObjectReply, into upload: ObjectUpload) {
+        guard let read else { return }
         let body = read.pull(
-            0..<object.size, of: reply, onChunk: { upload.write($0) },
+            0..<size, of: reply, onChunk: { upload.write($0) },
             onEnd: { [self] whole in
                 guard whole else { return end(.unavailable(StorageFailure(.unreachable, "no sound copy"))) }
                 upload.finish()

@@ -1,6 +1,7 @@
 import Access
 import HTTPServer
 import NIOCore
+import S3Protocol
 import StorageWire
 
 /// PUT with `multipart-manifest=put`: makes a static large object of objects that are there.
@@ -282,7 +283,7 @@ final class ManifestStore {
             completion: { [self] outcome, version in
                 request.versionID = version?.text
                 switch outcome {
-                case .stored(let timestamp, _, _): end(.stored(timestamp, etag: whole.etag))
+                case .stored(let timestamp, _, _): retainSegments(of: version, .stored(timestamp, etag: whole.etag))
                 case .conditionFailed, .refused: end(.failed(OperationError(.preconditionFailed)))
                 case .unavailable(let failure):
                     request.log(failure)
@@ -292,5 +293,18 @@ final class ManifestStore {
         self.upload = upload
         upload.write(ByteBuffer(bytes: text))
         upload.finish()
+    }
+
+    /// The bucket's default retention may have locked the new version.
+    private func retainSegments(of version: VersionID?, _ stored: Outcome) {
+        guard let version, target.lock?.retention != nil else { return end(stored) }
+        SegmentRetention.run(request.loop, target, version) { [self] result in
+            switch result {
+            case .success(.complete): return end(stored)
+            case .success(.incomplete): request.log(StorageFailure(.busy, "a segment has changed during the request"))
+            case .failure(let failure): request.log(failure)
+            }
+            end(.failed(OperationError(.unavailable)))
+        }
     }
 }

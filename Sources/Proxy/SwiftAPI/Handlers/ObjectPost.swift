@@ -17,9 +17,25 @@ final class ObjectPost: ObjectRequest {
         }
         do throws(OperationError) {
             named = target
-            update(target, try ObjectHeaders(head, now: loop.timestamps.datingTicks, constraints: gateway.constraints))
+            let given = try ObjectHeaders(head, now: loop.timestamps.datingTicks, constraints: gateway.constraints)
+            checkManifest(of: target, given) { [self] in update(target, given) }
         } catch {
             fail(error)
+        }
+    }
+
+    /// The key is updated before its version, so a refusal by the version has to be found out first.
+    private func checkManifest(of target: ObjectTarget, _ given: ObjectHeaders, then: @escaping () -> Void) {
+        guard facts?.lock != nil, let prefix = given.items.first(where: { $0.name == ObjectMetadata.manifest })?.value
+        else { return then() }
+        ObjectRemoval.find(loop, target) { [self] found in
+            if case .unavailable(let failure) = found { return fail(failure) }
+            guard case .found(_, let object) = found else { return then() }
+            if let version = object.currentVersion {
+                return checkManifest(of: target.version(version), given, then: then)
+            }
+            let isLocked = object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds)
+            if isLocked, prefix != object.dynamicManifest { fail(ObjectRemoval.locked) } else { then() }
         }
     }
 
@@ -33,14 +49,18 @@ final class ObjectPost: ObjectRequest {
                 guard let object = live(reply) else { return nil }
                 link = object.link
                 version = object.currentVersion
-                // What is locked does not expire.
-                if obeysLock, given.deleteAt != nil,
-                    object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds)
-                {
-                    locked = (object, reply.dataTimestamp)
-                    return nil
-                }
                 var metadata = object.metadata.posted(given)
+                // What is locked does not expire, and does not come to stand for other bytes.
+                if obeysLock, object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) {
+                    let prefix = object.with(metadata).dynamicManifest
+                    guard given.deleteAt == nil, prefix == nil || prefix == object.dynamicManifest else {
+                        locked = (object, reply.dataTimestamp)
+                        return nil
+                    }
+                    if let kept = object.dynamicManifest {
+                        metadata.items.set(MetadataItem(name: ObjectMetadata.manifest, value: kept))
+                    }
+                }
                 if version != nil { metadata.items.removeAll { $0.name != ObjectMetadata.versionID } }
                 guard version == nil, facts?.hasVersions == true else { return object.with(metadata) }
                 let posted = object.with(metadata).with(keyExpiry: keyExpiry, loop)

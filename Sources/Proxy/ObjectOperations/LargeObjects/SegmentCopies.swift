@@ -1,0 +1,58 @@
+import Access
+import StorageWire
+
+/// Where the hidden copies of a locked large object's segments are. `SegmentRetention` writes them; see decision 78.
+///
+/// They are named like the parts of an upload, so that `UploadSweeper` removes them with their version. The copy of a
+/// nested manifest or of a symlink has copies of its own, under the same id.
+struct SegmentCopies {
+    let id: [UInt8]
+    /// The stored name of the manifest or symlink that refers to the segments.
+    let holder: [UInt8]
+
+    /// The name of a segment's copy, in the holder's bucket.
+    func name(of segment: ObjectName) -> [UInt8] {
+        // A version's own name does not count, because that of a `null` version changes when it is replaced.
+        let scope = holder.starts(with: UploadName.parts) ? holder : []
+        let path = [scope, segment.container, segment.object].joined(separator: [UInt8(ascii: "/")])
+        return UploadName.parts(of: id) + ByteText.hex(BodyDigest.md5(Array(path)))
+    }
+
+    /// Leads to a segment's copy where there is one. The reader still needs the right to read the original.
+    ///
+    /// - Parameter id: the holder's `StoredType.segmentCopies`.
+    static func finder(
+        _ id: [UInt8]?, at holder: ObjectTarget, _ loop: ProxyLoop, original: @escaping LinkedRead.Finder
+    ) -> LinkedRead.Finder {
+        guard let id else { return original }
+        return { segment, then in
+            guard segment.account == holder.account else { return original(segment, then) }
+            let copy = holder.beside(SegmentCopies(id: id, holder: holder.object).name(of: segment))
+            func findCopy(otherwise: @escaping () -> Void) {
+                ObjectRemoval.find(loop, copy) { found in
+                    switch found {
+                    case .found: then(.success(copy))
+                    case .missing: otherwise()
+                    case .unavailable: then(.failure(OperationError(.unavailable)))
+                    }
+                }
+            }
+            // The parts of a nested multipart object have no permissions of their own.
+            guard !segment.object.starts(with: UploadName.parts) else { return findCopy { original(segment, then) } }
+            original(segment) { result in
+                if case .failure(let error) = result, error.kind != .notFound { return then(result) }
+                findCopy { then(result) }
+            }
+        }
+    }
+}
+
+extension StoredType {
+    /// Whether it is a static large object whose segments clients can name, unlike the parts of an upload.
+    var hasNamedSegments: Bool { whole != nil && whole?.upload == nil }
+}
+
+extension ObjectHead {
+    /// See `StoredType.segmentCopies`.
+    var segmentCopies: [UInt8]? { StoredType(contentType).segmentCopies }
+}

@@ -1,0 +1,101 @@
+"""Object lock keeps the bytes of a Swift static large object, whatever becomes of its segments."""
+# run.py: level=ci part=s3
+
+import datetime
+import json
+import os
+
+from harness.ringfort import call, ringfort
+from harness.s3 import Bucket, S3TestCase
+from harness.waiting import eventually
+
+
+class LockedSegmentTests(S3TestCase):
+    def setUp(self):
+        super().setUp()
+        self.segments = Bucket(self.s3, self.name[:50] + "-seg")
+        self.segments.create_bucket()
+        self.big = f"/{self.name}/big"
+
+    def enable_lock(self, **rule):
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        self.bucket.put_object_lock_configuration(ObjectLockConfiguration={"ObjectLockEnabled": "Enabled", **rule})
+
+    def hold(self, key="big"):
+        self.bucket.put_object_legal_hold(Key=key, LegalHold={"Status": "ON"})
+
+    def manifest(self, path, *keys):
+        entries = [{"path": f"/{self.segments.name}/{key}"} for key in keys]
+        self.assertEqual(self.client("PUT", f"{path}?multipart-manifest=put", json.dumps(entries)).status, 201)
+
+    def delete_segments(self):
+        for row in self.segments.list_objects_v2()["Contents"]:
+            self.segments.delete_object(Key=row["Key"])
+        self.segments.delete_bucket()
+
+    def read(self, **options):
+        return self.bucket.get_object(Key="big", **options)["Body"].read()
+
+    def test_a_later_lock_keeps_every_kind_of_segment(self):
+        large = os.urandom(300_000)
+        self.segments.put_object(Key="large", Body=large)
+        self.segments.put_object(Key="encrypted", Body=large, ServerSideEncryption="AES256")
+        self.segments.put_object(Key="small", Body=b"small")
+        upload = {"Key": "parts", "UploadId": self.segments.create_multipart_upload(Key="parts")["UploadId"]}
+        etag = self.segments.upload_part(**upload, PartNumber=1, Body=b"part")["ETag"]
+        self.segments.complete_multipart_upload(**upload, MultipartUpload={"Parts": [{"PartNumber": 1, "ETag": etag}]})
+        self.client("PUT", f"/{self.segments.name}/link", b"", {"X-Symlink-Target": f"{self.segments.name}/small"})
+        self.manifest(f"/{self.segments.name}/nested", "link", "parts")
+        self.manifest(self.big, "large", "nested", "encrypted", "large")
+        whole = large + b"smallpart" + large + large
+        listed = self.client("GET", f"{self.big}?multipart-manifest=get").body
+
+        self.enable_lock()
+        until = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)
+        self.bucket.put_object_retention(Key="big", Retention={"Mode": "COMPLIANCE", "RetainUntilDate": until})
+        self.segments.put_object(Key="large", Body=b"replaced")
+        self.assertEqual(self.read(), whole)
+        self.delete_segments()
+        self.assertEqual(self.client("POST", self.big, b"", {"Content-Type": "a/b"}).status, 202)
+        self.assertEqual(self.client("GET", self.big).body, whole)
+        self.assertEqual(self.client("GET", f"{self.big}?multipart-manifest=get").body, listed)
+        ringfort("verify", f"AUTH_admin{self.big}", "--data", self.store.data)
+        self.put("big", b"newer")
+        self.assertEqual(self.read(VersionId="null"), whole)
+
+    def test_a_default_retention_keeps_segments_and_opens_them_to_nobody(self):
+        self.enable_lock(Rule={"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}})
+        self.client("POST", f"/{self.name}", b"", {"X-Container-Read": ".r:*"})
+        self.segments.put_object(Key="1", Body=b"private")
+        self.manifest(self.big, "1")
+        self.assertEqual(call(self.store.port, "GET", f"/v1/AUTH_admin{self.big}").status, 409)
+        self.delete_segments()
+        self.assertEqual(call(self.store.port, "GET", f"/v1/AUTH_admin{self.big}").status, 409)
+        self.assertEqual(self.read(), b"private")
+
+    def test_a_replica_in_another_bucket_has_its_own_copies(self):
+        self.enable_lock(Rule={"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}})
+        replicas = Bucket(self.s3, "replicas")
+        replicas.create_bucket(ObjectLockEnabledForBucket=True)
+        rule = {"Status": "Enabled", "Prefix": "", "Destination": {"Bucket": "arn:aws:s3:::replicas"}}
+        self.bucket.put_bucket_replication(ReplicationConfiguration={"Role": "arn:aws:iam::1:role/r", "Rules": [rule]})
+        self.segments.put_object(Key="1", Body=b"segment")
+        self.manifest(self.big, "1")
+        self.delete_segments()
+        eventually(lambda: replicas.list_objects_v2().get("Contents"), "the replica arrives", 90)
+        self.assertEqual(replicas.get_object(Key="big")["Body"].read(), b"segment")
+
+    def test_a_post_cannot_change_what_a_locked_version_stands_for(self):
+        self.enable_lock()
+        self.segments.put_object(Key="1", Body=b"segment")
+        dynamic = {"X-Object-Manifest": f"{self.segments.name}/1"}
+        self.put("big", b"own", ContentType="a/b")
+        self.hold()
+        self.assertEqual(self.client("POST", self.big, b"", {**dynamic, "Content-Type": "c/d"}).status, 403)
+        self.assertEqual(self.read(), b"own")
+        self.assertEqual(json.loads(self.client("GET", f"/{self.name}?format=json").body)[0]["content_type"], "a/b")
+        self.client("PUT", self.big, b"", dynamic)
+        self.hold()
+        for headers in (dynamic, {}):
+            self.assertEqual(self.client("POST", self.big, b"", headers).status, 202)
+            self.assertEqual(self.read(), b"segment")
