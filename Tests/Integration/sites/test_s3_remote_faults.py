@@ -396,6 +396,15 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.replicate()
         self.purge_in_every_order()
 
+    def test_a_purge_invents_no_marker_for_a_version_that_the_remote_deleted(self):
+        self.replicate()
+        version = self.put("o", b"1")
+        self.drain()
+        self.copy.delete_object(Key="o", VersionId=self.copy.put_object(Key="o", Body=b"2")["VersionId"])
+        self.bucket.delete_object(Key="o", VersionId=version)
+        self.drain()
+        self.assertEqual(current(self.copy), {"o": b"1"})
+
     def test_a_purged_key_stays_deleted_at_another_store(self):
         self.relay(keeps_ids=False)
         self.purge_in_every_order()

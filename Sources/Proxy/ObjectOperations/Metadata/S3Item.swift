@@ -42,6 +42,8 @@ enum S3Item {
     static let changeTimes = Array("s3-changes".utf8)
     /// Of a version: see `ObjectHead.recordedPointer`.
     static let pointer = Array("s3-pointer".utf8)
+    /// Of a replica: the id of the delete marker above it that its sender has removed.
+    static let removedMarker = Array("s3-removed-marker".utf8)
     /// Of a version: see `ObjectHead.keyExpiry`.
     static let expiry = Array("s3-expiry".utf8)
     /// Of a bucket: who pays for requests, where that is not its owner.

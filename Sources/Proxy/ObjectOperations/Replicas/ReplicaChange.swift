@@ -38,7 +38,13 @@ struct ReplicaChange {
                     let merged = version.head.merging(
                         theirs, allowed: hasMarker ? replica.allowed.intersection([.pointer]) : replica.allowed,
                         winsTies: version.head.isReplica && !description.flags.contains(.replica), now: now)
-                    store(merged, over: version) { then($0.map { (state(of: merged, theirs, now: now), merged) }) }
+                    let reply = (state(of: merged, theirs, now: now), Optional(merged))
+                    store(merged, over: version) { result in
+                        guard case .success = result, SegmentRetention.isNeeded(for: merged, loop) else {
+                            return then(result.map { reply })
+                        }
+                        SegmentRetention.run(loop, key, version.id) { then($0.map { _ in reply }) }
+                    }
                 }
             }
         }
@@ -104,7 +110,22 @@ struct ReplicaChange {
                         then($0.map { .stored })
                     }
                 }
-                remove(version, isShared: isShared, then: then)
+                recordRemoval(of: version) { $0.orFail(then) { remove(version, isShared: isShared, then: then) } }
+            }
+        }
+    }
+
+    /// Notes a delete marker on the version below it, in case the sender goes on to purge the key.
+    private func recordRemoval(of marker: StoredVersion, then: @escaping StorageCallback<Void>) {
+        guard marker.head.isMarker, !marker.id.isNull, !replica.sharesDeletes else { return then(.success(())) }
+        KeyState.read(loop, key, without: marker.id) { result in
+            result.orFail(then) { state in
+                guard let below = state.newest, below.head.isReplica, !below.head.isMarker,
+                    below.id.timestamp < marker.id.timestamp
+                else { return then(.success(())) }
+                below.update(loop, to: below.head.with(S3Item.removedMarker, marker.id.text)) { result in
+                    result.orFail(then) { key.queueForRemotes(loop) { then(Result(unless: $0)) } }
+                }
             }
         }
     }
@@ -131,7 +152,7 @@ struct ReplicaChange {
                         ? remove(version, isShared: false, then: then) : then(.success(.stored))
                 }
                 guard !version.head.isMarker else { return then(.success(.stored)) }
-                restoreMarker(above: newest.id) { result in
+                restoreMarker(above: newest) { result in
                     result.orFail(then) {
                         // An earlier attempt may have ended between the marker and the pointer.
                         KeyState.move(
@@ -143,24 +164,17 @@ struct ReplicaChange {
         }
     }
 
-    /// Writes the key's newest delete marker again if it has been deleted, as long as the listing remembers it.
-    private func restoreMarker(above newest: VersionID, then: @escaping StorageCallback<Void>) {
-        let table = TableTarget(cluster: loop.cluster, account: key.account, container: key.container)
-        let query = ListTable(
-            table: table.address(0), limit: 1, prefix: VersionName.prefix(of: key.object), includesDeleted: true)
-        TablePage.read(loop, table, query) { result in
-            result.orFail(then) { page in
-                guard let row = page.rows.first, row.deleted, let id = VersionName.decode(row.name)?.id, !id.isNull,
-                    id.timestamp > newest.timestamp
-                else { return then(.success(())) }
-                let marker = ReplicaDescription(sender: description.sender, id: id, flags: [.repair])
-                var target = key.forDeletion
-                target.replicaOrigin = marker.origin
-                let request = IncomingReplica(marker, allowed: [], sharesDeletes: false)
-                ReplicaWrite(loop: loop, target: target, replica: request, isMarker: true).writeMarker {
-                    then($0.map { _ in })
-                }
-            }
+    /// Writes the delete marker again that `recordRemoval` has noted.
+    private func restoreMarker(above newest: StoredVersion, then: @escaping StorageCallback<Void>) {
+        guard let id = newest.head.item(S3Item.removedMarker).flatMap({ VersionID(parsing: $0) }),
+            id.timestamp > newest.id.timestamp
+        else { return then(.success(())) }
+        let marker = ReplicaDescription(sender: description.sender, id: id, flags: [.repair])
+        var target = key.forDeletion
+        target.replicaOrigin = marker.origin
+        let request = IncomingReplica(marker, allowed: [], sharesDeletes: false)
+        ReplicaWrite(loop: loop, target: target, replica: request, isMarker: true).writeMarker {
+            then($0.map { _ in })
         }
     }
 
