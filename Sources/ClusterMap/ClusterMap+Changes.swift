@@ -15,29 +15,26 @@ extension ClusterMap {
         next.version += 1
         next.usedTokens.removeAll { $0.expiry < now - Limit.usedTokenGrace }
         next.recentChanges = Array((recentChanges + [id]).suffix(Limit.recentChanges))
-        guard mustRebalance else {
-            next.expectListingStep()
-            return .unmoved(next)
-        }
+        if !mustRebalance { next.listingReplicas.expectStep() }
+        guard mustRebalance else { return .unmoved(next) }
         try next.applyClasses(now: now)
         let mayRest = next.previous != nil
         let resting = next.builders.map { mayRest ? $0.restingPartitions(now: now) : 0 }
         try next.checkErasureCoding(before: self)
         let moved: PerRing<Int>
-        let hasSettled = if case .settle = change { true } else { false }
         // Devices recognize an undone step by the rings before it.
-        let undoesStep = next.isRaisingListingQuorum
-        do { moved = try next.rebalance(now: now, hasSettled: hasSettled) } catch { throw MapRefusal("\(error)") }
+        let undoesStep = next.listingReplicas.isRaisingQuorum
+        do { moved = try next.rebalance(now: now, hasSettled: change == .settle(version: version)) } catch { throw MapRefusal("\(error)") }
         // While partitions rest, each has moved once at most since the previous rings, which still tell where its data was.
         let mayForget = !undoesStep && resting.all.allSatisfy { $0 == 0 }
-        let hasGrown = zip(builders.all, next.builders.all).contains { $0.partPower != $1.partPower }
-        if mayForget, hasGrown || next.listingReplicas != listingReplicas || moved.all.contains(where: { $0 > 0 }) {
+        let hasNewShape = zip(builders.all, next.builders.all).contains { ($0.partPower, $0.replicas) != ($1.partPower, $1.replicas) }
+        if mayForget, hasNewShape || moved.all.contains(where: { $0 > 0 }) {
             var old = rings
             // A policy that came with this change has no data anywhere else.
             old.objects += next.builders.objects.dropFirst(old.objects.count).map { $0.ring() }
             next.previous = old
         }
-        next.expectListingStep()
+        next.listingReplicas.expectStep()
         return ChangedMap(map: next, moved: moved, resting: resting)
     }
 
@@ -263,7 +260,7 @@ extension ClusterMap {
 
     /// Whether a policy needs more devices than the listings do. That must not keep a lost device in the cluster.
     private func isWide(_ policy: Int) -> Bool {
-        policies[policy].erasure != nil || builders.objects[policy].replicas > originalListingReplicas
+        policies[policy].erasure != nil || builders.objects[policy].replicas > listingReplicas.original
     }
 
     private mutating func setWeight(_ weight: Double, of id: Int) throws(MapRefusal) {
@@ -311,10 +308,7 @@ extension ClusterMap {
             for id in lost { try builder.remove(id) }
             let machines = Set(usable.map(\.node)).count
             // With a machine for each replica any of them may fail, whatever they weigh.
-            if Double(machines) >= builder.replicas || keepsApart && machines > 1 {
-                let needed = try builder.requiredOverload()
-                if needed > builder.overload { try builder.setOverload(needed) }
-            }
+            if Double(machines) >= builder.replicas || keepsApart && machines > 1 { try builder.keepReplicasApart() }
             return try builder.rebalance(now: now, seed: seed).movedParts
         }
         var objects: [Int] = []
@@ -329,14 +323,13 @@ extension ClusterMap {
             }
             builders.objects[index] = builder
         }
-        guard try stepListings(hasSettled: hasSettled, objectsMove: objects.contains { $0 > 0 }, now: now) else {
-            return PerRing(account: 0, container: 0, objects: objects)
-        }
+        guard try listingReplicas.step(hasSettled: hasSettled, objectsMove: objects.contains { $0 > 0 }, now: now)
+        else { return PerRing(account: 0, container: 0, objects: objects) }
         map.grow(&builders.account)
         map.grow(&builders.container)
         let keepsApart = addedListingReplicas > 0
-        let account = try rebalance(&builders.account, map.listingClass, seed: 1, keepsApart: keepsApart)
-        let container = try rebalance(&builders.container, map.listingClass, seed: 2, keepsApart: keepsApart)
+        let account = try rebalance(&builders.account, map.listingReplicas.deviceClass, seed: 1, keepsApart: keepsApart)
+        let container = try rebalance(&builders.container, map.listingReplicas.deviceClass, seed: 2, keepsApart: keepsApart)
         return PerRing(account: account, container: container, objects: objects)
     }
 }
@@ -380,5 +373,13 @@ extension ClusterMap {
             do { _ = try map.rebalance(now: now) } catch { throw MapRefusal("\(error)") }
         }
         return map
+    }
+}
+
+extension RingBuilder {
+    /// Raises the overload until failure domains go before weights.
+    mutating func keepReplicasApart(widest: FailureDomain = .region) throws(RingBuilderError) {
+        let needed = try requiredOverload(widest: widest)
+        if needed > overload { try setOverload(needed) }
     }
 }

@@ -34,29 +34,12 @@ extension ClusterMap {
         return "devices of the class \(deviceClass.rawValue) on \(wanted) nodes, and the cluster has them on \(nodes)"
     }
 
-    /// Whether there are hard disks, and SSDs that keep the replicas of a listing as far apart as all devices do.
-    private var hasEnoughSSDs: Bool {
-        let (all, fast) = (usableDevices(), usableDevices(.ssd))
-        // Listings give up no replica to move to SSDs, and do not leave them to keep an added one.
-        let dispensable = listingsAreOnSSDs ? addedListingReplicas : 0
-        let replicas = Int(max(builders.account.replicas, builders.container.replicas).rounded(.up)) - dispensable
-        guard isUpgraded, fast.count >= replicas, all.contains(where: { $0.deviceClass == .hdd }) else { return false }
-        func domains(_ devices: [MapDevice]) -> [Int] {
-            let ids = Set(devices.map(\.node))
-            let holders = nodes.filter { ids.contains($0.id) }
-            return [Set(holders.map(\.region)).count, Set(holders.map { [$0.region, $0.zone] }).count, holders.count]
-                .map { min($0, replicas) }
-        }
-        return domains(fast) == domains(all)
-    }
-
     /// The SSDs' share of all space from which guests' disks get a policy on them.
     private static let guestShare = 0.05
 
     /// Gives the devices of other classes no weight in the rings that have a class.
     mutating func applyClasses(now: Int) throws(MapRefusal) {
-        let wasLimited = listingsAreOnSSDs
-        listingsAreOnSSDs = hasEnoughSSDs
+        do { try listingReplicas.applyClass() } catch { throw MapRefusal("\(error)") }
         func space(_ devices: [MapDevice]) -> Double { devices.reduce(0) { $0 + Double($1.size ?? 0) } }
         if listingsAreOnSSDs, space(usableDevices(.ssd)) > Self.guestShare * space(usableDevices()),
             !policies.contains(where: { $0.deviceClass == .ssd })
@@ -68,10 +51,6 @@ extension ClusterMap {
             }
         }
         do throws(RingBuilderError) {
-            if wasLimited || listingsAreOnSSDs {
-                builders.account = try limiting(builders.account, to: listingsAreOnSSDs ? .ssd : nil)
-                builders.container = try limiting(builders.container, to: listingsAreOnSSDs ? .ssd : nil)
-            }
             for index in policies.indices where policies[index].deviceClass != nil && !policies[index].isRemoved {
                 builders.objects[index] = try limiting(builders.objects[index], to: effectiveClass(ofPolicy: index))
             }

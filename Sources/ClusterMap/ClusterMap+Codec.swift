@@ -114,11 +114,7 @@ extension ClusterMap {
             policies: policies, builders: builders, previous: previous, usedTokens: used,
             recentChanges: (json["recent_changes"]?.array ?? []).compactMap(\.string),
             encryptsLinks: json["encryption"] == .bool(true), settings: try [String: String].settings(in: json))
-        listingsAreOnSSDs = json["listings_on_ssds"] == .bool(true)
-        addedListingReplicas = json["added_listing_replicas"]?.integer ?? 0
-        guard addedListingReplicas >= 0, addedListingReplicas < listingReplicas else {
-            throw ClusterMapError("the cluster map has a broken number of added replicas")
-        }
+        try listingReplicas.read(json)
         if let text = settings.removeValue(forKey: Self.formatsSetting) {
             guard let level = Int(text) else { throw ClusterMapError("the cluster map has a broken format level") }
             finishedFormats = FormatLevel(rawValue: level)
@@ -141,15 +137,7 @@ extension ClusterMap {
                 JSONMember("recent_changes", .array(recentChanges.map { .string($0) })),
                 JSONMember("encryption", .bool(encryptsLinks)),
                 JSONMember("policies", .array(policies.map(\.json))),
-            ] + (storedSettings.isEmpty ? [] : [JSONMember("settings", storedSettings.json)])
-                + listingMembers)
-    }
-
-    private var listingMembers: [JSONMember] {
-        [
-            listingsAreOnSSDs ? JSONMember("listings_on_ssds", .bool(true)) : nil,
-            addedListingReplicas > 0 ? JSONMember("added_listing_replicas", .integer(addedListingReplicas)) : nil,
-        ].compactMap { $0 }
+            ] + (storedSettings.isEmpty ? [] : [JSONMember("settings", storedSettings.json)]) + listingReplicas.members)
     }
 }
 

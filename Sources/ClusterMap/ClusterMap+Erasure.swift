@@ -41,10 +41,7 @@ extension ClusterMap {
         // Surviving the loss of a region, zone or node goes before weights. Wider domains are ignored: equal shares
         // for two zones could put half of the fragments on the only node of one.
         let survivable = builder.widestDomain(holdingAtMost: scheme.parity)
-        if let survivable {
-            let needed = try builder.requiredOverload(widest: survivable)
-            if needed > builder.overload { try builder.setOverload(needed) }
-        }
+        if let survivable { try builder.keepReplicasApart(widest: survivable) }
         return try builder.rebalance(now: now, seed: seed, widest: survivable ?? .region).movedParts
     }
 
@@ -78,7 +75,7 @@ extension ClusterMap {
                 "One node holds up to \(records) of \(scheme.replicas) replicas of metadata and small objects. "
                     + "While a node is down, some reads return 503 too.")
         }
-        let metadata = min(scheme.replicas, plannedListingReplicas)
+        let metadata = min(scheme.replicas, listingReplicas.planned)
         let tolerated = metadata - Quorum(replicas: metadata).majority
         if tolerated < scheme.parity {
             found.append(

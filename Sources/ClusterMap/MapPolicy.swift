@@ -98,14 +98,12 @@ extension ClusterMap {
             throw MapRefusal("a policy with erasure coding has strong consistency and no number of replicas")
         }
         let replicas = (policy.erasure?.fragments ?? replicas).map { Double($0) } ?? first.replicas
-        // Each replica of an object writes a row. Those of a majority have to meet every majority of the container's replicas.
-        let containers = Int(originalListingReplicas.rounded(.up))
-        let fewest = max(1, 2 * (Quorum(replicas: containers).witnesses - 1))
+        let fewest = listingReplicas.minObjectReplicas
         try checkClass(of: policy, replicas: replicas)
         if let scheme = policy.erasure { try check(scheme, fewestReplicas: fewest) }
         guard replicas >= Double(fewest) else {
             throw MapRefusal(
-                "containers have \(originalListingReplicas) copies here, so objects need \(fewest) at least")
+                "containers have \(listingReplicas.original) copies here, so objects need \(fewest) at least")
         }
         do {
             var builder = try RingBuilder(

@@ -68,14 +68,14 @@ package final class Settler: Sendable {
         let isComplete = NIOLoopBoundBox(true, eventLoop: eventLoop)
         BoundedTasks.run(map.nodes.count, width: Self.width, on: eventLoop) { [self] index in
             let node = map.nodes[index]
-            guard !isOver.value || map.isRaisingListingQuorum else { return eventLoop.makeSucceededVoidFuture() }
+            guard !isOver.value || map.listingReplicas.isRaisingQuorum else { return eventLoop.makeSucceededVoidFuture() }
             return status(of: node).map { status in
                 statuses.value[node.id] = status
                 if status == nil { isComplete.value = false }
                 if !Settling.obstacles(node, status, in: map).isEmpty { isOver.value = true }
             }
         }.assumeIsolated().whenComplete { [self] _ in
-            if map.isRaisingListingQuorum, Settling(map, statuses: statuses.value).lacksDevice {
+            if map.listingReplicas.isRaisingQuorum, Settling(map, statuses: statuses.value).lacksDevice {
                 return undoListingStep(map)
             }
             guard !isOver.value, Settling(map, statuses: statuses.value).isSettled else {

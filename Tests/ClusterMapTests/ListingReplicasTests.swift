@@ -35,12 +35,12 @@ struct ListingReplicasTests {
     /// Does what the `Settler` does, and returns the numbers of replicas that the listings go through.
     @discardableResult
     private func settle(_ map: inout ClusterMap) throws -> [Int] {
-        var counts = [map.listingReplicas]
+        var counts = [map.listingReplicas.count]
         for _ in 0..<20 where map.previous != nil {
             let before = map.rings
             try change(&map, .settle(version: map.version))
-            guard map.listingReplicas != counts.last else { continue }
-            counts.append(map.listingReplicas)
+            guard map.listingReplicas.count != counts.last else { continue }
+            counts.append(map.listingReplicas.count)
             for (old, new) in zip(before.all, map.rings.all).prefix(2) {
                 let pairs = zip(holders(old.grown(to: new.partPower)), holders(new))
                 #expect(pairs.allSatisfy { $0.symmetricDifference($1).count == 1 }, "a step moves nothing else")
@@ -55,7 +55,7 @@ struct ListingReplicasTests {
     private func survivesANode(_ map: ClusterMap) -> Bool {
         map.nodes.allSatisfy { node in
             let others = Set(map.devices.filter { $0.node != node.id }.map(\.id))
-            let majority = Quorum(replicas: map.listingReplicas).majority
+            let majority = Quorum(replicas: map.listingReplicas.count).majority
             return map.rings.all.prefix(2).allSatisfy { $0.partitions(withFewerThan: majority, of: others).isEmpty }
         }
     }
@@ -67,7 +67,7 @@ struct ListingReplicasTests {
     func listingsGainOneReplicaAtATime(kind: String, others: [Int], counts: [Int]) throws {
         var map = try cluster(others)
         try addPolicy(kind, to: &map)
-        #expect(map.listingWeakness(ofPolicy: 1) == nil)
+        #expect(map.listingReplicas.weakness(ofPolicy: 1) == nil)
         #expect(try settle(&map) == counts)
         #expect(survivesANode(map))
         try addPolicy("2", to: &map)
@@ -79,14 +79,14 @@ struct ListingReplicasTests {
     @Test func ordinaryPoliciesChangeNothing() throws {
         var map = try cluster([2, 2])
         for kind in ["2", "3", "2+1", "6+1"] { try addPolicy(kind, to: &map) }
-        #expect(map.previous == nil && map.plannedListingReplicas == 3)
+        #expect(map.previous == nil && map.listingReplicas.planned == 3)
     }
 
     @Test func noNodeGetsHalfOfTheReplicas() throws {
         var map = try cluster([1, 1])
         try addPolicy("5", to: &map)
         #expect(try settle(&map) == [3])
-        #expect(map.listingWeakness(ofPolicy: 1)?.message.contains("3 of the 5") == true)
+        #expect(map.listingReplicas.weakness(ofPolicy: 1)?.message.contains("3 of the 5") == true)
         try change(&map, .addDevice(node: "nn", disk(1)))
         #expect(try settle(&map) == [3, 4, 5])
         #expect(survivesANode(map))
@@ -96,7 +96,7 @@ struct ListingReplicasTests {
         var map = try cluster([2, 2], formats: nil)
         try addPolicy("4+2", to: &map)
         #expect(try settle(&map) == [3])
-        #expect(map.listingWeakness(ofPolicy: 1)?.fix.contains("upgrade finish") == true)
+        #expect(map.listingReplicas.weakness(ofPolicy: 1)?.fix.contains("upgrade finish") == true)
         try change(&map, .finishUpgrade(.current, checked: map.nodes.map(\.id)))
         #expect(try settle(&map) == [3, 4, 5])
     }
@@ -105,8 +105,8 @@ struct ListingReplicasTests {
         var map = try cluster([2, 2])
         let before = holders(map.rings.container)
         try addPolicy("5", to: &map)
-        for _ in 0..<5 where map.listingReplicas == 3 { try change(&map, .settle(version: map.version)) }
-        #expect(map.isRaisingListingQuorum && !survivesANode(map))
+        for _ in 0..<5 where map.listingReplicas.count == 3 { try change(&map, .settle(version: map.version)) }
+        #expect(map.listingReplicas.isRaisingQuorum && !survivesANode(map))
         for isSettled in [false, true] {
             try change(&map, .rebalance(settled: isSettled))
             #expect(holders(map.rings.container) == before)
@@ -122,7 +122,7 @@ struct ListingReplicasTests {
         try change(&map, .forgetNodes(names: ["nn", "nnn"]))
         try change(&map, .removeDevice(id: 3, force: true))
         #expect(Set(holders(map.rings.container) + holders(map.rings.account)) == [[0, 1, 2]])
-        #expect(map.listingWeakness(ofPolicy: 1) != nil)
+        #expect(map.listingReplicas.weakness(ofPolicy: 1) != nil)
         #expect(throws: MapRefusal.self) { try change(&map, .removeDevice(id: 2, force: true)) }
     }
 
@@ -146,6 +146,6 @@ struct ListingReplicasTests {
         if !policyComesFirst { try addPolicy("5", to: &map) }
         #expect(try settle(&map) == [policyComesFirst ? 5 : 3])
         #expect(map.listingsAreOnSSDs != policyComesFirst)
-        #expect(map.listingWeakness(ofPolicy: 1)?.fix.hasPrefix("Add SSDs") == (policyComesFirst ? nil : true))
+        #expect(map.listingReplicas.weakness(ofPolicy: 1)?.fix.hasPrefix("Add SSDs") == (policyComesFirst ? nil : true))
     }
 }

@@ -136,10 +136,12 @@ extension ClusterMap {
         var warnings: [String] = []
         for (index, policy) in policies.enumerated() {
             var found = weaknesses(ofPolicy: index)
-            if let weakness = listingWeakness(ofPolicy: index) { found.append("\(weakness.message) \(weakness.fix)") }
+            if let weakness = listingReplicas.weakness(ofPolicy: index) {
+                found.append("\(weakness.message) \(weakness.fix)")
+            }
             warnings += found.map { "Policy \(policy.name): \($0)" }
         }
-        if listingReplicas == 1, plannedListingReplicas > 1 {
+        if listingReplicas.count == 1, listingReplicas.planned > 1 {
             warnings.append("Listings have one replica. Requests return 503 while the second is copied.")
         }
         return warnings

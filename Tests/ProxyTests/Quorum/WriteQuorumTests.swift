@@ -25,6 +25,30 @@ struct WriteQuorumTests {
         #expect(write.receiveRow(stored: true, from: 2) == .succeed)
     }
 
+    @Test func theProxyWritesTheRowsThatHaveNoPrimary() {
+        var write = WriteQuorum(replicas: 3, writesRows: true, extraRows: 2)
+        #expect(write.receive(.stored(row: true), from: 0) == .wait)
+        #expect(write.receive(.stored(row: true), from: 1) == .writeRows([2, 3, 4]))
+        for index in 2...3 { #expect(write.receiveRow(stored: false, from: index) == .wait) }
+        var failing = write
+        #expect(failing.receiveRow(stored: false, from: 4) == .fail)
+        #expect(write.receiveRow(stored: true, from: 4) == .succeed)
+        #expect(write.unsentExtraRows.isEmpty)
+    }
+
+    @Test func anExtraRowThatWasNotNeededIsStillToBeSent() {
+        var write = WriteQuorum(replicas: 4, writesRows: true, extraRows: 1)
+        for index in 0..<2 { #expect(write.receive(.stored(row: true), from: index) == .wait) }
+        #expect(write.receive(.stored(row: true), from: 2) == .succeed)
+        #expect(write.unsentExtraRows == [4])
+    }
+
+    @Test func halfOfTheContainerReplicasIsNotEnough() {
+        var write = WriteQuorum(replicas: 5, rowDevices: [10, 11, 10, 12, 13])
+        for index in 0..<3 { #expect(write.receive(.stored(row: true), from: index) == .wait) }
+        #expect(write.receive(.stored(row: true), from: 3) == .succeed)
+    }
+
     @Test func rowsOnOneContainerReplicaCountOnce() {
         var write = WriteQuorum(replicas: 7, writesRows: true, rowDevices: [10, 11, 10, 11, 12, 13, 14])
         for index in 0..<3 { #expect(write.receive(.stored(row: true), from: index) == .wait) }

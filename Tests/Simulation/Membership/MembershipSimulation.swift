@@ -320,7 +320,7 @@ package final class MembershipSimulation: SeededRun, @unchecked Sendable {
 
     private func run(untilListingsHave replicas: Int) throws {
         for _ in 0..<10 * Self.recoverySeconds {
-            if history.newest?.listingReplicas == replicas { return }
+            if history.newest?.listingReplicas.count == replicas { return }
             world.run(until: world.now + Simulation.second / 10)
         }
         throw Failure(description: "the listings do not get to \(replicas) replicas")

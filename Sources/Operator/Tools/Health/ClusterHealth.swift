@@ -156,12 +156,12 @@ package struct ClusterHealth {
     /// Listings that have fewer replicas than a storage policy.
     package var listingFindings: [Finding] {
         var findings: [Finding] = map.policies.enumerated().compactMap { index, policy in
-            map.listingWeakness(ofPolicy: index).map {
+            map.listingReplicas.weakness(ofPolicy: index).map {
                 Finding.note("weak-listings", "Policy \(policy.name): \($0.message)", fix: $0.fix).about([policy.name])
             }
         }
-        let planned = map.plannedListingReplicas
-        let complete = min(map.listingReplicas, map.previous.map { Int($0.container.replicaCount) } ?? .max)
+        let planned = map.listingReplicas.planned
+        let complete = min(map.listingReplicas.count, map.previous.map { Int($0.container.replicaCount) } ?? .max)
         if complete < planned {
             findings.append(
                 .note(
