@@ -217,6 +217,45 @@ struct BackupArchiveTests {
         #expect(try archive.restore(manifest, skipsDamage: true, to: { _, _ in }, progress: { _ in }).isEmpty)
     }
 
+    @Test func onlyTheLatestOfConnectedCloudsOwnsTheirBackups() throws {
+        let repository = StoreRepository(store: store)
+        func owners(after cloud: String, replaces others: String...) throws -> [String] {
+            try Takeovers(in: repository).record(cloud, replacing: others)
+            let takeovers = try Takeovers(in: repository)
+            return ["a", "b", "c", "other"].filter { (try? takeovers.requireOwner($0, target: "t")) != nil }
+        }
+        try repository.put("takeovers/notes.txt", [1])
+        #expect(try owners(after: "b", replaces: "a") == ["b", "c", "other"])
+        #expect(try owners(after: "c", replaces: "a") == ["c", "other"])
+        let names = store.names
+        #expect(try owners(after: "c", replaces: "a") == ["c", "other"])
+        #expect(store.names == names)
+        for cloud in repeatElement(["a", "b"], count: 6).joined() {
+            #expect(try owners(after: cloud) == [cloud, "other"])
+        }
+    }
+
+    @Test func aTakeoverStopsARunningDeletionAndARunningBackup() throws {
+        let repository = StoreRepository(store: store)
+        func takeOver(_ cloud: String) throws { try Takeovers(in: repository).record(cloud, replacing: ["lost"]) }
+        var lost = archive
+        lost.requireOwnership = { try Takeovers(in: repository).requireOwner("lost", target: "t") }
+        try backUp("a", [0: 1])
+        try backUp("b", [0: 2])
+        let chunks = store.names.filter { $0.contains("/chunks/") }
+        for id in ["a", "b"] {
+            #expect(throws: BackupError.self) {
+                try lost.delete([id], keeping: [], journal: { _, _ in }, progress: { _ in try takeOver("new") })
+            }
+        }
+        #expect(store.names.filter { $0.contains("/chunks/") } == chunks)
+        try takeOver("lost")
+        #expect(throws: BackupError.self) {
+            try lost.create("c", of: PatternDisk([0: 1]), since: nil, details: .null) { _ in try takeOver("new") }
+        }
+        #expect(try archive.backups() == ["b"])
+    }
+
     @Test func aDeletionThatCannotRecordItsIntentRemovesNoChunk() throws {
         struct LeaseLost: Error {}
         try backUp("a", [0: 1])

@@ -100,7 +100,7 @@ struct RecoverCommand: ParsableCommand {
         RecoveryReport(planned, asJSON: options.json).printPlan(target: changes)
         guard !dryRun else { return planned }
         if !yes { try RecoveryClient.confirm(drill ? "Begin the drill?" : "Is the lost cloud off for good?") }
-        try place.save()
+        try place.save(as: identity.clusterID, replacing: source.manifest.predecessors + [source.entry.cloud])
         return try recovery.addRows(source, request)
     }
 }
@@ -134,6 +134,7 @@ private struct RecoveryTarget {
         self.targets = targets
         endpoint = readOnly
         endpoint.isReadOnly = old?.isReadOnly ?? false
+        endpoint.formerOwners = old?.formerOwners ?? []
     }
 
     /// These two return what they change, for the plan.
@@ -142,6 +143,7 @@ private struct RecoveryTarget {
             throw CommandError("this cloud backs up to \(name). For a drill, give the same address another name")
         }
         endpoint.isReadOnly = true
+        endpoint.isForDrill = true
         isDefault = false
         return ["is read-only"]
     }
@@ -166,10 +168,12 @@ private struct RecoveryTarget {
         return changes
     }
 
-    func save() throws {
+    mutating func save(as cloud: String, replacing others: [String]) throws {
+        endpoint.formerOwners = Set(endpoint.formerOwners + others).sorted()
         do {
             try endpoint.verify()
             try endpoint.verifyLocking()
+            if !endpoint.isReadOnly { try endpoint.takeOver(as: cloud) }
         } catch BackupError.refused(let reason) {
             throw CommandError(
                 "\(reason) If the target cannot be written, add it with `backup-target add --read-only`.")

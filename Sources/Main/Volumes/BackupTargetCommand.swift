@@ -68,6 +68,9 @@ struct BackupTargetCommand: ParsableCommand {
         @Flag(help: "Accept a new address that lacks some backups, or their locks.")
         var force = false
 
+        @Flag(help: "Take the backups from the cloud that shares them since a recovery. Stop that cloud first.")
+        var takeOver = false
+
         func run() throws {
             let targets = try BackupTargetCommand.targets(data)
             let old = try targets.all().first { $0.name == name }?.endpoint
@@ -77,11 +80,15 @@ struct BackupTargetCommand: ParsableCommand {
                 if let lock { endpoint.lockSeconds = lock.seconds }
                 if let verifyEvery { endpoint.verifySeconds = verifyEvery.seconds }
                 if let cloudBackups { endpoint.takesCloudBackups = cloudBackups }
+                endpoint.formerOwners = old?.formerOwners ?? []
+                endpoint.isForDrill = old?.isForDrill ?? false
+                let takesOver = try needsTakeover(endpoint)
                 try endpoint.verify()
                 try endpoint.discoverLocks(warn: ProgressLog().step)
                 let move = try old?.hasAddress(of: endpoint) == false ? checkMove(to: endpoint, in: targets) : nil
                 endpoint.key = try address.key(for: endpoint, known: old?.key)
                 try endpoint.verifyLocking()
+                if takesOver { try endpoint.takeOver(as: ClusterDirectory(data).open().clusterID) }
                 try VolumeCommand.reportingFaults {
                     try targets.set(name, to: endpoint, isDefault: isDefault, move: move)
                 }
@@ -89,6 +96,17 @@ struct BackupTargetCommand: ParsableCommand {
                 throw CommandError(error.message)
             }
             print("\(old == nil ? "Added" : "Changed") backup target \(name).")
+        }
+
+        private func needsTakeover(_ endpoint: RemoteEndpoint) throws -> Bool {
+            guard !endpoint.isReadOnly else {
+                if takeOver { throw CommandError("A read-only target cannot be taken over. Give --no-read-only.") }
+                return false
+            }
+            guard takeOver || !endpoint.isForDrill else {
+                throw CommandError("This cloud is a drill. To end the real cloud's backups there, give --take-over.")
+            }
+            return takeOver || !endpoint.formerOwners.isEmpty
         }
 
         private func checkMove(to endpoint: RemoteEndpoint, in targets: BackupTargets) throws -> TargetMove {

@@ -40,6 +40,7 @@ final class BlockStorageAssembly: ServiceAssembly {
             caller: context.caller, publish: context.events.publish,
             work: { jobs.submit(for: $0, $1) }, copying: { copies.submit(for: $0, $1) },
             world: context.world)
+        configuration.clusterID = try context.directory.open().clusterID
         configuration.keys = { context.keys }
         configuration.freeShare = { try ClusterClient.freeShare(askingNodeIn: context.directory) }
         configuration.hasRelease12Formats = { [map = context.machine.member.map] in map.formats >= .release12 }

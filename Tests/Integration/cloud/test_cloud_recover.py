@@ -249,6 +249,8 @@ class RecoveryTests(unittest.TestCase):
         self.assertTrue(cloud.contents(self.data, len(SECOND)) == SECOND)
         self.assertEqual(cloud.networks.get("floatingip", self.floating)["port_id"], self.floating["port_id"])
         self.assertEqual(cloud.command("cloud", "backup")["targets"], [])
+        for option, says in ("--no-read-only", "is a drill"), ("--take-over", "read-only target cannot"):
+            self.assertIn(says, cloud.run("volume", "backup-target", "add", "offsite", option).stderr)
         self.assertEqual(versions(self.site, "vault"), stored)
 
     def test_a_recovery_on_postgresql_substitutes_what_is_taken_and_goes_on_backing_up(self):
@@ -343,6 +345,36 @@ class RecoveryTests(unittest.TestCase):
         plan = third.command(*source, "--dry-run")
         self.assertEqual(plan["cloud"], own)
         self.assertEqual(len(plan["plan"]["servers"]), 3)
+        self.assertEqual([file.suffix for file in folder.glob("takeovers/*")], [f".{own}"])
+        self.check_takeover(folder, cloud, third)
+
+    def check_takeover(self, folder, old, new):
+        """Both clouds run, and only one at a time changes the backups."""
+        add, back_up = ("volume", "backup-target", "add", "usb"), ("server", "backup", "create", self.db)
+        ringfort(*add, "--folder", folder, *self.key, "--read-only", "--data", new.data)
+        new.command("cloud", "recover", "usb", "--skip-damaged")
+        old.command(*back_up, "kept", "--target", "usb")
+        ringfort(*add, "--no-read-only", "--data", new.data)
+
+        def files():
+            return {file for file in folder.rglob("*") if "cloud-backups" not in file.parts}
+
+        before, advice = files(), "backup-target add usb --take-over"
+        for words in (
+            (*back_up, "--target", "usb"),
+            ("server", "backup", "delete", self.db, "kept"),
+            ("cloud", "backup"),
+        ):
+            self.assertIn(advice, old.run(*words).stderr)
+        self.assertEqual(files(), before)
+        eventually(lambda: "usb cannot be used" in old.run("doctor").stdout, "doctor reports it", 60, pause=1)
+        self.assertEqual(new.command("cloud", "backup")["targets"], ["usb"])
+
+        ringfort(*add, "--take-over", "--data", old.data)
+        old.command("server", "backup", "delete", self.db, "kept")
+        self.assertIn(advice, new.run(*back_up, "--target", "usb").stderr)
+        # The new cloud's copy of the database calls the old one its predecessor, which no longer holds.
+        self.refused(NewCloud(self.addCleanup), "several clouds", "usb", "--folder", folder, *self.key)
 
     def test_an_imported_server_keeps_its_networks_and_its_volume_its_name(self):
         cloud = NewCloud(self.addCleanup)

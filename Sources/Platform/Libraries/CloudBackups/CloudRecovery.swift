@@ -35,8 +35,13 @@ package struct CloudRecovery {
         let all = try archive.entries()
         let clouds = Dictionary(grouping: all.filter { $0.cloud != own && $0.name.time <= seconds }, by: \.cloud)
         var chosen = Set(clouds.keys.filter { $0.hasPrefix(wanted ?? "") })
+        let takeovers = try Takeovers(in: archive.endpoint.repository())
         for newest in clouds.values.compactMap(\.last) where wanted == nil && clouds.count > 1 {
-            do { chosen.subtract(try archive.manifest(of: newest).predecessors) } catch BackupError.damaged {}
+            do {
+                // One that has taken its backups back may have the newer ones.
+                let predecessors = try archive.manifest(of: newest).predecessors
+                chosen.subtract(predecessors.filter { takeovers.rank(of: $0) <= takeovers.rank(of: newest.cloud) })
+            } catch BackupError.damaged {}
         }
         if let only = chosen.first, chosen.count == 1 { return clouds[only, default: []].reversed() }
         if chosen.count > 1 {

@@ -32,7 +32,7 @@ package struct OffsiteArchive: Sendable {
         let keys: [String: [String]]
         package let target: Target
         /// The lost clouds whose place this one has taken.
-        let predecessors: [String]
+        package let predecessors: [String]
         /// The servers that its own recovery is to start, while that is unfinished.
         let unstarted: [String]
     }

@@ -137,6 +137,7 @@ package final class OffsiteCopies: Sendable {
         let record = try RecoveryRecord.read(from: backups.archive)
         let predecessors = record?.predecessors ?? []
         let endpoint = target.endpoint
+        try endpoint.requireOwner(cloud, target: target.name)
         let manifest = OffsiteArchive.Manifest(
             files: local.files.filter { recoverable.contains($0.name) },
             keys: try keys().mapValues { $0.map { String(decoding: ByteText.hex($0), as: UTF8.self) } },
@@ -155,6 +156,7 @@ package final class OffsiteCopies: Sendable {
         }
         newest.withLock { $0[target.address] = name.time }
         guard days() > 0 else { return }
+        try endpoint.requireOwner(cloud, target: target.name)
         try archive.prune(of: Set([cloud] + predecessors), days: days(), clock: backups.world.clock)
     }
 }

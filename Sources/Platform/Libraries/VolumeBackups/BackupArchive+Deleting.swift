@@ -15,6 +15,7 @@ extension BackupArchive {
     package func delete(_ backups: [String], keeping others: [String], journal: DeletionJournal, progress: Progress)
         throws
     {
+        try requireOwnership()
         for backup in backups { try manifests.delete(backup) }
         let ids = try manifests.ids(in: manifests.folder).union(others)
         var live = try chunkNames(of: Array(ids.subtracting(backups)), progress: progress)
@@ -29,6 +30,7 @@ extension BackupArchive {
                 let garbage = names.filter { chunkName(of: $0, in: folder).map { !live.contains($0.prefix) } == true }
                 for batch in Self.batches(of: garbage, size: Self.deletionBatchSize) {
                     try progress(0.5)
+                    try requireOwnership()
                     number += 1
                     try delete(batch.map { folder + $0 }) { try journal(number, $0) }
                 }

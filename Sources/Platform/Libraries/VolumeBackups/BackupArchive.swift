@@ -14,6 +14,8 @@ package struct BackupArchive: Sendable {
     package var pendingDeletions: Set<String> = []
     /// Whether to write what 0.12 has added: spares and checksums of manifests, and sizes in fingerprints.
     package var isUpgraded = false
+    /// Throws once another cloud has taken these backups over.
+    package var requireOwnership: @Sendable () throws -> Void = {}
     private let key: BackupKey?
     let chunks: String
     let spares: String
@@ -55,6 +57,7 @@ package struct BackupArchive: Sendable {
     package func create(
         _ backup: String, of source: any BlockSource, since parent: String?, details: JSONValue, progress: Progress
     ) throws -> BackupManifest {
+        try requireOwnership()
         let earlier = try parent.flatMap { try self.manifest(of: $0) }?.pages ?? []
         let present = try earlier.isEmpty ? [:] : listedSizes(progress: progress)
         let wanted = Self.chunkNumbers(in: try source.allocatedRanges())
@@ -90,7 +93,10 @@ package struct BackupArchive: Sendable {
 
     /// Stores a backup under a second id, so that either can be deleted.
     package func copy(_ manifest: BackupManifest, as backup: String) throws {
+        try requireOwnership()
         try manifests.put(backup, isUpgraded ? manifest.encodedWithChecksum : manifest.encoded)
+        // A cloud that has taken over meanwhile may have missed the manifest, and deleted its chunks.
+        try requireOwnership()
     }
 
     // MARK: Chunks

@@ -29,6 +29,10 @@ package struct RemoteEndpoint: Equatable, Sendable {
     package var verifySeconds: Int?
     /// Whether it gets copies of the cloud's database.
     package var takesCloudBackups = true
+    /// The clouds whose backups this one has recovered, while it has not been able to record that at the target.
+    package var formerOwners: [String] = []
+    /// Whether those clouds may still be running.
+    package var isForDrill = false
 
     /// What `lockSeconds` and `verifySeconds` can be.
     package static let periods = 10...(3650 * 86_400)
@@ -74,6 +78,8 @@ package struct RemoteEndpoint: Equatable, Sendable {
         lockSeconds = json["lock_seconds"]?.integer
         verifySeconds = json["verify_seconds"]?.integer
         takesCloudBackups = json["cloud_backups"] != .bool(false)
+        formerOwners = json["former_owners"]?.array?.compactMap { $0.string } ?? []
+        isForDrill = json["drill"] == .bool(true)
     }
 
     /// With the secret.
@@ -88,6 +94,8 @@ package struct RemoteEndpoint: Equatable, Sendable {
             JSONMember("lock_seconds", lockSeconds.map { .integer($0) } ?? .null),
             JSONMember("verify_seconds", verifySeconds.map { .integer($0) } ?? .null),
             JSONMember("cloud_backups", .bool(takesCloudBackups)),
+            JSONMember("former_owners", .array(formerOwners.map { JSONValue.string($0) })),
+            JSONMember("drill", .bool(isForDrill)),
         ]
         return .object(fields.map { JSONMember($0, $1.map { .string($0) } ?? .null) } + settings)
     }

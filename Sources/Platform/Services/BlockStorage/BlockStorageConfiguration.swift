@@ -29,6 +29,8 @@ package struct BlockStorageConfiguration: Sendable {
     let world: World
     /// The free share of the fullest device in the store. Blocks.
     package var freeShare: @Sendable () throws -> Double = { 1 }
+    /// Names this cloud at backup targets.
+    package var clusterID = ""
     /// Whether the upgrade to 0.12 is finished.
     package var hasRelease12Formats: @Sendable () -> Bool = { true }
     /// `nil` until the key manager has started.

@@ -103,12 +103,13 @@ extension Context {
         guard let endpoint = try read({ try backupTargets.endpoint(of: name, in: $0) }) else {
             throw Fault.invalid("There is no backup target \(name.prefix(64)).")
         }
-        guard location.isEncrypted == true else {
-            return BackupArchive(endpoint.repository(), project: location.project)
-        }
-        guard let key = endpoint.key else {
+        let isEncrypted = location.isEncrypted == true
+        guard !isEncrypted || endpoint.key != nil else {
             throw Fault.invalid("Backup target \(name) has no encryption key. Add it again with --key-file.")
         }
-        return BackupArchive(endpoint.repository(), project: location.project, key: key)
+        let (repository, cloud) = (endpoint.repository(), configuration.clusterID)
+        var archive = BackupArchive(repository, project: location.project, key: isEncrypted ? endpoint.key : nil)
+        archive.requireOwnership = { try Takeovers(in: repository).requireOwner(cloud, target: name) }
+        return archive
     }
 }

@@ -27,7 +27,10 @@ struct BackupHealth: Sendable {
 
     private func unavailable(areFolders: Bool) throws -> [Finding] {
         try context.backupTargets.all().filter { ($0.endpoint.api == .folder) == areFolders }.compactMap { target in
-            do { try target.endpoint.probe() } catch let error as BackupError {
+            do {
+                try target.endpoint.probe()
+                try target.endpoint.requireOwner(context.configuration.clusterID, target: target.name)
+            } catch let error as BackupError {
                 return .problem(
                     "backup-target-unavailable", "Backup target \(target.name) cannot be used. \(error.message)",
                     fix: Self.targetFix

@@ -26,6 +26,7 @@ struct DeleteRestorePoint: VolumeOperation {
         }
         if let location = archive {
             let archive = try work.lockArchive(at: location, exclusively: true)
+            try archive.requireOwnership()
             do {
                 try archive.serverRecords.delete(point.id.text)
             } catch BackupError.locked(let end) where !isForced {
