@@ -91,7 +91,7 @@ extension GatewayRequest {
             case .success where version != nil && !owns(place.account): break
             case .success, .failure: return then(result)
             }
-            askPolicy(of: place, .read) { [self, version] verdict in
+            call.consultPolicies(on: place, .read, for: self) { [self, version] verdict in
                 guard verdict == nil else { return then(result) }
                 find(account: place.account, container: place.container) { [self] found in
                     guard case .success(let facts?) = found, let target = facts.target(place.object, in: loop.cluster)

@@ -84,7 +84,28 @@ final class S3Call: APICall {
     override func consultPolicies(
         on place: ObjectName, _ action: Authorization.Action, for request: GatewayRequest,
         then: @escaping (Result<ContainerFacts, OperationError>?) -> Void
-    ) { request.askPolicy(of: place, action, then: then) }
+    ) {
+        request.find(account: place.account, container: place.container) { [self] result in
+            if case .failure(let failure) = result {
+                request.log(failure)
+                return then(.failure(OperationError(.unavailable)))
+            }
+            let found = try? result.get()
+            let facts = found ?? ContainerFacts(missing: place, request.loop)
+            let name = action == .write ? "PutObject" : sourceVersion == nil ? "GetObject" : "GetObjectVersion"
+            request.consultPolicy("s3:" + name, facts, key: place.object, version: action == .write ? nil : sourceVersion) {
+                [self] verdict in
+                switch verdict {
+                case .denied: then(.failure(OperationError(.forbidden)))
+                case .allowed where found == nil: then(.failure(OperationError(.notFound)))
+                case .allowed:
+                    alsoAllowed.insert(name)
+                    then(.success(facts))
+                case .silent: then(nil)
+                }
+            }
+        }
+    }
 
     override func grants(_ question: Authorization.Question, _ facts: ContainerFacts?, to request: GatewayRequest)
         -> Bool

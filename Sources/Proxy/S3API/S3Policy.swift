@@ -149,27 +149,6 @@ extension GatewayRequest {
         }
     }
 
-    /// What policies say of reading or writing an object in any bucket; `nil` when they say nothing.
-    func askPolicy(
-        of place: ObjectName, _ action: Authorization.Action,
-        then: @escaping (Result<ContainerFacts, OperationError>?) -> Void
-    ) {
-        find(account: place.account, container: place.container) { [self] result in
-            guard case .success(let facts?) = result else { return then(nil) }
-            let name = action == .write ? "PutObject" : s3.sourceVersion == nil ? "GetObject" : "GetObjectVersion"
-            consultPolicy("s3:" + name, facts, key: place.object, version: action == .write ? nil : s3.sourceVersion) {
-                [self] verdict in
-                switch verdict {
-                case .denied: then(.failure(OperationError(.forbidden)))
-                case .allowed:
-                    s3.alsoAllowed.insert(name)
-                    then(.success(facts))
-                case .silent: then(nil)
-                }
-            }
-        }
-    }
-
     private func judge(
         _ action: String, _ facts: ContainerFacts, key: [UInt8]?, version: VersionChoice?, tags: TagSet?
     ) -> PolicyVerdict {

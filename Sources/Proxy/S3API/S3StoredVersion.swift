@@ -20,7 +20,7 @@ enum S3StoredVersion {
     ///
     /// The parts of an upload belong to one version. So do the segments that a bucket's object lock has kept.
     static func keepsManifest(of object: ObjectHead, hasLock: Bool) -> Bool {
-        object.isStaticManifest && object.upload == nil && !hasLock
+        object.isStaticManifest && object.upload == nil && !hasLock && object.segmentCopies == nil
     }
 
     static func describe(_ object: ObjectHead, _ reply: ObjectReply, hasLock: Bool, in headers: inout ResponseHeaders) {
@@ -35,7 +35,7 @@ enum S3StoredVersion {
             if let account = link.account { headers.append("x-ringfort-target-account", bytes: account) }
             if let etag = link.etag { headers.append("x-ringfort-target-etag", bytes: etag) }
         } else if object.isStaticManifest {
-            let kind = hasLock ? "lockable-manifest" : "static-manifest"
+            let kind = keepsManifest(of: object, hasLock: hasLock) ? "static-manifest" : "lockable-manifest"
             if object.upload == nil { headers.append("x-ringfort-kind", bytes: Array(kind.utf8)) }
         } else if let prefix = object.dynamicManifest {
             headers.append("x-ringfort-kind", "dynamic-manifest")

@@ -5,6 +5,8 @@ import datetime
 import json
 import os
 
+from clusters.test_reaper import add_user
+from harness.operating import s3_client
 from harness.ringfort import call, ringfort
 from harness.s3 import Bucket, S3TestCase
 from harness.waiting import eventually
@@ -72,6 +74,29 @@ class LockedSegmentTests(S3TestCase):
         self.delete_segments()
         self.assertEqual(call(self.store.port, "GET", f"/v1/AUTH_admin{self.big}").status, 409)
         self.assertEqual(self.read(), b"private")
+
+    def test_the_policies_of_users_outlast_the_container_of_the_segments(self):
+        self.enable_lock(Rule={"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}})
+        self.segments.put_object(Key="1", Body=b"segment")
+        self.manifest(self.big, "1")
+        self.delete_segments()
+        keys = self.store.credentials()
+        iam = s3_client(self.store.port, keys["AWS_ACCESS_KEY_ID"], keys["AWS_SECRET_ACCESS_KEY"], service="iam")
+
+        def client(user, effect):
+            resource = f"arn:aws:s3:::{self.segments.name}/*" if effect == "Deny" else "*"
+            document = {"Statement": {"Effect": effect, "Action": "s3:GetObject", "Resource": resource}}
+            iam.put_user_policy(UserName=user, PolicyName="segments", PolicyDocument=json.dumps(document))
+            key = iam.create_access_key(UserName=user)["AccessKey"]
+            return s3_client(self.store.port, key["AccessKeyId"], key["SecretAccessKey"])
+
+        iam.create_user(UserName="reader")
+        self.assertEqual(client("reader", "Allow").get_object(Bucket=self.name, Key="big")["Body"].read(), b"segment")
+        owner = add_user(self, self.store.data, self.store.port, "admin:denied", ".admin")
+        self.assertEqual(owner("GET", self.big).body, b"segment")
+        denied = client("denied", "Deny")
+        self.assertRaises(denied.exceptions.ClientError, denied.get_object, Bucket=self.name, Key="big")
+        self.assertEqual(self.store.client("admin:denied", "k")("GET", self.big).status, 409)
 
     def test_a_replica_in_another_bucket_has_its_own_copies(self):
         self.enable_lock(Rule={"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}})

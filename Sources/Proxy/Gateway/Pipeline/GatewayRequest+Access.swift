@@ -64,7 +64,11 @@ extension GatewayRequest {
             let question = Authorization.Question(
                 action: action, target: .object, account: place.account, referrer: head.value(of: "referer"))
             reach(question, container: place.container) { [self] result in
-                guard case .success(let facts) = result, mayBeDenied(in: facts) else { return reached(result) }
+                var facts = try? result.get()
+                if case .failure(let error) = result, error.kind == .notFound {
+                    facts = ContainerFacts(missing: place, loop)
+                }
+                guard let facts, mayBeDenied(in: facts) else { return reached(result) }
                 let use = use ?? (action == .write ? .write() : .read())
                 call.findDenial(of: use, place.object, in: facts, for: self) { error in
                     reached(error.map { .failure($0) } ?? result)

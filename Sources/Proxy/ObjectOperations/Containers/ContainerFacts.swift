@@ -93,6 +93,12 @@ package final class ContainerFacts: Sendable {
 }
 
 extension ContainerFacts {
+    /// For a user's own policies, which still bind the `SegmentCopies` of objects whose container is gone.
+    convenience init(missing object: ObjectName, _ loop: ProxyLoop) {
+        let head = TableHead(account: object.account, container: object.container, policy: 0, created: .never, put: .never)
+        self.init(of: loop.hash(account: object.account, container: object.container), head: head)
+    }
+
     /// Whether they are still cached. Until then, no deletion of the container can have found it empty.
     func isLeased(at now: NIODeadline) -> Bool { now.uptimeNanoseconds < leaseEnd.load(ordering: .sequentiallyConsistent) }
 
