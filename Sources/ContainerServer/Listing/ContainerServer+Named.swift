@@ -16,43 +16,41 @@ extension ContainerServer {
     ) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)> {
         guard let log = devices[device] else { return eventLoop.makeSucceededFuture(([], nil)) }
         return log.workers.run(on: eventLoop) {
-            try log.containers(from: first, withNamesIn: prefix, orItem: item, limit: limit)
+            try namedContainers(in: log, from: first, withNamesIn: prefix, orItem: item, limit: limit)
         }
     }
 }
 
-extension DeviceLog {
-    fileprivate func containers(
-        from first: PathHash, withNamesIn prefix: [UInt8], orItem item: [UInt8]?, limit: Int
-    ) throws(DeviceLogError) -> (tables: [TableHead], next: PathHash?) {
-        var candidates: [(hash: PathHash, head: TableHead)] = []
-        var next: PathHash?
-        try tables(.container, from: first, through: HashRange.all.last) { hash, info, stats in
-            guard candidates.count < limit else {
-                next = hash
-                return false
-            }
-            guard let head = info.flatMap({ try? TableHead(decoding: $0) }) else { return true }
-            if stats.total.rows > 0 || head.isDeletionFinal && head.shardTotals?.rows ?? 0 > 0 {
-                candidates.append((hash, head))
-            }
-            return true
+private func namedContainers(
+    in log: DeviceLog, from first: PathHash, withNamesIn prefix: [UInt8], orItem item: [UInt8]?, limit: Int
+) throws(DeviceLogError) -> (tables: [TableHead], next: PathHash?) {
+    var candidates: [(hash: PathHash, head: TableHead)] = []
+    var next: PathHash?
+    try log.tables(.container, from: first, through: HashRange.all.last) { hash, info, stats in
+        guard candidates.count < limit else {
+            next = hash
+            return false
         }
-        var containers: [TableHead] = []
-        for (hash, head) in candidates {
-            guard !head.isDeletionFinal else {
-                containers.append(head)
-                continue
-            }
-            var hasName = false
-            try scan(TableKey(kind: .container, hash: hash), from: .at(prefix)) { name, _ in
-                hasName = name.starts(with: prefix)
-                return .stop
-            }
-            let mayHaveItem = item != nil && (head.sharding?.isShard == true || head.metadata.contains { $0.name == item })
-            guard hasName || mayHaveItem else { continue }
-            if head.sharding.map({ $0.isShard ? $0.isActive : $0.stage == .open }) ?? true { containers.append(head) }
+        guard let head = info.flatMap({ try? TableHead(decoding: $0) }) else { return true }
+        if stats.total.rows > 0 || head.isDeletionFinal && head.shardTotals?.rows ?? 0 > 0 {
+            candidates.append((hash, head))
         }
-        return (containers, next)
+        return true
     }
+    var containers: [TableHead] = []
+    for (hash, head) in candidates {
+        guard !head.isDeletionFinal else {
+            containers.append(head)
+            continue
+        }
+        var hasName = false
+        try log.scan(TableKey(kind: .container, hash: hash), from: .at(prefix)) { name, _ in
+            hasName = name.starts(with: prefix)
+            return .stop
+        }
+        let mayHaveItem = item != nil && (head.sharding?.isShard == true || head.metadata.contains { $0.name == item })
+        guard hasName || mayHaveItem else { continue }
+        if head.sharding.map({ $0.isShard ? $0.isActive : $0.stage == .open }) ?? true { containers.append(head) }
+    }
+    return (containers, next)
 }

@@ -9,7 +9,7 @@ import Testing
 /// Writes that meet a bucket which has changed since it admitted them.
 @Suite(.serialized) struct BucketClosureTests {
     private static func withDeletedBucket(formats: FormatLevel = .current) async throws -> TestCluster {
-        let cluster = try await TestCluster(formats: formats)
+        let cluster = try await TestCluster(skews: [0, -60 * 100_000, 60 * 100_000], formats: formats)
         #expect(await cluster.create().isStored)
         let closure: Result<Timestamp?, StorageFailure> = await cluster.run { loop, done in
             BucketClosure.close(loop, cluster.container(), then: done)
@@ -23,10 +23,21 @@ import Testing
     @Test(arguments: [false, true])
     func aLateWriteIsRemovedOnceTheUpgradeIsFinished(isFinished: Bool) async throws {
         let cluster = try await Self.withDeletedBucket(formats: isFinished ? .current : .original)
-        _ = await cluster.commits { #expect(await cluster.put("late", [1]).isStored) }
+        _ = await cluster.commits { #expect(await cluster.put("late", [1], proxy: 1).isStored) }
         #expect(await cluster.isThere() == !isFinished)
         try await cluster.sweepUploads()
         #expect(await cluster.get("late") == (isFinished ? .missing : .body([1])))
+        try await cluster.stop()
+    }
+
+    /// The head of a new bucket may have been lost with its disks.
+    @Test func aWriteFromLongAfterTheDeletionIsKept() async throws {
+        let cluster = try await Self.withDeletedBucket()
+        #expect(await cluster.put("new", [1], proxy: 2).isStored)
+        try await cluster.sweepUploads()
+        #expect(await cluster.create().isStored)
+        #expect(await cluster.list() == ["new"])
+        #expect(await cluster.get("new") == .body([1]))
         try await cluster.stop()
     }
 

@@ -11,6 +11,9 @@ struct LateWriteSweep {
     /// In one pass.
     private static let maxRows = 1_000
     private static let width = 8
+    /// How far the clock of a write may have been ahead of the deletion's.
+    private static let skewSeconds: Int64 = 5
+    private static let doubt = StorageFailure(.refused, "the deleted bucket has objects: create it again to see them")
 
     private var loop: ProxyLoop { walk.loop }
 
@@ -31,8 +34,17 @@ struct LateWriteSweep {
         return promise.futureResult
     }
 
+    /// Anything newer may belong to a later bucket whose head was lost. The workers' notes are nobody's data.
+    private func mayBeLateWrite(_ row: TableRow, deleted: Timestamp) -> Bool {
+        let isNote = row.name.lexicographicallyPrecedes(UploadName.end) && !row.name.starts(with: UploadName.parts)
+        return isNote || row.timestamp.seconds <= deleted.seconds + Self.skewSeconds
+    }
+
     private func delete(_ row: TableRow, _ facts: ContainerFacts) -> EventLoopFuture<Void> {
-        guard let target = facts.target(row.name, in: loop.cluster) else {
+        guard let target = facts.target(row.name, in: loop.cluster), target.policy == row.policy,
+            mayBeLateWrite(row, deleted: facts.head.deleted)
+        else {
+            walk.note(Self.doubt, bucket)
             return walk.eventLoop.makeSucceededVoidFuture()
         }
         let promise = walk.eventLoop.makePromise(of: Void.self)
@@ -43,7 +55,7 @@ struct LateWriteSweep {
                 promise.succeed()
             // It can only be missing from the deletion's listing because disks were lost.
             case .found(_, let object) where object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds):
-                walk.note(StorageFailure(.refused, "a deleted bucket has a locked version: create it again"), bucket)
+                walk.note(Self.doubt, bucket)
                 promise.succeed()
             case .found, .missing:
                 // A write to a new bucket of this name is later, and stays.
