@@ -84,6 +84,36 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test func anExpiredKeyIsUnlistedWithItsVersion() async throws {
+        let cluster = try await Self.cluster()
+        let id = try #require(await cluster.putVersion([1], deleteAt: 1))
+        #expect(await cluster.removeVersion(id) == .removed)
+        #expect(await cluster.list() == [])
+        try await cluster.stop()
+    }
+
+    @Test func rivalDeletionsOfAVersionAndItsMarkerUncoverTheVersionBelow() async throws {
+        let cluster = try await Self.cluster()
+        let first = try #require(await cluster.putVersion([1]))
+        let marker: VersionID? = await cluster.run { loop, done in
+            ObjectRemoval.run(loop, cluster.key) { if case .removed(_, let id) = $0 { done(id) } else { done(nil) } }
+        }
+        let (key, place) = (cluster.key.hash, cluster.key.version(try #require(marker)).hash)
+        let last = try #require(await cluster.putVersion([2]))
+        // The marker goes when the key has been moved on to it.
+        let time = Timestamp(ticks: Clock.ticks(skew: 100_000))
+        for node in cluster.nodes {
+            node.fault = .overtaken { request in
+                guard case .deleteObject(let delete) = request, delete.address.hash == key else { return nil }
+                let address = ObjectAddress(device: delete.address.device, policy: 0, hash: place)
+                return .deleteObject(DeleteObject(address: address, timestamp: time, row: nil, name: []))
+            }
+        }
+        #expect(await cluster.removeVersion(last) == .removed)
+        #expect(await cluster.currentVersion() == first)
+        try await cluster.stop()
+    }
+
     @Test func aRuleDeletesNoCurrentVersion() async throws {
         let cluster = try await Self.cluster()
         let first = try #require(await cluster.putVersion([1]))
@@ -175,10 +205,10 @@ extension TestCluster {
         return key
     }
 
-    fileprivate func putVersion(_ body: [UInt8], proxy: Int = 0) async -> VersionID? {
+    fileprivate func putVersion(_ body: [UInt8], proxy: Int = 0, deleteAt: UInt64? = nil) async -> VersionID? {
         await run(proxy: proxy) { loop, done in
             var upload: ObjectUpload?
-            let metadata = ObjectMetadata(contentType: Array("a/b".utf8))
+            let metadata = ObjectMetadata(contentType: Array("a/b".utf8), deleteAt: deleteAt)
             upload = ObjectUpload.make(loop, self.key, metadata, expectedLength: Int64(body.count)) { _, id in
                 loop.eventLoop.assumeIsolated().execute { upload = nil }
                 done(id)

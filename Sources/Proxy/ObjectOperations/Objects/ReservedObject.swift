@@ -56,6 +56,9 @@ final class ReservedObject {
         return .found(reply, object)
     }
 
+    /// What it holds, if that has expired. It stays listed until it is deleted.
+    var expired: ObjectHead? { object == nil ? reply.flatMap { try? ObjectHead(decoding: $0.head) } : nil }
+
     /// For a key: the id of the `NullVersion` that is stored in place of a pointer.
     var nullID: VersionID? {
         guard let reply, let object, object.currentVersion == nil else { return nil }

@@ -99,6 +99,9 @@ final class VersionRemoval {
             if let id = key.nullID, subject == .null || subject == .underKey || subject == .version(id) {
                 return removeUnderKey(id, key)
             }
+            if subject == .null, let expired = key.expired, expired.currentVersion == nil {
+                return key.delete { [self] in step($0.failure, then: start) }
+            }
             guard subject != .underKey || key.object != nil else {
                 // An earlier deletion may have ended before the row was gone.
                 return key.delete { [self] in step($0.failure) { end(.missing()) } }
@@ -222,6 +225,9 @@ final class VersionRemoval {
             return moveKey { [self] done in
                 if promotes { VersionStack.pop(id, key, loop, then: done) } else { key.delete { done($0.failure) } }
             }
+        }
+        if key.expired?.currentVersion == id, reason != .noncurrent {
+            return moveKey { done in key.delete { done($0.failure) } }
         }
         // The marker at which a pop has stopped may have been deleted since, while this version still hid the rest.
         guard hasPopped || version.object?.isMarker == true, key.object == nil, promotes || reason == .noncurrent else {
