@@ -8,7 +8,7 @@ import VirtualDisk
 @testable import VolumeBackups
 
 /// A disk of 1 MiB chunks, each filled with one byte, that counts its reads.
-private final class PatternDisk: BlockSource {
+final class PatternDisk: BlockSource {
     let size: Int64 = 3 << 30
     let chunks: [Int: UInt8]
     let reads = Atomic(0)

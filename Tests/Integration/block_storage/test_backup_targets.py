@@ -281,7 +281,9 @@ class BackupTargetTests(TargetTestCase):
         self.assertEqual([one for one in versions(site, "slow") if "/chunks/" in one["Key"]], [])
         self.assertTrue(self.restored("late") == DATA)
         self.backup("delete", "late", "second")
-        self.assertEqual([one["Key"] for one in versions(site, "slow")], ["encrypted/key-check"])
+        # The notices of the unconfirmed deletions stay: one for chunks, and one for spares.
+        keys = [one["Key"] for one in versions(site, "slow")]
+        self.assertEqual(([key for key in keys if "/deletions/" not in key], len(keys)), (["encrypted/key-check"], 3))
 
     def test_a_deletion_that_the_bucket_refuses_leaves_the_backup_as_it_was(self):
         site = Site(self.addCleanup)

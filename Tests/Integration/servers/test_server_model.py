@@ -378,9 +378,9 @@ class ModelTests(ComputeTestCase):
             self.user("DELETE", point.path)
         self.await_points()
         keys = [row["Key"] for row in self.site.s3.list_objects_v2(Bucket="backups")["Contents"]]
-        self.assertEqual(keys, ["encrypted/key-check"])
-        # A kill can leave a draft.
-        files = {file.name for file in self.folder.rglob("[!.]*") if file.is_file()}
+        # A kill can leave the notice of a deletion, or a draft.
+        self.assertEqual([key for key in keys if "/deletions/" not in key], ["encrypted/key-check"])
+        files = {file.name for file in self.folder.rglob("[!.]*") if file.is_file() and file.parent.name != "deletions"}
         self.assertEqual(files, {"key-check", "ringfort-folder"})
 
     def test_histories(self):

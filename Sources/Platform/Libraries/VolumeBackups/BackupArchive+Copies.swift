@@ -53,6 +53,26 @@ extension BackupArchive {
         try store(contents, copies: 2, readsBack: true)
     }
 
+    /// Whether each chunk of a backup has a copy that no pending deletion names.
+    func hasLastingChunks(of manifest: BackupManifest, progress: Progress) throws -> Bool {
+        let listed = try listedSizes { _ in try progress(1) }
+        for pageHash in Set(manifest.pages.compactMap(\.self)) {
+            try progress(1)
+            var hashes: Set<ChunkHash> = [pageHash]
+            do { hashes.formUnion(try page(pageHash).entries.map(\.hash)) } catch BackupError.damaged { return false }
+            for batch in Self.batches(of: Array(hashes).filter { !listed.keys.contains(name($0).prefix) }) {
+                try progress(1)
+                let found = try Self.parallelMap(batch) { hash in
+                    try objects(of: hash).contains {
+                        try !pendingDeletions.contains($0) && repository.size(of: $0) != nil
+                    }
+                }
+                if found.contains(false) { return false }
+            }
+        }
+        return true
+    }
+
     /// Gives each index page of a backup two intact copies again, unless the repository is full or takes no writes.
     package func repairIndex(of manifest: BackupManifest, progress: Progress) throws {
         for batch in Self.batches(of: Array(Set(manifest.pages.compactMap(\.self)))) {

@@ -7,8 +7,6 @@ import Synchronization
 package typealias DeletionJournal = (_ batch: Int, _ objects: [String]) throws -> Void
 
 extension BackupArchive {
-    private static let deletionBatchSize = 128
-
     /// Deletes backups and all chunks that no other one needs, among them those of backups that failed.
     ///
     /// `others` are the backups that the caller knows of. They count even if the repository's listing lags behind.
@@ -17,29 +15,13 @@ extension BackupArchive {
     {
         try requireOwnership()
         for backup in backups { try manifests.delete(backup) }
-        let ids = try manifests.ids(in: manifests.folder).union(others)
-        var live = try chunkNames(of: Array(ids.subtracting(backups)), progress: progress)
-        for id in try manifests.ids(in: manifests.spareFolder).subtracting(ids).subtracting(backups) {
-            do { live.formUnion(try chunkNames(of: [id], progress: progress)) } catch BackupError.damaged {
-                // A cloud of an earlier release has deleted this backup, and knew of no spare.
-            }
-        }
-        var number = 0
-        for folder in [chunks, spares] {
-            try repository.forEachPage(prefix: folder) { names in
-                let garbage = names.filter { chunkName(of: $0, in: folder).map { !live.contains($0.prefix) } == true }
-                for batch in Self.batches(of: garbage, size: Self.deletionBatchSize) {
-                    try progress(0.5)
-                    try requireOwnership()
-                    number += 1
-                    try delete(batch.map { folder + $0 }) { try journal(number, $0) }
-                }
-            }
-        }
+        try notices?.prune(progress: progress)
+        var sweep = ChunkSweep(of: self, without: backups)
+        try sweep.run(keeping: others, journal: journal, progress: progress)
     }
 
     /// A request that has timed out can take effect at any later time, so it stays in the journal.
-    private func delete(_ objects: [String], record: ([String]) throws -> Void) throws {
+    func delete(_ objects: [String], record: ([String]) throws -> Void) throws {
         try record(objects)
         let unconfirmed = Mutex<Set<String>>([])
         let outcome = Result {

@@ -16,10 +16,12 @@ package struct BackupArchive: Sendable {
     package var isUpgraded = false
     /// Throws once another cloud has taken these backups over.
     package var requireOwnership: @Sendable () throws -> Void = {}
+    /// `nil` where no other cloud can make or delete backups.
+    package var notices: DeletionNotices?
     private let key: BackupKey?
     let chunks: String
     let spares: String
-    private let project: String
+    let project: String
 
     private static let threadCount = 4
     /// Chunks between two reports of progress.
@@ -58,6 +60,23 @@ package struct BackupArchive: Sendable {
         _ backup: String, of source: any BlockSource, since parent: String?, details: JSONValue, progress: Progress
     ) throws -> BackupManifest {
         try requireOwnership()
+        let manifest = try storeChunks(of: source, since: parent, details: details, progress: progress)
+        try copy(manifest, as: backup)
+        guard let notices else { return manifest }
+
+        // Another cloud may have been deleting. Under any later notice it sees the manifest, so one repair is enough.
+        var archive = self
+        archive.pendingDeletions.formUnion(try notices.objects { _ in try progress(1) })
+        if try archive.hasLastingChunks(of: manifest, progress: progress) { return manifest }
+        _ = try archive.storeChunks(of: source, since: parent, details: details) { _ in try progress(1) }
+        if try archive.hasLastingChunks(of: manifest, progress: progress) { return manifest }
+        try? manifests.delete(backup)
+        throw BackupError.refused("Chunks of the backup were deleted from its target while it was being written.")
+    }
+
+    private func storeChunks(of source: any BlockSource, since parent: String?, details: JSONValue, progress: Progress)
+        throws -> BackupManifest
+    {
         let earlier = try parent.flatMap { try self.manifest(of: $0) }?.pages ?? []
         let present = try earlier.isEmpty ? [:] : listedSizes(progress: progress)
         let wanted = Self.chunkNumbers(in: try source.allocatedRanges())
@@ -85,10 +104,8 @@ package struct BackupArchive: Sendable {
             addedBytes += stored.addedBytes
         }
         try progress(1)
-        let manifest = BackupManifest(
+        return BackupManifest(
             size: source.size, details: details, chunkCount: chunkCount, addedBytes: addedBytes, pages: pages)
-        try copy(manifest, as: backup)
-        return manifest
     }
 
     /// Stores a backup under a second id, so that either can be deleted.
@@ -119,7 +136,7 @@ package struct BackupArchive: Sendable {
     }
 
     /// Of the chunks that no pending deletion names, by the prefixes of their names.
-    private func listedSizes(progress: Progress) throws -> [UInt64: Int32?] {
+    func listedSizes(progress: Progress) throws -> [UInt64: Int32?] {
         var sizes: [UInt64: Int32?] = [:]
         try repository.forEachPageOfEntries(prefix: chunks) { entries in
             try progress(0)

@@ -110,6 +110,7 @@ extension Context {
         let (repository, cloud) = (endpoint.repository(), configuration.clusterID)
         var archive = BackupArchive(repository, project: location.project, key: isEncrypted ? endpoint.key : nil)
         archive.requireOwnership = { try Takeovers(in: repository).requireOwner(cloud, target: name) }
+        archive.notices = DeletionNotices(of: archive, now: world.now / Moment.perSecond) { [world] in world.newID() }
         return archive
     }
 }

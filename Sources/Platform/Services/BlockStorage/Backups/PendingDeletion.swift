@@ -7,8 +7,7 @@ import VolumeBackups
 /// A request that hangs can take effect long after its operation has ended, so later backups rely on none of them.
 struct PendingDeletion: Record {
     static let table = "pending_deletion"
-    /// For how long a request is taken to be able to hang.
-    static let lifetime = Duration.seconds(90 * 86_400).microseconds
+    static let lifetime = Duration.seconds(DeletionNotices.lifetimeSeconds).microseconds
 
     let id: String
     /// As in `archive_lock`, the project's id.

@@ -17,7 +17,11 @@ struct ImportBackup: VolumeOperation {
     func perform(_ work: DiskWork) throws -> Commit {
         let archive = try work.lockArchive(at: archive, exclusively: false)
         let manifest = try DiskWork.manifest(of: backupID, in: archive)
-        if backupID.text != header.resourceID { try archive.copy(manifest, as: header.resourceID) }
+        if backupID.text != header.resourceID {
+            try archive.copy(manifest, as: header.resourceID)
+            // Another cloud that has deleted the original meanwhile may have missed the copy.
+            if archive.notices != nil { _ = try DiskWork.manifest(of: backupID, in: archive) }
+        }
         let lockEnd = try archive.lockEnd(of: header.resourceID)
         return { try header.finishBackup(manifest, lockEnd: lockEnd, $0) }
     }
