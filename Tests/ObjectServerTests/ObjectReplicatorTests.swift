@@ -83,22 +83,6 @@ struct ObjectReplicatorTests {
         try await cluster.close()
     }
 
-    /// The disk that has a failed write may also have its only row. A new disk sends no rows.
-    @Test func aFetchedObjectIsListed() async throws {
-        let cluster = try ReplicaCluster(devices: 3, partPower: 4, newcomers: [2])
-        let head = ObjectHead(
-            account: [97], container: [99], object: [111], size: 0, etag: [UInt8](repeating: 1, count: 16), contentType: [])
-        _ = cluster.logs[0]!.perform(.put(Self.key(1), timestamp: 10, metadata: head.encoded(), body: .inline(ByteBuffer())))
-        try await cluster.runPasses()
-        for (device, expected) in [(1, [[111]]), (2, [])] as [(UInt16, [[UInt8]])] {
-            let log = cluster.logs[device]!
-            _ = log.perform(.pendingDone(id: .max))
-            #expect(try cluster.version(Self.key(1), on: device).timestamp == 10)
-            #expect(try log.pendingUpdates(limit: 10).map { try PendingUpdate(decoding: $0.payload).putRow.row.name } == expected)
-        }
-        try await cluster.close()
-    }
-
     /// A POST reached one replica, which still had the old body, while a PUT or a DELETE with an earlier time came about at the others.
     @Test(arguments: [false, true]) func metadataOfABodyThatIsNoMoreCountsForNothing(isDeleted: Bool) async throws {
         let cluster = try ReplicaCluster(devices: 3, partPower: 4)

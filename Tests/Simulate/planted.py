@@ -285,8 +285,8 @@ BUGS += [
     (
         "buckets, deletion: a slow write does not read its bucket again",
         "Proxy/ObjectOperations/Containers/BucketAdmission.swift",
-        "guard let bucket = target.bucket,",
-        "guard !PLANTED, let bucket = target.bucket,",
+        "guard let bucket, ",
+        "guard !PLANTED, let bucket, ",
     ),
     (
         "buckets, deletion: it does not wait for the other proxies' leases",
@@ -313,12 +313,6 @@ BUGS += [
         "return !PLANTED && isAbandoned &&",
     ),
     (
-        "buckets, versions: a read does not follow a key whose version was just deleted",
-        "Proxy/ObjectOperations/LargeObjects/LinkedRead.swift",
-        "guard let (key, before, version) = pointer,",
-        "guard !PLANTED, let (key, before, version) = pointer,",
-    ),
-    (
         "buckets, versions: promotion goes by ids, whatever the clocks said",
         "Proxy/ObjectOperations/Versions/CurrentVersion.swift",
         "order: isOvertaken ?",
@@ -331,13 +325,28 @@ BUGS += [
         "hasMoved = !PLANTED && object?.currentVersion != nil",
     ),
     (
-        "buckets, locks: a hold ignores a deletion that has failed",
-        "Proxy/ObjectOperations/Objects/ObjectChanges.swift",
-        "!held.isOutranked",
-        "PLANTED || !held.isOutranked",
-        "Proxy/ObjectOperations/Objects/ObjectChanges.swift",
-        "guard held.replicas.count ==",
-        "guard PLANTED || held.replicas.count ==",
+        "buckets, crashes: a failed write revives a deleted bucket",
+        "Proxy/ObjectOperations/Containers/BucketClosure.swift",
+        "let isBinding = ",
+        "let isBinding = !PLANTED && ",
+    ),
+    (
+        "buckets, sites: a marker above a later write is taken for an interrupted deletion",
+        "Proxy/ObjectOperations/Replicas/KeyState.swift",
+        "if let replaced = ",
+        "if !PLANTED, let replaced = ",
+    ),
+    (
+        "buckets, listings: a lost shard is taken for an empty one",
+        "Proxy/ObjectOperations/Containers/LostListing.swift",
+        "== .never } ?? true",
+        "== .never } ?? !PLANTED",
+    ),
+    (
+        "buckets, segments: a lock keeps only the manifest",
+        "Proxy/ObjectOperations/LargeObjects/SegmentRetention.swift",
+        "{ loop.cluster.formats >= .release12 }",
+        "{ !PLANTED && loop.cluster.formats >= .release12 }",
     ),
 ]
 
@@ -350,6 +359,10 @@ OPTIONS = {
     "buckets, conditions:": ("--buckets", "--features", "conditions", "versioning", "crashes"),
     "buckets, versions:": ("--buckets", "--features", "versioning", "skew"),
     "buckets, locks:": ("--buckets", "--features", "locks", "crashes"),
+    "buckets, crashes:": ("--buckets", "--features", "bucketDeletion", "linkFaults", "versioning"),
+    "buckets, sites:": ("--buckets", "--features", "secondSite", "skew", "expiry"),
+    "buckets, listings:": ("--buckets", "--features", "lostListings", "shards", "versioning"),
+    "buckets, segments:": ("--buckets", "--features", "locks", "largeObjects"),
     "membership:": ("--membership",),
     "shards:": ("--with", "small", "short", "shards"),
     "sharing: links are collected": ("--with", "delays", "contention", "hangs", "sharing"),

@@ -64,7 +64,9 @@ struct BucketCoverageTests {
             // A pair that has not met yet, among half of the other features.
             let pair = unmet.min { $0.map(\.rawValue).sorted().lexicographicallyPrecedes($1.map(\.rawValue).sorted()) }
             let chosen = Set(features.filter { _ in Bool.random(using: &random) }).union(pair ?? [])
-            let wanted = pair?.isDisjoint(with: [.suspension, .containerSync]) == false ? chosen.subtracting([.secondSite]) : chosen
+            let wanted =
+                pair?.isDisjoint(with: [.suspension, .containerSync]) == false
+                ? chosen.subtracting([.secondSite]) : chosen
             let simulation = try BucketSimulation(seed: seed, features: wanted)
             let names = wanted.map(\.rawValue).sorted().joined(separator: " ")
             #expect(simulation.brokenPromise()?.description == nil, "--seed \(seed) --features \(names)")

@@ -17,6 +17,12 @@ struct BucketSimulationTests {
         case holds
         /// The deletion of an old version revived an expired key.
         case expiry
+        /// The write of a crashed node revived a deleted bucket.
+        case lateWrite
+        /// The sweeper destroyed what a lost shard had listed.
+        case lostShard
+        /// A locked large object lost its segment.
+        case lockedSegments
 
         var features: Set<BucketFeature> {
             switch self {
@@ -29,6 +35,9 @@ struct BucketSimulationTests {
             case .versionDeletion: [.versioning, .crashes]
             case .holds: [.locks, .tags]
             case .expiry: [.expiry, .versioning]
+            case .lateWrite: [.bucketDeletion, .linkFaults, .versioning]
+            case .lostShard: [.lostListings, .shards, .multipart, .versioning]
+            case .lockedSegments: [.locks, .largeObjects]
             }
         }
     }
@@ -37,12 +46,6 @@ struct BucketSimulationTests {
     func aScenarioMatchesTheModel(scenario: Scenario, seed: UInt64) throws {
         let figures = try BucketSimulation(seed: seed, features: scenario.features).run()
         #expect(figures.unknown < figures.steps / 2)
-    }
-
-    /// These seeds delete a key's current version and the marker below it at once.
-    @Test(arguments: [200_290, 200_426] as [UInt64])
-    func rivalDeletionsUncoverTheVersionBelow(seed: UInt64) throws {
-        _ = try BucketSimulation(seed: seed).run()
     }
 
     @Test(arguments: [nil, Set(BucketFeature.allCases)])

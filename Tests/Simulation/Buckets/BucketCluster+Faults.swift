@@ -9,8 +9,9 @@ extension BucketCluster {
     }
 
     /// Cuts a node off, or pauses it.
-    func breakLinks(after delay: UInt64) {
-        disturb(after: delay, .linkFaults) { [self] node in
+    func breakLinks(after delay: UInt64, of chosen: SimulatedNode? = nil) {
+        disturb(after: delay, .linkFaults) { [self] any in
+            let node = chosen ?? any
             let duration = world.microseconds(100_000...3_500_000)
             if world.chance(0.3) {
                 timeline.add("node \(node.number) pauses for \(duration / 1_000_000) ms")

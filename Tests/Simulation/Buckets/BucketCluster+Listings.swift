@@ -10,10 +10,11 @@ extension BucketCluster {
     func loseListings() throws {
         // A listing that keeps only one replica may lack its latest changes, so there are none.
         let wasSharding = mayShard
+        world.run(until: world.now + 5 * Simulation.second)
         mayShard = false
         defer { mayShard = wasSharding }
         try settle()
-        world.run(until: world.now + 8 * Simulation.second)
+        world.run(until: world.now + 4 * Simulation.second)
         try settle()
         try wait(for: "the replicas to agree") { nodes.allSatisfy { $0.leftToDo == nil } }
         let rings = nodes[0].rings

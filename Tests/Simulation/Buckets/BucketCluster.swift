@@ -17,6 +17,8 @@ final class BucketCluster {
         var gap: UInt64 = 0
         /// The client leaves, in place of the second piece or soon after it.
         var disconnects = false
+        /// The node that takes it is cut off or paused after this time.
+        var faultDelay: UInt64?
     }
 
     typealias Server = (OutboundMessage, @escaping (OutboundReply?) -> Void) -> Void
@@ -36,7 +38,8 @@ final class BucketCluster {
     /// Those that wait for a response, and the processes that have them.
     private var connections: [(number: Int, life: Life, end: ([UInt8]) -> Void)] = []
     private var connectionCount = 0
-    private(set) var pending: [BucketCall] = []
+    private var pending: [BucketCall] = []
+    private var unsent = 0
     /// Of all buckets.
     private(set) var calls: [BucketCall] = []
     /// When each day began.
@@ -89,7 +92,8 @@ final class BucketCluster {
         nodes = (1...3).map { number in
             let node = SimulatedNode(
                 number, devices: stride(from: number - 1, to: devices, by: 3).map { UInt16($0) }, world: world,
-                network: network, skew: skews[number - 1], rings: rings, times: times, isExpected: false, logger: logger,
+                network: network, skew: skews[number - 1], rings: rings, times: times, isExpected: false,
+                logger: logger,
                 onCrash: { [unowned self] in restart($0) })
             node.objectKeys = Self.keys
             node.mayShard = { [unowned self] in
@@ -173,8 +177,10 @@ final class BucketCluster {
         }
     }
 
+    func waitForClients() throws { try wait(for: "\(pending)") { pending.isEmpty && unsent == 0 } }
+
     func settle() throws {
-        try wait(for: pending)
+        try waitForClients()
         try wait(for: "all nodes to recover") { !isDisturbed && serving.count == nodes.count }
         guard hasLostDisk else { return }
         try wait(for: "the new disk to be filled") { nodes.allSatisfy(\.isWhole) }
@@ -192,12 +198,15 @@ final class BucketCluster {
 
     /// Sends a request to some node, on a connection of its own.
     func send(_ call: BucketCall, _ delivery: Delivery = Delivery()) {
+        unsent += 1
         world.after(delivery.delay + 1, in: outside) { [self] in
+            unsent -= 1
             guard !proxies.isEmpty else {
                 return send(
                     call, Delivery(delay: Self.second / 10, gap: delivery.gap, disconnects: delivery.disconnects))
             }
             let process = world.pick(proxies)
+            if let delay = delivery.faultDelay { breakLinks(after: delay, of: nodes.first { $0.running === process }) }
             (call.number, call.began) = (calls.count, world.now)
             calls.append(call)
             pending.append(call)

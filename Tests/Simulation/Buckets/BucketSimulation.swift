@@ -102,7 +102,8 @@ package final class BucketSimulation: SeededRun {
         }
     }
 
-    /// Waits until the far site has every version that clients have made here, and nothing that was refused.
+    /// Waits until the far site has every version that clients have made here, nothing that was refused, and the
+    /// same current versions.
     private func awaitReplication(to far: BucketCluster) throws {
         let calls = cluster.modelledCalls
         try cluster.retry {
@@ -120,6 +121,17 @@ package final class BucketSimulation: SeededRun {
                     && !there.contains { $0.content == entry.content && $0.version == entry.version }
             }
             return missing.isEmpty || !cluster.hasKeptSettings ? nil : "the far site lacks \(missing)"
+        }
+        // Each site has its own rules, and a failed request may wait for the daily scan.
+        guard cluster.hasKeptSettings, !clients.has(.lifecycle) else { return }
+        let unsure = calls.filter { $0.outcome == .unknown || $0.means == .symlink || $0.expiryDay != nil }.map(\.key)
+        for key in clients.keys where !unsure.contains(key) {
+            try cluster.retry {
+                let current = try [cluster, far].map {
+                    try $0.insist(on: BucketCall(.get, key)).entries.first?.content ?? 0
+                }
+                return current[0] == current[1] ? nil : "\(key) is \(current[0]), but \(current[1]) at the far site"
+            }
         }
     }
 

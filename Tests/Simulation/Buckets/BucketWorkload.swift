@@ -86,9 +86,16 @@ final class BucketWorkload {
         return call
     }
 
+    /// Perhaps sends a request whose node is cut off or paused while it runs, and does not wait for its response.
+    private func interrupt(_ call: BucketCall, withinMicroseconds time: UInt64) {
+        guard has(.linkFaults), world.chance(0.5) else { return }
+        cluster.send(call, BucketCluster.Delivery(faultDelay: world.microseconds(0...time)))
+        world.run(until: world.now + time * 1_000 + 1)
+    }
+
     /// Moves the calendar ahead, once no client waits for a response.
     private func skipDays() throws {
-        try cluster.wait(for: cluster.pending)
+        try cluster.waitForClients()
         let count = world.pick(1...3)
         cluster.skip(days: count)
         far?.skip(days: count)
@@ -125,9 +132,14 @@ final class BucketWorkload {
     /// Deletes the newest versions of a key while it is read.
     private func undo() throws {
         let key = world.pick(keys)
+        if world.chance(0.4) {
+            try step(BucketCall(.put(newContent(), nil, nil), key))
+            try cluster.alone(BucketCall(.delete, key))
+        }
         try step(BucketCall(.put(newContent(), nil, nil), key))
         let versions = try step(BucketCall(.listVersions)).entries.filter { $0.key == key }
         let deletions = versions.prefix(world.pick(1...2)).map { BucketCall(.deleteVersion($0.version ?? "null"), key) }
+        interrupt(BucketCall(.get, key), withinMicroseconds: 1_500)
         try step(BucketCall(.get, key), against: deletions + [BucketCall(.list)], risk: 0.3)
         try step(BucketCall(.get, key))
     }
@@ -138,6 +150,7 @@ final class BucketWorkload {
             hasLock = try step(BucketCall(.enableLock)).outcome == .done
             if world.chance(0.3) { try rest() }
         }
+        if has(.largeObjects), world.chance(0.4) { return try lockLargeObject() }
         for entry in try step(BucketCall(.listVersions)).entries.shuffled(using: &world.random).prefix(2) {
             let id = entry.version ?? "null"
             var rivals = has(.tags) && world.chance(0.5) ? [BucketCall(.tag, entry.key)] : []
@@ -145,10 +158,21 @@ final class BucketWorkload {
             if id == "null" { rivals.append(BucketCall(.put(newContent(), nil, nil), entry.key)) }
             // A deletion that fails may have reached one replica.
             if world.chance(0.3) { try step(BucketCall(.deleteVersion(id), entry.key), risk: 0.8) }
+            if world.chance(0.4) { interrupt(BucketCall(.deleteVersion(id), entry.key), withinMicroseconds: 12_000) }
             let lock: BucketCall.Action = world.chance(0.7) ? .hold(id, isOn: true) : .retain(id, untilDay: someDay())
             try step(BucketCall(lock, entry.key), against: rivals)
             if world.chance(0.3) { try step(BucketCall(.deleteVersion(id), entry.key)) }
         }
+    }
+
+    /// A locked large object has to outlive its segment.
+    private func lockLargeObject() throws {
+        guard let content = sources.popLast() else { return }
+        let put = try step(BucketCall(.put(content, nil, nil), world.pick(keys), api: .swift, by: .manifest))
+        guard let id = put.version, id != "null",
+            try step(BucketCall(.retain(id, untilDay: BucketCall.lastDay), put.key), risk: 0.3).outcome == .done
+        else { return }
+        try cluster.alone(BucketCall(.delete, BucketCall.source(of: content), in: BucketCall.otherBucket))
     }
 
     /// Leaves an upload that a later request may complete or abort.
@@ -174,6 +198,7 @@ final class BucketWorkload {
         for entry in try cluster.alone(BucketCall(.listVersions)).entries {
             try cluster.alone(BucketCall(.deleteVersion(entry.version ?? "null"), entry.key))
         }
+        interrupt(BucketCall(.put(newContent(), nil, nil), world.pick(keys)), withinMicroseconds: 500)
         let rival = someCall(world.pick(keys))
         let deletion = BucketCall(.deleteBucket, api: someAPI())
         guard try step(deletion, against: [rival], risk: 0.2).status != 409 else { return }
