@@ -89,6 +89,14 @@ struct TableTransitionTests {
         }
     }
 
+    @Test func aSettingFromAClockThatIsBehindTheDeletionIsNotDroppedInSilence() throws {
+        let deleted = try head(TableTransition.delete(head(update(nil, at: 1)).encoded(), rows: 0, at: Timestamp(ticks: 4)))
+        let anew = try head(update(deleted.encoded(), at: 5, metadata: [TableHead.madeAnew(after: deleted.deleted)]))
+        let change = try update(anew.encoded(), at: 3, creates: false, metadata: [ObjectHead.Header(name: [7], value: [1])])
+        guard case .refused(.superseded(let floor)) = change else { throw Refused() }
+        #expect(floor == anew.start)
+    }
+
     /// A replica that was away since before the first deletion may bring back what it had.
     @Test func madeAnewTwice() throws {
         let item = ObjectHead.Header(name: [7], value: [1])

@@ -130,6 +130,10 @@ enum TableTransition {
         // The replicator may have brought this very creation before its request arrived.
         if update.creates, head.created == update.timestamp { created = true }
         if update.creates { head.put = max(head.put, update.timestamp) }
+        // From a node whose clock is behind, it would count as metadata of the deleted container.
+        if let start = head.start, update.timestamp < start, update.metadata.contains(where: { !$0.name.isEmpty }) {
+            return .refused(.superseded(start))
+        }
         for item in update.metadata {
             if let old = head.metadata.first(where: { $0.name == item.name }), old.timestamp > update.timestamp {
                 return .refused(.superseded(old.timestamp))
