@@ -102,6 +102,8 @@ package struct MetadataUpdate: Sendable, Equatable {
         func value(_ name: StaticString) -> [UInt8]? {
             change(of: name).map(\.value) ?? stored.first { $0.name.equals(name) }?.value
         }
+        // The S3 API can enable versioning all the same. That is no reason to refuse other changes.
+        guard syncDestination != nil || change(of: "X-Versions-Enabled") != nil else { return nil }
         guard value("X-Container-Sync-To") != nil, value("X-Versions-Enabled")?.equals("True") ?? false else {
             return nil
         }

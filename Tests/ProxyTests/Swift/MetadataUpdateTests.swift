@@ -23,6 +23,12 @@ import Testing
         try MetadataUpdate(account: items(fields), rights: rights ?? owner, constraints: Constraints())
     }
 
+    @Test func aSyncedContainerWithVersionsTakesOtherChanges() throws {
+        let stored = items([("X-Container-Sync-To", "//realm/cluster/a/c"), ("X-Versions-Enabled", "True")])
+        #expect(try container([("X-Container-Read", "")]).problemOfSync(with: stored) == nil)
+        #expect(try container([("X-Versions-Enabled", "true")]).problemOfSync(with: stored) != nil)
+    }
+
     private func shown(_ update: MetadataUpdate) -> [String] {
         update.changes.map { change in
             String(decoding: change.name, as: UTF8.self) + "="

@@ -71,9 +71,13 @@ package final class ContainerSync: @unchecked Sendable {
 
     private func sync(_ container: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
         guard let settings = settings.withLock({ $0 }), let head = state.head, head.isSynced,
-            Versioning(head) != .kept, let value = head.value(of: "X-Container-Sync-To"),
+            let value = head.value(of: "X-Container-Sync-To"),
             let key = head.value(of: "X-Container-Sync-Key")
         else { return done }
+        guard Versioning(head) != .kept else {
+            note("it is not synced while versioning is enabled", container)
+            return done
+        }
         let destination: SyncDestination
         do throws(OperationError) { destination = try SyncDestination(value, settings) } catch {
             note(String(decoding: error.text ?? [], as: UTF8.self), container)
