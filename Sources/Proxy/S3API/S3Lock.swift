@@ -62,7 +62,7 @@ extension GatewayRequest {
 
 extension ObjectRequest {
     /// `changeObject`, after which a large object that is locked has copies of its segments.
-    fileprivate func changeLock(_ change: @escaping (ObjectHead) -> ObjectHead?, then: @escaping (Bool) -> Void) {
+    fileprivate func changeLock(_ change: @escaping (ObjectHead) -> ObjectHead?, addsLock: Bool, then: @escaping (Bool) -> Void) {
         guard let key = target() else { return }
         var changed: ObjectHead?
         changeObject { object in
@@ -71,7 +71,13 @@ extension ObjectRequest {
         } then: { [self] isFound in
             guard isFound, let changed, SegmentRetention.isNeeded(for: changed, loop) else { return then(isFound) }
             SegmentRetention.run(loop, key, storedAs: changed.object) { [self] result in
-                if case .failure(let failure) = result { fail(failure) } else { then(true) }
+                switch result {
+                case .failure(let failure): fail(failure)
+                case .success(.incomplete) where addsLock:
+                    let message = "The object is locked, but lacks a segment. Restore that, and lock the object again."
+                    key.queueForRemotes(loop) { [self] _ in fail(S3Error(.invalidRequest, message)) }
+                case .success: then(true)
+                }
             }
         }
     }
@@ -149,7 +155,7 @@ final class S3RetentionPut: S3DocumentRequest {
             isRefused = !(object.retention?.allows(retention, bypassesGovernance: isBypassing, now: now) ?? true)
             return isRefused ? nil : object.with(S3Item.retention, retention?.stored).lasting
         }
-        changeLock(change) { [self] isFound in
+        changeLock(change, addsLock: retention != nil) { [self] isFound in
             if isFound { return finishLockChange() }
             fail(isRefused ? S3Error(.accessDenied, "The object is locked") : S3Error(.noSuchKey))
         }
@@ -181,7 +187,7 @@ final class S3LegalHoldPut: S3DocumentRequest {
         }
         s3.fields = [MetadataItem(name: Array("x-amz-object-lock-legal-hold".utf8), value: status)]
         consultPolicyAsOwner("PutObjectLegalHold") { [self] in
-            changeLock({ $0.with(S3Item.legalHold, status).lasting }) { [self] isFound in
+            changeLock({ $0.with(S3Item.legalHold, status).lasting }, addsLock: status.equals("ON")) { [self] isFound in
                 if isFound { finishLockChange() } else { fail(OperationError(.notFound)) }
             }
         }

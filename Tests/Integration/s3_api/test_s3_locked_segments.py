@@ -98,6 +98,17 @@ class LockedSegmentTests(S3TestCase):
         self.assertRaises(denied.exceptions.ClientError, denied.get_object, Bucket=self.name, Key="big")
         self.assertEqual(self.store.client("admin:denied", "k")("GET", self.big).status, 409)
 
+    def test_a_lock_says_so_if_a_segment_is_missing(self):
+        self.enable_lock()
+        self.segments.put_object(Key="1", Body=b"segment")
+        self.manifest(self.big, "1")
+        self.segments.delete_object(Key="1")
+        self.assertRaisesRegex(self.s3.exceptions.ClientError, "lacks a segment", self.hold)
+        self.segments.put_object(Key="1", Body=b"segment")
+        self.hold()
+        self.delete_segments()
+        self.assertEqual(self.read(), b"segment")
+
     def test_a_replica_in_another_bucket_has_its_own_copies(self):
         self.enable_lock(Rule={"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}})
         replicas = Bucket(self.s3, "replicas")
