@@ -5,7 +5,7 @@ import PlatformKit
 import Proxy
 import StorageWire
 
-/// Finds the buckets that have lost all replicas of a part of their listing.
+/// Finds the buckets that have lost all replicas of a part of their listing, or of listed objects.
 enum ListingHealth {
     private struct TimeIsUp: Error {}
 
@@ -35,6 +35,14 @@ enum ListingHealth {
                         "listing-lost", "Bucket \(bucket.path) has lost \(losses.text).",
                         fix: "Run \(command(Quoting.shell(bucket.path))). With `--all` it repairs all buckets at once.")
                     findings.append(finding.about([bucket.path]))
+                } missing: { report in
+                    let names = report.removedKeys.prefix(5).joined(separator: ", ")
+                    let finding = Finding.problem(
+                        "objects-missing",
+                        "No replica is left of at least \(report.removed) of the objects, versions and parts that "
+                            + "\(report.bucket.path) lists\(names.isEmpty ? "" : ": " + names).",
+                        fix: "Run \(command("--all")), which names and unlists them. Then restore them from a backup.")
+                    findings.append(finding.about([report.bucket.path]))
                 }
             }
         } catch is TimeIsUp {

@@ -121,6 +121,28 @@ struct LostListingTests {
         try await cluster.stop()
     }
 
+    @Test("a listed object without any replica is found until the repair")
+    func missingObject() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        #expect(await cluster.put("sound", [1]).isStored)
+        let row = TableRow(
+            name: Array("lost".utf8), timestamp: Timestamp(ticks: 1), deleted: false, policy: 0, bytes: 1, count: 1,
+            value: ObjectRowValue(etag: BodyDigest.md5([1]), contentType: []).encoded())
+        let listed = await cluster.run { loop, done in
+            TableChanges.list(loop, row, in: cluster.container()) { done(TestCluster.written($0)) }
+        }
+        #expect(listed.isStored)
+        for expected in [["lost"], []] {
+            var keys: [String] = []
+            try await repair(of: cluster).findLosses(
+                checkpoint: {}, found: { _, _ in }, missing: { keys += $0.removedKeys })
+            #expect(keys == expected)
+            try await repairAll(cluster)
+        }
+        try await cluster.stop()
+    }
+
     @Test("the listing fails until a repair has run to its end", arguments: Damage.allCases)
     func lossAndRepair(damage: Damage) async throws {
         let cluster = try await makeCluster(damage)

@@ -174,7 +174,16 @@ final class BucketRebuild {
 
     private func prune(_ rows: [TableRow], policy: UInt8) throws {
         var gone: [TableRow] = []
-        for (row, reading) in zip(rows, try read(rows.map(\.name), policy: policy)) {
+        var readings = try read(rows.map(\.name), policy: policy)
+        // A key is gone with its current version. No older one takes its place unasked.
+        let pointers: [(index: Int, version: [UInt8])] = rows.indices.compactMap { index in
+            guard case .success(let key?) = readings[index], let id = key.head.currentVersion else { return nil }
+            return (index, VersionName.encode(rows[index].name, id))
+        }
+        for (pointer, version) in zip(pointers, try read(pointers.map(\.version), policy: policy)) {
+            readings[pointer.index] = version
+        }
+        for (row, reading) in zip(rows, readings) {
             if case .success(nil) = reading {
                 // Of two rows with one timestamp the deletion wins, and a later write wins over both.
                 gone.append(TableRow(removed: row.name, policy: row.policy, timestamp: row.timestamp))

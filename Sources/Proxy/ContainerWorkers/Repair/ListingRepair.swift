@@ -47,14 +47,19 @@ package struct ListingRepair {
     private static let scanPageSize = 512
     /// Objects of each policy whose buckets `findLosses` checks.
     private static let sampleSize = 128
+    /// Rows whose objects it looks for, and the buckets that they are taken from.
+    private static let sampledRows = 2_000
+    private static let sampledBuckets = 50
 
     package init(_ loop: NIOLoopBound<ProxyLoop>) { self.loop = loop }
 
     /// The buckets that have lost a table. One that nothing else mentions is found only if it has a sampled object.
     ///
-    /// - Parameter checkpoint: is called often, and ends the search by throwing.
+    /// - Parameters:
+    ///   - checkpoint: is called often, and ends the search by throwing.
+    ///   - missing: gets what a repair would remove from a sample of a bucket's listing, if anything.
     package func findLosses(
-        checkpoint: () throws -> Void, found: (BucketName, [ListingLoss]) -> Void
+        checkpoint: () throws -> Void, found: (BucketName, [ListingLoss]) -> Void, missing: (Report) -> Void = { _ in }
     ) throws {
         let proxy = try BlockingProxy(loop, maxAttempts: 2)
         var withObjects: Set<BucketName> = []
@@ -71,6 +76,15 @@ package struct ListingRepair {
             guard state.root.wasCreated || buckets[name]?.isLive != true else { continue }
             let losses = state.losses(hasObjects: withObjects.contains(name), now: try proxy.now())
             if !losses.isEmpty { found(name, losses) }
+        }
+        let sampled = buckets.filter(\.value.isLive).keys.prefix(Self.sampledBuckets).sorted()
+        for name in sampled {
+            try checkpoint()
+            var report = Report(bucket: name)
+            for row in try ListingSample.missingObjects(of: name, rows: Self.sampledRows / sampled.count, proxy) {
+                report.noteRemoved(row)
+            }
+            if report.removed > 0 { missing(report) }
         }
     }
 

@@ -1,0 +1,38 @@
+import StorageWire
+
+/// Looks for listed objects of which no replica has a trace, as after the loss of all their disks.
+///
+/// Objects are placed by hash, so the first rows of a listing are a fair sample.
+enum ListingSample {
+    /// The stored names of those among a bucket's first rows. A listing that cannot be read has none.
+    static func missingObjects(of bucket: BucketName, rows limit: Int, _ proxy: BlockingProxy) throws -> [[UInt8]] {
+        let table = TableTarget(cluster: proxy.cluster, account: bucket.account, container: bucket.container)
+        let page: TablePage? = try proxy.run { loop, done in
+            TablePage.read(loop, table, after: [], limit: limit) { done(.success(try? $0.get())) }
+        }
+        guard let page, page.state.isLive else { return [] }
+        let areMissing: [Bool] = try proxy.map(page.rows) { loop, row, done in
+            let target = ObjectTarget(
+                cluster: loop.cluster, policy: row.policy, account: bucket.account, container: bucket.container,
+                object: row.name)
+            // Under eventual consistency only handoffs may have it.
+            guard let target, !target.isEventual else { return done(.success(false)) }
+            isAbsent(target, from: 0, loop) { done(.success($0)) }
+        }
+        return zip(page.rows, areMissing).filter(\.1).map(\.0.name)
+    }
+
+    private static func isAbsent(
+        _ target: ObjectTarget, from index: Int, _ loop: ProxyLoop, then: @escaping (Bool) -> Void
+    ) {
+        guard index < target.primaries.count else { return then(true) }
+        let read = ReadObject(address: target.address(index), wanted: .version, isOwn: true)
+        loop.ask(.readObject(read), of: target.primaries[index]) { result in
+            if case .success(.absent) = result {
+                isAbsent(target, from: index + 1, loop, then: then)
+            } else {
+                then(false)
+            }
+        }
+    }
+}
