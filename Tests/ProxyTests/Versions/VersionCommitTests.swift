@@ -95,9 +95,7 @@ import Testing
     @Test func rivalDeletionsOfAVersionAndItsMarkerUncoverTheVersionBelow() async throws {
         let cluster = try await Self.cluster()
         let first = try #require(await cluster.putVersion([1]))
-        let marker: VersionID? = await cluster.run { loop, done in
-            ObjectRemoval.run(loop, cluster.key) { if case .removed(_, let id) = $0 { done(id) } else { done(nil) } }
-        }
+        let marker = await cluster.putMarker()
         let (key, place) = (cluster.key.hash, cluster.key.version(try #require(marker)).hash)
         let last = try #require(await cluster.putVersion([2]))
         // The marker goes when the key has been moved on to it.
@@ -111,6 +109,36 @@ import Testing
         }
         #expect(await cluster.removeVersion(last) == .removed)
         #expect(await cluster.currentVersion() == first)
+        try await cluster.stop()
+    }
+
+    @Test func anInterruptedDeletionAboveAMarkerHidesNothingOnceTheMarkerIsGone() async throws {
+        let cluster = try await Self.cluster()
+        #expect(await cluster.putVersion([1]) != nil)
+        let marker = try #require(await cluster.putMarker())
+        let last = try #require(await cluster.putVersion([2]))
+        for node in cluster.nodes {
+            node.fault = .drops { request in
+                if case .deleteObject(let delete) = request { return delete.name.first == 0 }
+                return false
+            }
+        }
+        #expect(await cluster.removeVersion(last) == .failed)
+        cluster.heal()
+        #expect(await cluster.currentVersion() == nil)
+        #expect(await cluster.removeVersion(marker) == .removed)
+        #expect(await cluster.currentVersion() == last)
+        try await cluster.stop()
+    }
+
+    @Test func aRepairUnlistsAKeyWhoseVersionIsLost() async throws {
+        let cluster = try await Self.cluster()
+        let id = try #require(await cluster.putVersion([1]))
+        #expect(await cluster.delete(String(decoding: cluster.key.version(id).object, as: UTF8.self)).isStored)
+        let repair = ListingRepair(
+            await cluster.run { loop, done in done(NIOLoopBound(loop, eventLoop: loop.eventLoop)) })
+        #expect(try repair.run(only: { _ in true }, progress: { _ in }).reports.flatMap(\.removedKeys) == ["o"])
+        #expect(await cluster.list() == [])
         try await cluster.stop()
     }
 
@@ -215,6 +243,12 @@ extension TestCluster {
             }
             upload?.write(ByteBuffer(bytes: body))
             upload?.finish()
+        }
+    }
+
+    fileprivate func putMarker() async -> VersionID? {
+        await run { loop, done in
+            ObjectRemoval.run(loop, self.key) { if case .removed(_, let id) = $0 { done(id) } else { done(nil) } }
         }
     }
 

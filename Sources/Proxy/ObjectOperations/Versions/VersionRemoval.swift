@@ -50,11 +50,15 @@ final class VersionRemoval {
     private var hasRenewed = false
     /// It has taken the version off the top of the key's stack.
     private var hasPopped = false
+    /// A delete marker is to take its place.
+    private var uncoversMarker = false
     /// The time of the change with which it has recorded its intent.
     private var intended: Timestamp?
 
     /// In a bucket with object lock, a version gets this item before its tombstone is sent. A tombstone outranks all
     /// metadata, so one that a failed deletion has left on a single replica could otherwise beat a later lock.
+    ///
+    /// So does a version that leaves its key to a delete marker. After a crash, that tells it from one that has expired.
     static let intentItem = Array("s3-deleting".utf8)
 
     static func isIntended(of version: ObjectReply) -> Bool {
@@ -149,7 +153,7 @@ final class VersionRemoval {
                 guard !isLocked else { return refuse(.refused(ObjectRemoval.locked)) }
                 // The intent of another deletion may be on one replica only.
                 let isRecorded = intended != nil && object.item(Self.intentItem) != nil
-                guard target.lock != nil, !target.isEventual, !object.isMarker, !isRecorded else {
+                guard target.lock != nil || uncoversMarker, !target.isEventual, !object.isMarker, !isRecorded else {
                     return announce(reserved, as: id, then: then)
                 }
                 let marked = object.unmodified(since: reply.timestamp).with(Self.intentItem, Array("1".utf8))
@@ -221,9 +225,12 @@ final class VersionRemoval {
         }
         func leaveKey() { admit(version, as: id) { [self] in destroy(id, version) } }
         if isCurrent {
-            hasPopped = promotes
-            return moveKey { [self] done in
-                if promotes { VersionStack.pop(id, key, loop, then: done) } else { key.delete { done($0.failure) } }
+            guard promotes else { return moveKey { done in key.delete { done($0.failure) } } }
+            return VersionStack.top(loop, target, without: id) { [self] result in
+                step(result) { below in
+                    (hasPopped, uncoversMarker) = (true, below?.head.isMarker == true)
+                    moveKey { VersionStack.uncover(below, key, then: $0) }
+                }
             }
         }
         if key.expired?.currentVersion == id, reason != .noncurrent {
@@ -235,8 +242,9 @@ final class VersionRemoval {
         }
         VersionStack.top(loop, target, without: id) { [self] result in
             step(result) { below in
-                guard let below, !below.head.isMarker,
-                    hasPopped ? below.head.recordedPointer != .nothing : below.order < id.timestamp
+                guard let below, !below.head.isMarker else { return leaveKey() }
+                let isHalfDeleted = below.head.item(Self.intentItem) != nil && below.head.keyExpiry == nil
+                guard hasPopped ? below.head.recordedPointer != .nothing : below.order < id.timestamp || isHalfDeleted
                 else { return leaveKey() }
                 moveKey { key.point(to: below, then: $0) }
             }

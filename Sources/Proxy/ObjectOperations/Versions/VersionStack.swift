@@ -51,12 +51,18 @@ enum VersionStack {
         top(loop, key.target, without: current) { result in
             switch result {
             case .failure(let failure): then(failure)
-            // A recorded `nothing` says that the key had expired, or was deleted while that version arrived.
-            case .success(let below?) where !below.head.isMarker && below.head.recordedPointer != .nothing:
-                key.point(to: below, then: then)
-            case .success: key.delete { then($0.failure) }
+            case .success(let below): uncover(below, key, then: then)
             }
         }
+    }
+
+    /// The same for a caller who has found the version below.
+    static func uncover(_ below: StoredVersion?, _ key: ReservedObject, then: @escaping (StorageFailure?) -> Void) {
+        // A recorded `nothing` says that the key had expired, or was deleted while that version arrived.
+        guard let below, !below.head.isMarker, below.head.recordedPointer != .nothing else {
+            return key.delete { then($0.failure) }
+        }
+        key.point(to: below, then: then)
     }
 
     /// Moves a key on that points to a deleted version. Only writes that took effect after a 503 leave one.
