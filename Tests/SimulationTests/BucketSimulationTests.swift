@@ -48,6 +48,11 @@ struct BucketSimulationTests {
         #expect(figures.unknown < figures.steps / 2)
     }
 
+    /// In this seed a client changes a version just before its transition commits.
+    @Test func aTransitionThatHasLostKeepsNoBucketFromBeingDeleted() throws {
+        #expect(try BucketSimulation(seed: 600_157).brokenPromise()?.description == nil)
+    }
+
     @Test(arguments: [nil, Set(BucketFeature.allCases)])
     func aSeedDecidesEverything(features: Set<BucketFeature>?) throws {
         let traces = try [1, 1, 2].map { try BucketSimulation(seed: $0, features: features).run().trace }

@@ -38,8 +38,12 @@ struct UploadRemains {
             table: table.address(0), limit: ListTable.maximumLimit, marker: marker, prefix: UploadName.uploads)
         list(uploads) { page in
             var isCompleting = false
+            // A transition only replaces an object that is there, so it cannot end in an empty container.
+            let moves = Set(page.rows.filter { $0.storedType?.isMove == true }.map(\.name))
             forEachRow(of: page) { target, done in
-                guard let (key, id) = UploadName.decode(target.object) else { return done(nil) }
+                guard !moves.contains(target.object), let (key, id) = UploadName.decode(target.object) else {
+                    return done(nil)
+                }
                 UploadAbort.run(loop, target.beside(key), id, now: request.gateway.now()) { outcome in
                     if case .isCompleting = outcome { isCompleting = true }
                     if case .unavailable(let failure) = outcome { done(failure) } else { done(nil) }
