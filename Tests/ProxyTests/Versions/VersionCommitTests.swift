@@ -142,6 +142,19 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test func aProxyWithOldSettingsFindsTheVersionsBelowANullVersion() async throws {
+        let cluster = try await Self.cluster()
+        #expect(await cluster.putVersion([1]) != nil)
+        for key in ["o", "plain"] {
+            #expect(await cluster.put(key, [2]).isStored)
+            let found: Result<Bool, StorageFailure> = await cluster.run { loop, done in
+                ObjectRemoval.findsVersions(loop, cluster.target(key), then: done)
+            }
+            #expect(try found.get() == (key == "o"))
+        }
+        try await cluster.stop()
+    }
+
     @Test func aRuleDeletesNoCurrentVersion() async throws {
         let cluster = try await Self.cluster()
         let first = try #require(await cluster.putVersion([1]))

@@ -75,9 +75,10 @@ enum ObjectRemoval {
         find(loop, target) { found in
             switch found {
             case .unavailable(let failure): then(.failure(failure))
-            case .found(_, let object): then(.success(object.currentVersion != nil))
-            case .missing where target.isEventual: then(.success(false))
-            case .missing: NullVersion.newest(loop, target) { then($0.map { $0 != nil }) }
+            case .found(_, let object) where object.currentVersion != nil: then(.success(true))
+            case .found, .missing:
+                guard !target.isEventual else { return then(.success(false)) }
+                KeyState.newestIDs(loop, target) { then($0.map { !$0.isEmpty }) }
             }
         }
     }
