@@ -53,6 +53,11 @@ struct BucketSimulationTests {
         #expect(try BucketSimulation(seed: 600_157).brokenPromise()?.description == nil)
     }
 
+    /// In this seed a transition reaches one replica, and the others take a status with the same timestamp.
+    @Test func aVersionStaysReadableAfterAnInterruptedTransition() throws {
+        #expect(try BucketSimulation(seed: 603_744).brokenPromise()?.description == nil)
+    }
+
     @Test(arguments: [nil, Set(BucketFeature.allCases)])
     func aSeedDecidesEverything(features: Set<BucketFeature>?) throws {
         let traces = try [1, 1, 2].map { try BucketSimulation(seed: $0, features: features).run().trace }

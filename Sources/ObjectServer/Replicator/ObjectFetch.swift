@@ -182,9 +182,9 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
 }
 
 extension WriteOutcome {
-    /// Whether an object that was fetched had newer metadata than what is here, but of a body which is no more.
+    /// Whether an object that was fetched had metadata at least as new as what is here, but of a body which is no more.
     func isVoid(_ object: ObjectReply) -> Bool {
-        if case .superseded(let newest) = self { newest < object.timestamp.rawValue } else { false }
+        if case .superseded(let newest) = self { newest <= object.timestamp.rawValue } else { false }
     }
 }
 

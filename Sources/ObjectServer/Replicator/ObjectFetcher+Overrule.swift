@@ -20,6 +20,8 @@ extension ObjectFetcher {
         /// When something that was written at a time, with a body of another, has to be written again; nil when nothing stands against it.
         fileprivate func time(above written: Timestamp, body: Timestamp) -> Timestamp? {
             switch self {
+            // Of two with one timestamp, only the newer body is written again.
+            case .void(let void) where void.timestamp == written && void.dataTimestamp >= body: nil
             case .void(let void): void.timestamp.overruled(by: written)
             case .givenUp(let floor, let theirs):
                 floor > body && theirs < HeldObject.Order(body: body, timestamp: written)

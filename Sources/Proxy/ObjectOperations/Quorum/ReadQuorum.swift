@@ -128,6 +128,8 @@ package struct ReadQuorum: Sendable {
     package func holderOfVoid(above newest: Version) -> Int? {
         replicas.firstIndex { replica in
             guard case .answered(let version, _) = replica else { return false }
+            // A transition and a change of the replication status can pick the same timestamp.
+            if case .live = newest, version.timestamp == newest.timestamp { return version < newest }
             return version < newest && version.timestamp > newest.timestamp
         }
     }
