@@ -93,8 +93,9 @@ final class S3Call: APICall {
             let found = try? result.get()
             let facts = found ?? ContainerFacts(missing: place, request.loop)
             let name = action == .write ? "PutObject" : sourceVersion == nil ? "GetObject" : "GetObjectVersion"
-            request.consultPolicy("s3:" + name, facts, key: place.object, version: action == .write ? nil : sourceVersion) {
-                [self] verdict in
+            request.consultPolicy(
+                "s3:" + name, facts, key: place.object, version: action == .write ? nil : sourceVersion
+            ) { [self] verdict in
                 switch verdict {
                 case .denied: then(.failure(OperationError(.forbidden)))
                 case .allowed where found == nil: then(.failure(OperationError(.notFound)))
