@@ -1,6 +1,6 @@
 # The benchmarks, on the release build. See benchmarks/README.md.
 .PHONY: bench-network bench-compute bench-failover bench-databases bench-metering bench-orchestration bench
-.PHONY: bench-cluster bench-listings bench-s3 bench-compression bench-s3-peers bench-builds bench-images bench-volumes
+.PHONY: bench-cluster bench-listings bench-s3 bench-compression bench-s3-peers bench-builds bench-previous bench-images bench-volumes
 .PHONY: bench-replication
 .PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-s3-daily bench-commands bench-audit
 
@@ -105,6 +105,12 @@ bench-s3-daily: release
 bench-builds: release build-program
 	scripts/install-dependencies test
 	.venv/bin/python benchmarks/S3Peers/builds.py $(ARGS)
+
+# The CPU time of small requests, against the program of another commit. `make bench-previous PREVIOUS=646bfce8`.
+bench-previous: release
+	scripts/install-dependencies test
+	scripts/build-previous $(PREVIOUS) $(RELEASE)
+	.venv/bin/python benchmarks/S3Peers/previous.py $(ARGS)
 
 # The lag of replication between two sites, and how fast a backlog drains. `make bench-replication ARGS="--rate 200"`.
 bench-replication: release
