@@ -19,6 +19,7 @@ package final class Gateway: Sendable {
     package let signIns = SignInThrottle { Double(NIODeadline.now().uptimeNanoseconds) / 1e9 }
     let pacedTransfers: PacedTransfers
     let metadataTurns = MetadataTurns()
+    let quotaCommits = QuotaCommits()
     let signingKeys = SigningKeys()
     let userPolicies = UserPolicies()
     let policySubjects: PolicySubjects

@@ -28,6 +28,8 @@ final class S3Call: APICall {
     /// What a policy has allowed beside the request itself, such as `PutObjectRetention` for a new object.
     var alsoAllowed: Set<String> = []
 
+    var headerGroups = S3Inputs.HeaderGroups()
+
     /// Of a form or a document, instead of headers.
     var fields: [MetadataItem]?
 
@@ -124,6 +126,12 @@ final class S3Call: APICall {
     }
 
     override func sourceVersion(of request: GatewayRequest) -> VersionChoice? { sourceVersion }
+
+    /// `Content-Length` includes the framing of an `aws-chunked` body.
+    override func announcedLength(of request: GatewayRequest) -> UInt64 {
+        request.head.first("x-amz-decoded-content-length")?.decimal ?? super.announcedLength(of: request)
+    }
+
     override var isAboutPart: Bool { parameters.contains("uploadId") }
     override var replacesNullVersion: Bool { true }
 

@@ -84,6 +84,7 @@ final class S3Entry {
                 throw S3Error(.invalidArgument, "If-Match is empty")
             }
             let operation = try S3Operation.find(head, call.address, call.parameters)
+            call.headerGroups = try S3Inputs.check(head, call.parameters, of: operation.kind)
             let request = make(operation.handler, head, call)
             request.enter(operation)
             return request

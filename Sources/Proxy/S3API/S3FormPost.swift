@@ -141,6 +141,7 @@ final class S3FormPost: ObjectRequest {
         let fields = form.fields.filter { !$0.value.isEmpty || $0.name.hasPrefixIgnoringCase("x-amz-meta-") }
             .map { MetadataItem(name: $0.name, value: $0.value) }
         guard (try? fields.checkFields()) != nil else { throw S3Error(.invalidArgument) }
+        try S3Inputs.check(fields, of: .other)
         s3.fields = fields
         try store(fields)
     }

@@ -17,13 +17,10 @@ extension ObjectMetadata {
         "Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Expires",
     ]
 
-    /// Headers that ask for what there is not: ignored, they would leave an object behind that is not what its owner believes.
-    private static let unsupported: [StaticString] = ["x-amz-write-offset-bytes"]
-
     /// The metadata of a new object.
     ///
     /// - Parameter policyOfClass: the storage policy that a storage class is, if any.
-    /// - Throws: `NotImplemented`, `MetadataTooLarge`, `InvalidStorageClass`, `InvalidArgument`.
+    /// - Throws: `MetadataTooLarge`, `InvalidStorageClass`, `InvalidArgument`.
     init(s3 headers: some HeaderFields, policyOfClass: (UnsafeRawBufferPointer) -> UInt8? = { _ in nil })
         throws(S3Error)
     {
@@ -46,8 +43,6 @@ extension ObjectMetadata {
             } else if let plain = Self.plain.first(where: { name.equalsIgnoringCase($0) }) {
                 let value = plain.isContentEncoding ? Self.encoding(value) : Array(value)
                 if !value.isEmpty { items.set(MetadataItem(name: Array("\(plain)".utf8), value: value)) }
-            } else if let unsupported = Self.unsupported.first(where: { name.hasPrefixIgnoringCase($0) }) {
-                failure = S3Error(.notImplemented, details: [S3Error.Detail("Header", "\(unsupported)".utf8)])
             } else if name.equalsIgnoringCase("x-amz-website-redirect-location") {
                 if value.isLocation {
                     items.set(MetadataItem(name: S3Item.redirect, value: Array(value)))

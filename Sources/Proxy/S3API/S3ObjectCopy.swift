@@ -13,8 +13,6 @@ class S3ObjectCopy: ObjectCopy {
     private var newTags: TagSet?
     private var locks: [MetadataItem] = []
     private var sourceKey: CustomerKey?
-    /// `nil`: as the bucket wants it.
-    final var encryption: Encryption?
     /// Of the checksum that is asked for.
     final var algorithm: ChecksumAlgorithm?
     private var running: RunningChecksum?
@@ -32,7 +30,7 @@ class S3ObjectCopy: ObjectCopy {
 
     override func run() {
         do throws(S3Error) {
-            encryption = try givenEncryption(head)
+            requestedEncryption = try givenEncryption(head)
             algorithm = try ChecksumKind(head)?.algorithm
             start()
         } catch {
@@ -44,8 +42,7 @@ class S3ObjectCopy: ObjectCopy {
 
     override func place(_ target: ObjectTarget) -> ObjectTarget {
         var place = target
-        if let encryption { place.encryption = encryption }
-        encryption = place.encryption
+        place.isRestore = S3StoredVersion.isWanted(by: self)
         return place
     }
 
@@ -191,6 +188,7 @@ class S3ObjectCopy: ObjectCopy {
         // A pointer's own checksum is not that of the bytes that readers get.
         algorithm = isPointer ? nil : checksumAlgorithm(for: object)
         running = algorithm.map { RunningChecksum($0) }
+        size = 0
         return metadata
     }
 
@@ -266,7 +264,7 @@ class S3ObjectCopy: ObjectCopy {
     }
 
     private func addCopyHeaders(to headers: inout ResponseHeaders) {
-        headers.add(encryption, nil)
+        headers.add(requestedEncryption ?? (isPart ? nil : encryption), nil)
         // A version is stored under a name that has its ID, whether or not the request named it.
         if let id = source.flatMap({ VersionName.decode($0.object.object)?.id }) {
             headers.append("x-amz-copy-source-version-id", bytes: id.s3Text)

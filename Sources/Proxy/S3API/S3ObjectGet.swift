@@ -35,7 +35,7 @@ class S3ObjectGet: ObjectGet {
                     throw S3Error(.invalidRequest, "Cannot specify both Range header and partNumber query parameter")
                 }
             }
-            if head.contains(prefix: "x-amz-server-side-encryption") { givenKey = try givenCustomerKey() }
+            if s3.headerGroups.hasEncryption { givenKey = try givenCustomerKey() }
             choice = try s3.version
             switch choice {
             case .version(let id):
@@ -262,7 +262,9 @@ class S3ObjectGet: ObjectGet {
             case S3Item.redirect: headers.append("x-amz-website-redirect-location", bytes: item.value)
             case S3Item.replication: headers.append("x-amz-replication-status", bytes: item.value)
             case S3Item.replicaOrigin: headers.append("x-ringfort-origin", bytes: item.value)
-            case S3Item.encryption: headers.add(object.bodyLock?.method, givenKey)
+            case S3Item.encryption:
+                // The bytes of a dynamic large object are not under its own key.
+                if object.dynamicManifest == nil { headers.add(object.bodyLock?.method, givenKey) }
             case S3Item.retention, S3Item.legalHold: isLocked = true
             default:
                 guard let item = MetadataItem(name: item.name, value: item.value).s3 else { continue }

@@ -22,7 +22,7 @@ class S3ObjectPut: ObjectPut {
         do throws(S3Error) {
             let length = try preparedPayload().length
             let metadata = try metadata(of: target)
-            if head.contains(prefix: "x-amz-server-side-encryption"), let given = try givenEncryption(head) {
+            if s3.headerGroups.hasEncryption, let given = try givenEncryption(head) {
                 target.encryption = given
             }
             encryption = target.encryption
@@ -142,7 +142,7 @@ extension ObjectRequest {
         if let list = try givenGrants(owner: owner, bucketOwner: target.account) {
             metadata.items.set(MetadataItem(name: S3Item.accessControlList, value: list.stored))
         }
-        if head.contains(prefix: "x-amz-object-lock-") {
+        if s3.headerGroups.hasLock {
             for item in try locks(head) { metadata.items.set(item) }
         }
         return metadata

@@ -31,22 +31,18 @@ struct S3Operation {
         self.action = action
     }
 
-    /// Query parameters that make a request one about a part of a bucket or an object.
-    private static let parts: [StaticString] = [
-        "accelerate", "acl", "analytics", "annotation", "attributes", "cors", "default-storage-class", "delete",
-        "encryption", "intelligent-tiering", "inventory",
-        "legal-hold", "lifecycle", "location", "logging", "metadataAnnotationTable", "metadataConfiguration",
-        "metadataInventoryTable",
-        "metadataJournalTable", "metadataTable", "metrics", "notification", "object-lock", "ownershipControls",
-        "part", "policy",
-        "policyStatus", "publicAccessBlock", "renameObject", "replication", "requestPayment", "restore", "retention",
-        "select", "session", "tagging", "torrent", "uploadId", "uploads", "versioning", "versions", "website", "abac",
-        "ringfort-replica",
-    ]
+    /// What it is to `S3Inputs`.
+    var kind: S3Inputs.Operations {
+        if handler == S3ObjectGet.self { return .read }
+        if handler == S3ObjectPut.self { return .upload }
+        if handler == S3ObjectCopy.self { return .copy }
+        if handler == S3ObjectDelete.self { return .deletion }
+        return handler == S3ObjectList.self || handler == S3BucketList.self ? .listing : .other
+    }
 
     /// The part that a request is about; `nil`: bucket or object as a whole.
     static func part(_ parameters: QueryParameters) -> StaticString? {
-        parameters.isEmpty ? nil : parts.first { parameters.contains($0) }
+        parameters.isEmpty ? nil : S3Inputs.subresources.first { parameters.contains($0) }
     }
 
     /// - Throws: `NotImplemented` for what there is not, `MethodNotAllowed`.

@@ -74,13 +74,22 @@ final class S3UploadComplete: S3DocumentRequest {
                     try checkKey(of: metadata)
                     let segments = try segments(parts, rows, id, target)
                     try check(rows.filter(isWanted), metadata)
-                    begin(id, metadata, target) { [self] in store(segments, rows, id, metadata, target) }
+                    checkCount(target) { [self] in
+                        begin(id, metadata, target) { [self] in store(segments, rows, id, metadata, target) }
+                    }
                 } catch {
                     guard error.code == .invalidPart else { return fail(error) }
                     // Parts that are not there may have gone with the upload.
                     findUpload(otherwise: { [self] in answerAgain($0, $1) }) { [self] _, _, _ in fail(error) }
                 }
             }
+        }
+    }
+
+    private func checkCount(_ target: ObjectTarget, then: @escaping () -> Void) {
+        guard let check = target.quotaCheck, let facts else { return then() }
+        check.admitCompletion(in: facts) { [self] failure in
+            if let failure { fail(failure) } else if !isGone { then() }
         }
     }
 

@@ -240,7 +240,7 @@ final class S3PartCopy: S3ObjectCopy {
             let given = try givenEncryption(head)
             findUpload { [self] id, upload, _ in
                 do throws(S3Error) {
-                    encryption = try partEncryption(of: upload, given)
+                    requestedEncryption = try partEncryption(of: upload, given)
                     part = try newPart(number, of: id, upload)
                     algorithm = upload.checksumKind?.algorithm
                     start()
@@ -270,11 +270,7 @@ final class S3PartCopy: S3ObjectCopy {
         ObjectMetadata(contentType: Array("binary/octet-stream".utf8))
     }
 
-    override func place(_ target: ObjectTarget) -> ObjectTarget {
-        var place = target.beside(part)
-        place.encryption = encryption
-        return place
-    }
+    override func place(_ target: ObjectTarget) -> ObjectTarget { target.beside(part) }
 
     override func range(of view: ObjectView) throws(OperationError) -> Range<UInt64>? {
         guard let wanted else { return nil }
@@ -355,10 +351,6 @@ final class S3PartList: ObjectRequest {
 final class S3UploadAbort: ObjectRequest {
     override func run() {
         findUpload { [self] id, _, target in
-            guard head.first("x-amz-if-match-initiated-time") == nil else {
-                return fail(
-                    S3Error(.notImplemented, details: [S3Error.Detail("Header", "x-amz-if-match-initiated-time".utf8)]))
-            }
             UploadAbort.run(loop, target, id, now: gateway.now()) { [self] outcome in
                 switch outcome {
                 case .done: respond(.noContent, headers())

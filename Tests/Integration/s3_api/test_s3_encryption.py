@@ -3,14 +3,17 @@
 
 import base64
 import hashlib
+import json
 import os
 import pathlib
 
 import requests
 
-from harness.s3 import S3TestCase
+from harness.s3 import Bucket, S3TestCase
+from harness.uploads import Upload
 
 SMALL, LARGE, PART = 1_000, 1_200_000, 5 << 20
+KMS = {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "mine"}
 
 
 def customer(key=None, prefix=""):
@@ -102,11 +105,82 @@ class EncryptionTests(S3TestCase):
         for target in ({}, {"ServerSideEncryption": "AES256"}, others):
             self.bucket.copy_object(Key="c", CopySource=source, **own, **target)
             self.check("c", body, **(others if target is others else {}))
-        # By the Swift API an encrypted one becomes a plain one.
-        self.put("s", body, ServerSideEncryption="AES256")
-        copied = self.client("COPY", self.container + "/s", headers={"Destination": self.name + "/t"})
-        self.assertEqual((copied.status, self.get("t")), (201, body))
-        self.assertNotIn("ServerSideEncryption", self.bucket.head_object(Key="t"))
+
+    def key_of(self, key, container=None):
+        found = self.s3.head_object(Bucket=container or self.name, Key=key)
+        return found.get("SSEKMSKeyId", found.get("ServerSideEncryption"))
+
+    def encrypt_by_default(self, container):
+        rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "mine"}}
+        self.s3.put_bucket_encryption(Bucket=container, ServerSideEncryptionConfiguration={"Rules": [rule]})
+
+    def test_a_copy_keeps_the_encryption_of_its_source(self):
+        mark = b"no copy has this as plaintext"
+        self.put("o", mark, **KMS)
+        self.put("first", b"plain ")
+        manifest = json.dumps([{"path": f"{self.name}/{key}"} for key in ("first", "o")])
+        self.assertEqual(self.client("PUT", f"{self.container}/large?multipart-manifest=put", manifest).status, 201)
+        for source, key, body in ("o", "o", mark), ("o", "swift", mark), ("large", "joined", b"plain " + mark):
+            copied = self.client("COPY", f"{self.container}/{source}", headers={"Destination": f"{self.name}/{key}"})
+            self.assertEqual((copied.status, self.get(key), self.key_of(key)), (201, body, "mine"))
+            copied = self.bucket.copy_object(Key="s3", CopySource=f"{self.name}/{source}")
+            self.assertEqual((copied["SSEKMSKeyId"], self.get("s3", ChecksumMode="ENABLED")), ("mine", body))
+        upload = Upload(self.bucket, "parts")
+        part = self.bucket.upload_part_copy(PartNumber=1, CopySource=f"{self.name}/o", **upload.named)
+        upload.complete([(1, part["CopyPartResult"]["ETag"])])
+        self.assertEqual((self.get("parts"), self.on_disk(mark)), (mark, False))
+        self.bucket.copy_object(Key="o", CopySource=f"{self.name}/o", ServerSideEncryption="AES256")
+        self.assertEqual(self.key_of("o"), "AES256")
+
+    def test_swift_segments_get_the_default_of_their_bucket(self):
+        body = b"no segment has this as plaintext " * 10
+        (self.work / "file").write_bytes(body)
+        self.client("PUT", f"{self.container}_segments")
+        self.client("PUT", f"{self.container}_segments/earlier", b"x")
+        self.encrypt_by_default(self.name)
+        for kind, claimed in ("slo", "mine"), ("dlo", None):
+            self.swift("upload", "-S", "100", f"--use-{kind}", "--object-name", kind, self.name, "file")
+            self.assertEqual((self.get(kind), self.key_of(kind)), (body, claimed))
+        self.assertFalse(self.on_disk(body[:32]))
+        self.swift("delete", self.name, "slo", "dlo")
+        self.assertEqual(self.client.names(f"{self.container}_segments"), ["earlier"])
+
+    def test_a_manifest_is_refused_if_its_segments_are_less_protected(self):
+        other = Bucket(self.s3, "loose-segments")
+        other.create_bucket()
+        other.put_object(Key="plain", Body=b"x")
+        other.put_object(Key="weak", Body=b"x", ServerSideEncryption="AES256")
+        other.put_object(Key="strong", Body=b"x", **KMS)
+        self.encrypt_by_default(self.name)
+        url, strong = f"{self.container}/o", {"path": f"{other.name}/strong"}
+        for segment in {"path": f"{other.name}/plain"}, {"path": f"{other.name}/weak"}, {"data": "eA=="}:
+            refused = self.client("PUT", f"{url}?multipart-manifest=put", json.dumps([strong, segment]))
+            self.assertEqual((refused.status, b"Not encrypted" in refused.body), (400, True), segment)
+        self.assertEqual(self.client("PUT", f"{url}?multipart-manifest=put", json.dumps([strong])).status, 201)
+        self.put("o")
+        dynamic = {"X-Object-Manifest": f"{other.name}/strong"}
+        self.assertEqual([self.client(method, url, b"", dynamic).status for method in ("POST", "PUT")], [400, 400])
+        self.encrypt_by_default(other.name)
+        self.assertEqual([self.client(method, url, b"", dynamic).status for method in ("POST", "PUT")], [202, 201])
+
+    def test_legacy_versions_get_the_default_of_their_container(self):
+        archive = "legacy-archive"
+        self.s3.create_bucket(Bucket=archive)
+        self.client("POST", self.container, headers={"X-Versions-Location": archive})
+        bodies = {"small": b"x", "large": os.urandom(LARGE), "weak": b"y"}
+        for key, body in bodies.items():
+            self.put(key, body, **({"ServerSideEncryption": "AES256"} if key == "weak" else {}))
+        self.put("small", b"newer")
+        for container in self.name, archive:
+            self.encrypt_by_default(container)
+        for key in "large", "weak":
+            self.put(key, b"newer")
+        (name,) = self.client.names(f"/{archive}", "prefix=005large")
+        self.assertEqual(self.key_of(name, archive), "mine")
+        for key, body in bodies.items():
+            self.assertEqual(self.client("DELETE", f"{self.container}/{key}").status, 204)
+            self.assertEqual(self.get(key), body)
+        self.assertEqual(self.key_of("small"), "mine")
 
     def test_uploads_in_parts(self):
         for keys in ({"ServerSideEncryption": "AES256"}, customer()):

@@ -2,6 +2,7 @@
 # run.py: level=test part=s3
 
 import base64
+import collections
 import datetime
 import email.header
 import email.utils
@@ -13,12 +14,13 @@ import urllib.parse
 import xml.etree.ElementTree
 import zlib
 
+import botocore.session
 import requests
 from botocore.auth import S3SigV4Auth, S3SigV4QueryAuth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from harness import raw
-from harness.ringfort import call, ringfort
+from harness.ringfort import ROOT, call, ringfort
 from harness.s3 import Bucket, S3TestCase, connect
 from harness.uploads import PART, Upload
 
@@ -35,6 +37,27 @@ def encode(digest):
 def error_code(response):
     found = re.search(r"<Code>(\w+)</Code>", response.text)
     return found and found[1]
+
+
+def input_table():
+    """The names in the server's table of inputs, by place and handling."""
+    source = (ROOT / "Sources/Proxy/S3API/S3Inputs.swift").read_text()
+    table = collections.defaultdict(set)
+    for place, handling, names in re.findall(r'Row\(\s*\.(\w+),\s*\.(\w+).*?\[\s*(".*?)\]', source, re.DOTALL):
+        table[place, handling].update(re.findall(r'"(.+?)"', names))
+    return table
+
+
+def model_inputs(operation):
+    """The places and names of an operation's inputs outside its body."""
+    for word in filter(None, operation.http["requestUri"].partition("?")[2].split("&")):
+        yield "parameter" if "=" in word else "subresource", word.partition("=")[0]
+    for member in operation.input_shape.members.values() if operation.input_shape else []:
+        location, name = member.serialization.get("location"), member.serialization.get("name")
+        if location in ("header", "headers"):
+            yield "header", name.lower()
+        elif location == "querystring":
+            yield "subresource" if name == "uploadId" else "parameter", name
 
 
 class RequestTestCase(S3TestCase):
@@ -100,6 +123,77 @@ class RequestTests(RequestTestCase):
         for response in (self.copy("o?nonsense"), self.copy("o", Range="bytes=0-1")):
             self.assertEqual(error_code(response), "InvalidArgument")
         self.assertEqual(self.keys(), ["o"])
+
+    def test_every_input_of_the_model_is_in_the_table(self):
+        table, model = input_table(), botocore.session.get_session().get_service_model("s3")
+        for operation in map(model.operation_model, model.operation_names):
+            inputs = set(model_inputs(operation))
+            # No bucket can have the name in the path of this one.
+            is_refused = operation.name == "WriteGetObjectResponse" or any(
+                name in table["subresource", "ofRefusedOperation"] for place, name in inputs if place == "subresource"
+            )
+            handlings = ["implemented", "harmless", "refused"] + ["ofRefusedOperation"] * is_refused
+            for place, name in inputs:
+                known = set().union(*(table[place, handling] for handling in handlings))
+                prefixes = tuple(one for one in known if one.endswith("-"))
+                self.assertTrue(name in known or name.startswith(prefixes), f"{operation.name}: {place} {name}")
+
+    def test_what_is_not_supported_is_refused_and_changes_nothing(self):
+        self.put("o", b"kept")
+        hold = {"x-amz-object-lock-event-hold": "ON"}
+        refused = [
+            ("PUT", "/o", hold),
+            ("PUT", "/o", {**hold, "x-amz-copy-source": f"{self.name}/o", "x-amz-metadata-directive": "REPLACE"}),
+            ("POST", "/o?uploads", {"x-amz-object-lock-event-hold-duration-days": "1"}),
+            ("PUT", "/o", {"x-amz-object-lock-event-hold-duration-years": "1"}),
+            ("PUT", "/o", {"x-amz-write-offset-bytes": "4"}),
+            ("PUT", "/o", {"x-amz-meta-snowball-auto-extract": "true"}),
+            ("DELETE", "/o", {"x-minio-force-delete": "true"}),
+            ("GET", "/a.zip/inner", {"x-minio-extract": "true"}),
+            ("GET", "?list-type=2&prefix=a.zip", {"x-minio-extract": "true"}),
+            ("GET", "?events=all&ping=1", {}),
+            ("GET", "?newFeature", {}),
+        ]
+        for name in input_table()["subresource", "ofRefusedOperation"]:
+            refused += [(method, f"{key}?{name}", {}) for method in ("GET", "PUT", "DELETE") for key in ("", "/o")]
+        for method, path, headers in refused:
+            self.assertEqual(error_code(self.signed(method, path, headers)), "NotImplemented", (method, path, headers))
+        self.assertEqual(error_code(requests.put(self.presign("o", hold), timeout=60)), "NotImplemented")
+        self.assertEqual(error_code(self.post_form("o", hold)), "NotImplemented")
+        self.assertEqual(error_code(self.signed("PUT", "/o?partNumber=1")), "InvalidRequest")
+        self.assertEqual(self.signed("GET", "/o?nocache&events=1", {"x-amz-something-new": "1"}).content, b"kept")
+        self.assertEqual(error_code(self.signed("DELETE", "", {"x-minio-force-delete": "true"})), "BucketNotEmpty")
+
+    def test_quotas_apply_to_the_bytes_that_arrive(self):
+        def use_trailer(params, **_):
+            params["context"]["checksum"]["request_algorithm"]["in"] = "trailer"
+
+        # This is how boto3 sends a body over HTTPS.
+        streaming = Bucket(connect(self.store), self.name)
+        self.addCleanup(streaming.client.close)
+        for operation in "PutObject", "UploadPart":
+            streaming.client.meta.events.register(f"before-call.s3.{operation}", use_trailer)
+        self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "100"})
+        self.assertRefused("EntityTooLarge", streaming.put_object, Key="o", Body=bytes(101))
+        self.assertRefused("EntityTooLarge", Upload(streaming, "o").send, number=1, body=bytes(101))
+        form = self.s3.generate_presigned_post(self.name, "o")
+        posted = requests.post(form["url"], data=form["fields"], files={"file": bytes(101)}, timeout=60)
+        self.assertEqual(error_code(posted), "EntityTooLarge")
+        self.assertEqual(self.client("HEAD", self.container).headers["X-Container-Bytes-Used"], "0")
+        upload = Upload(streaming, "full")
+        upload.send(1, bytes(100))
+        upload.complete()
+        self.assertEqual(self.keys(), ["full"])
+
+    def test_a_completion_obeys_the_quota_of_objects(self):
+        self.client("POST", self.container, headers={"X-Container-Meta-Quota-Count": "1"})
+        first, second = Upload(self.bucket, "first"), Upload(self.bucket, "second")
+        for upload in first, second:
+            upload.send(1, b"x")
+        first.complete()
+        self.assertRefused("EntityTooLarge", second.complete)
+        self.bucket.delete_object(Key="first")
+        second.complete()
 
     def test_a_copy_names_the_version_of_its_source(self):
         self.put("o")

@@ -133,10 +133,10 @@ class SharedBodyTests(unittest.TestCase):
                 Key="same", CopySource="bucket/source", ServerSideEncryption="AES256", IfNoneMatch="*"
             )
         self.assertEqual(self.files(), files)
-        self.other.copy_object(Key="plain", CopySource="bucket/source")
+        self.other.copy_object(Key="implied", CopySource="bucket/source")
         self.other.copy_object(Key="named", CopySource="bucket/source", ServerSideEncryption="aws:kms", SSEKMSKeyId="k")
-        eventually(lambda: len(self.files()) == 3 * self.files_of_a_body, "both are stored anew")
-        for key, method in (("same", "AES256"), ("plain", None), ("named", "aws:kms")):
+        eventually(lambda: len(self.files()) == 2 * self.files_of_a_body, "the last is stored anew")
+        for key, method in (("same", "AES256"), ("implied", "AES256"), ("named", "aws:kms")):
             found = self.other.get_object(Key=key)
             self.assertEqual((found.get("ServerSideEncryption"), found["Body"].read() == BODY), (method, True))
 

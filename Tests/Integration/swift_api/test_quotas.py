@@ -4,8 +4,10 @@
 import json
 import unittest
 
+from harness import raw
 from harness.ringfort import StoreTestCase, call
 from clusters.test_reaper import add_user, until
+from swift_api import test_archives
 
 
 class QuotaTests(StoreTestCase):
@@ -32,6 +34,35 @@ class QuotaTests(StoreTestCase):
         self.assertEqual(self.client("DELETE", f"{self.container}/a").status, 204)
         self.assertEqual(self.put("c", 60), 201)
         self.assertEqual(self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "x"}).status, 400)
+
+    def extract(self, client, path, count, size):
+        """The number of files that an archive has stored."""
+        archive = test_archives.ArchiveTests.tar([(f"file{number}", bytes(size)) for number in range(count)])
+        report = json.loads(client("PUT", f"{path}?extract-archive=tar", archive, {"Accept": "application/json"}).body)
+        self.assertEqual({status[:3] for _, status in report["Errors"]}, {"413"})
+        return report["Number Files Created"]
+
+    def test_a_chunked_body_counts_with_its_real_size(self):
+        self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "600000"})
+        url, token = f"{self.client.account}{self.container}/o", {"X-Auth-Token": self.client.token}
+        for size, status, names in (600_001, 413, []), (600_000, 201, ["o"]):
+            self.assertEqual(call(self.store.port, "PUT", url, iter([bytes(size - 1), b"x"]), token).status, status)
+            self.assertEqual(self.client.names(self.container), names)
+
+    def test_an_endless_body_is_refused_when_it_passes_the_quota(self):
+        self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "10"})
+        path, token = f"{self.client.account}{self.container}/o", self.client.token
+        head = f"PUT {path} HTTP/1.1\r\nHost: h\r\nX-Auth-Token: {token}\r\nTransfer-Encoding: chunked\r\n\r\n"
+        with raw.Connection(self.store.port) as connection:
+            connection.sendall(f"{head}b\r\n{'x' * 11}\r\n".encode())
+            self.assertEqual(connection.answer()[0], 413)
+
+    def test_concurrent_uploads_share_the_room(self):
+        self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "1000"})
+        created = self.extract(self.client, self.container, 50, 100)
+        # Replicas that have each missed another row may report less for a moment.
+        self.assertIn(created, range(10, 20))
+        self.assertEqual(len(self.client.names(self.container)), created)
 
     def test_copies_count_with_what_they_get(self):
         for number in range(3):
@@ -63,6 +94,9 @@ class QuotaTests(StoreTestCase):
         until(self, lambda: bob("PUT", "/c/b", bytes(41)).status == 413, "the quota isn't in force")
         self.assertEqual(bob("HEAD", "").headers["X-Account-Quota-Bytes"], "100")
         self.assertEqual(bob("PUT", "/c/b", bytes(40)).status, 201)
+        until(self, lambda: bob("HEAD", "").headers["X-Account-Bytes-Used"] == "100", "the account doesn't know")
+        self.assertEqual(set_quota(root, "150"), 204)
+        self.assertEqual(self.extract(bob, "/c", 20, 10), 5)
         self.assertEqual(set_quota(root, ""), 204)
         until(self, lambda: bob("PUT", "/c/c", bytes(1000)).status == 201, "the quota doesn't end")
 

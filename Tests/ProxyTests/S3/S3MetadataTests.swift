@@ -36,8 +36,7 @@ import Testing
     }
 
     @Test(arguments: [
-        ("x-amz-write-offset-bytes", "1", S3ErrorCode.notImplemented),
-        ("x-amz-website-redirect-location", "x", .invalidArgument),
+        ("x-amz-website-redirect-location", "x", S3ErrorCode.invalidArgument),
         ("x-amz-storage-class", "GLACIER", .invalidStorageClass),
         ("x-amz-meta-long", String(repeating: "v", count: 2048), .metadataTooLarge),
         ("x-amz-tagging", "a=1&a=2", .invalidTag), ("Content-Type", "a/b;swift_bytes=1", .invalidArgument),

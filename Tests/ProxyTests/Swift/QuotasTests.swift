@@ -1,3 +1,4 @@
+import Ring
 import StorageWire
 import Testing
 
@@ -41,5 +42,26 @@ import Testing
     ])
     func endWhereTheySay(_ quota: Quota, _ length: UInt64, _ bytes: Int64, _ count: Int64, _ isExceeded: Bool) {
         #expect(quota.isExceeded(by: length, with: (bytes, count)) == isExceeded)
+    }
+
+    @Test func theTightestQuotaLimitsAnUpload() {
+        let all = quotas(
+            container: ["X-Container-Meta-Quota-Bytes": "100"], account: ["X-Account-Quota-Bytes-Policy-Gold": "50"])
+        let usage = Quotas.Usage(container: (30, 1), account: (900, 9), policy: (40, 2))
+        #expect(all.room(with: usage) == 10)
+        #expect([10, 11, 71].map { all.refusal(of: $0, with: usage) } == [nil, .policyQuota, .quota])
+    }
+
+    @Test func aCommitCountsForLaterOnesUntilItEnds() {
+        let commits = QuotaCommits()
+        let hasher = PathHasher(prefix: [], suffix: [1])
+        let container = hasher.hash(account: [97], container: [99])
+        var first: QuotaCommits.Ticket? = commits.enter(container, size: 5)
+        let second = commits.enter(container, size: 7)
+        let elsewhere = commits.enter(hasher.hash(account: [97], container: [100]), size: 9)
+        #expect([first?.ahead.bytes, second.ahead.bytes, second.ahead.count, elsewhere.ahead.bytes] == [0, 5, 1, 0])
+        withExtendedLifetime(first) {}
+        first = nil
+        #expect(second.ahead.count == 0)
     }
 }

@@ -16,6 +16,10 @@ class ObjectCopy: ObjectRequest {
     /// Whether `note` has had all bytes, or need not have them.
     private var isNoted = false
     private(set) var source: (name: ObjectName, object: ObjectHead, timestamp: Timestamp)?
+    /// Without it, the copy is encrypted as its source and its bucket demand.
+    final var requestedEncryption: Encryption?
+    /// Of the copy, once that is known.
+    private(set) final var encryption: Encryption?
 
     override func disconnected(_ reason: DisconnectReason) {
         super.disconnected(reason)
@@ -126,7 +130,8 @@ class ObjectCopy: ObjectRequest {
                 loop.findKey(of: object) { [self] key in
                     guard self.read != nil else { return }
                     guard let reply = unlocked(reply, of: object, read, with: key) else { return finish() }
-                    copy(view, object, reply, target, keepsManifest: call.readOptions(of: self).wantsManifest)
+                    let keepsManifest = call.readOptions(of: self).wantsManifest
+                    copy(view, object, reply, target.protecting(object), keepsManifest: keepsManifest)
                 }
             }
         }
@@ -188,9 +193,19 @@ class ObjectCopy: ObjectRequest {
                 let whole = Int64(0)..<(view.size.map { Int64(clamping: $0) } ?? Int64.max)
                 var place = place(target)
                 place.creation = .copy
+                place.encryption = requestedEncryption ?? target.encryption
+                encryption = place.encryption
                 let job = Job(
                     view: view, reply: reply, range: range.map { Int64($0.lowerBound)..<Int64($0.upperBound) } ?? whole,
-                    metadata: metadata, place: place)
+                    metadata: metadata, place: place
+                ) { [self] segment in
+                    let stronger = target.protecting(segment)
+                    guard requestedEncryption == nil, stronger.encryption != target.encryption else { return }
+                    stream.take()?.cancel()
+                    upload.take()?.cancel()
+                    isNoted = false
+                    copy(view, object, reply, stronger, keepsManifest: keepsManifest)
+                }
                 findSources(job, object) { [self] sources in
                     loop.findKey(for: place.encryption, in: place.account) { [self] key in
                         guard read != nil else { return }
@@ -213,6 +228,8 @@ class ObjectCopy: ObjectRequest {
         let range: Range<Int64>
         let metadata: ObjectMetadata
         let place: ObjectTarget
+        /// Starts over if the segment has stronger encryption than the copy, which can happen twice at most.
+        let onEncryptedSegment: (ObjectHead) -> Void
     }
 
     /// - Parameter lock: of bytes that are encrypted already.
@@ -309,6 +326,7 @@ class ObjectCopy: ObjectRequest {
                 then()
             })
         stream = source
+        (source as? SegmentStream)?.onEncryptedSegment = job.onEncryptedSegment
         source.open { [self] isThere in
             guard isThere else { return stop(.unreadable(stream)) }
             stream?.resume()

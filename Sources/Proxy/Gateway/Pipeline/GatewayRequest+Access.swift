@@ -324,11 +324,17 @@ extension GatewayRequest {
                     guard state.isLive, let head = state.head else { return then(.success(nil)) }
                     let quotas = Quotas(
                         container: head, account: standing.head, policy: loop.cluster.policyName(head.policy))
-                    let facts = ContainerFacts(
-                        of: hash, head: head, account: standing.head, quotas: quotas.isEmpty ? nil : quotas)
                     gateway.storedDocuments.check(head)
-                    gateway.facts.insert(facts, generation: generation, now: asked)
-                    then(.success(facts))
+                    SegmentEncryption.findDefault(of: target, own: head.encryption, loop) { [self] result in
+                        then(
+                            result.map { encryption in
+                                let facts = ContainerFacts(
+                                    of: hash, head: head, account: standing.head,
+                                    quotas: quotas.isEmpty ? nil : quotas, encryption: encryption)
+                                gateway.facts.insert(facts, generation: generation, now: asked)
+                                return facts
+                            })
+                    }
                 }
             }
         }

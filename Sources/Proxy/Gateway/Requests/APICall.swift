@@ -63,6 +63,9 @@ class APICall {
     /// The object that the request creates, if that is not the one in its path.
     func copyDestination(of request: GatewayRequest) -> ObjectName? { nil }
 
+    /// The size that the request announces for its object; 0 if it announces none.
+    func announcedLength(of request: GatewayRequest) -> UInt64 { UInt64(clamping: request.head.contentLength ?? 0) }
+
     /// Whether the request writes a part of a multipart upload, which replaces no object.
     var isAboutPart: Bool { false }
 

@@ -110,6 +110,9 @@ extension GatewayRequest {
     /// What a change of a container means to a client: whether it was made, or an error.
     func changed(_ outcome: TableChanges.Outcome, _ target: TableTarget) -> Result<Bool, OperationError> {
         gateway.facts.remove(target.hash)
+        for heir in SegmentEncryption.containers(of: target.container) {
+            gateway.facts.remove(loop.hash(account: target.account, container: heir))
+        }
         switch outcome {
         case .stored(_, let created): return .success(created)
         case .policyConflict(let existing):

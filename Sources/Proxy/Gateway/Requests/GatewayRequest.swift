@@ -44,6 +44,10 @@ class GatewayRequest: HTTPRequestHandler {
     /// What is left for matching the patterns of policies, outside the S3 API.
     final var denialBudget: MatchBudget?
 
+    /// Made only for a write to a container with quotas.
+    final lazy var quotaCheck = QuotaCheck(
+        loop, commits: gateway.quotaCommits, ignoresAccount: identity?.isResellerAdmin ?? false)
+
     /// Everything that depends on the request's API.
     final var call: APICall
     /// What the pipeline authorizes.
@@ -159,8 +163,14 @@ class GatewayRequest: HTTPRequestHandler {
     /// 503, or what the failure means to a client; the reason goes to the log.
     func fail(_ failure: StorageFailure) {
         if let problem = EncryptionProblem(ending: failure) { return call.fail(self, with: problem) }
+        fail(error(for: failure))
+    }
+
+    /// The error for a `WriteRefusal`. Any other failure is logged, and becomes 503.
+    final func error(for failure: StorageFailure) -> OperationError {
+        if let refusal = WriteRefusal(failure) { return refusal.error }
         log(failure)
-        fail(OperationError(.unavailable))
+        return OperationError(.unavailable)
     }
 
     func log(_ failure: StorageFailure) {

@@ -53,10 +53,11 @@ package final class ContainerFacts: Sendable {
     fileprivate let leaseEnd = Atomic<UInt64>(0)
 
     convenience package init(of hash: PathHash, head: TableHead) {
-        self.init(of: hash, head: head, account: nil, quotas: nil)
+        self.init(of: hash, head: head, account: nil, quotas: nil, encryption: head.encryption)
     }
 
-    init(of hash: PathHash, head: TableHead, account: TableHead?, quotas: Quotas?) {
+    /// - Parameter encryption: the default, which may be inherited; see `SegmentEncryption`.
+    init(of hash: PathHash, head: TableHead, account: TableHead?, quotas: Quotas?, encryption: Encryption?) {
         let flag =
             head.value(of: "X-Container-Rfc-Compliant-Etags") ?? account?.value(of: "X-Account-Rfc-Compliant-Etags")
         quotesETags = flag?.isTrueValue
@@ -74,7 +75,7 @@ package final class ContainerFacts: Sendable {
         lifecycleItem = ParsedOnce(S3Item.lifecycle, of: head) { $0.lifecycle }
         corsItem = ParsedOnce(S3Item.cors, of: head) { $0.corsRules }
         websiteItem = ParsedOnce(S3Item.website, of: head) { $0.website }
-        encryption = head.encryption
+        self.encryption = encryption
         logging = head.logging
         auditsObjects = head.value(of: "X-Container-Meta-Audit-Objects")?.isTrueValue ?? false
         notificationsItem = ParsedOnce(S3Item.notifications, of: head) { $0.notifications }

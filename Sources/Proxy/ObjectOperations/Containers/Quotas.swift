@@ -8,13 +8,20 @@ struct Quota: Equatable, Sendable {
 
     var isEmpty: Bool { bytes == nil && count == nil }
 
+    typealias Usage = (bytes: Int64, count: Int64)
+
     /// Whether another object of this length is too much.
-    func isExceeded(by length: UInt64, with state: (bytes: Int64, count: Int64)) -> Bool {
+    func isExceeded(by length: UInt64, with state: Usage) -> Bool { room(with: state).map { length > $0 } ?? true }
+
+    /// The size of the largest object that fits; `nil` if not even an empty one does.
+    func room(with state: Usage) -> UInt64? {
+        if let count, UInt64(clamping: state.count) >= count { return nil }
+        guard let bytes else { return .max }
         let used = UInt64(clamping: state.bytes)
-        if let bytes, used > bytes || length > bytes - used { return true }
-        if let count, UInt64(clamping: state.count) >= count { return true }
-        return false
+        return used > bytes ? nil : bytes - used
     }
+
+    static func total(_ parts: [Usage]) -> Usage { parts.reduce((0, 0)) { ($0.bytes + $1.bytes, $0.count + $1.count) } }
 }
 
 /// The quotas that containers and accounts have in their metadata.
@@ -59,4 +66,25 @@ struct Quotas: Equatable, Sendable {
     }
 
     var isEmpty: Bool { container.isEmpty && account.isEmpty && policy.isEmpty }
+
+    /// What counts towards each of the quotas.
+    struct Usage {
+        var container: Quota.Usage = (0, 0)
+        var account: Quota.Usage = (0, 0)
+        var policy: Quota.Usage = (0, 0)
+    }
+
+    /// `nil` if another object of this size fits.
+    func refusal(of size: UInt64, with usage: Usage) -> WriteRefusal? {
+        if container.isExceeded(by: size, with: usage.container) { return .quota }
+        if account.isExceeded(by: size, with: usage.account) { return .quota }
+        return policy.isExceeded(by: size, with: usage.policy) ? .policyQuota : nil
+    }
+
+    /// The bytes that the tightest quota has left.
+    func room(with usage: Usage) -> UInt64 {
+        min(
+            container.room(with: usage.container) ?? 0, account.room(with: usage.account) ?? 0,
+            policy.room(with: usage.policy) ?? 0)
+    }
 }

@@ -74,6 +74,20 @@ struct BodyLock {
         return (lock, cipher)
     }
 
+    /// Whether the cluster key opens it, so that no user can disable its key.
+    var isUnderClusterKey: Bool {
+        if case .customer = method { false } else { keyID == nil }
+    }
+
+    /// The same data key under a key of the key manager. Only for a lock that `isUnderClusterKey`.
+    func rewrapped(as method: Encryption, with managed: ManagedKey, _ keys: ObjectKeys?) -> BodyLock? {
+        guard let key = try? keys?.open(sealed, with: Self.name(self.method)), let wrapped = try? managed.wrap(key)
+        else { return nil }
+        var lock = BodyLock(method: method, sealed: wrapped, check: [])
+        lock.keyID = managed.id
+        return lock
+    }
+
     /// What `open` needs from the key manager.
     var keyQuery: KeyQuery? { keyID.map { .version(ManagedKey.version(of: sealed), of: $0) } }
 

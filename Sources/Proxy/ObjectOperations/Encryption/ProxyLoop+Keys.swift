@@ -20,6 +20,19 @@ extension ProxyLoop {
         }
     }
 
+    /// The stored `BodyLock` by which a manifest, which is not encrypted itself, says how its segments are.
+    func makeManifestLock(
+        for method: Encryption, in account: [UInt8], then: @escaping (Result<MetadataItem, EncryptionProblem>) -> Void
+    ) {
+        findKey(for: method, in: account) { [self] key in
+            then(
+                Result { () throws(EncryptionProblem) in
+                    let lock = try key.flatMap(BodyLock.make(method, objectKeys).lock).get()
+                    return MetadataItem(name: S3Item.encryption, value: lock.stored)
+                })
+        }
+    }
+
     /// The key that opens a stored object, or `nil` if it needs none of the key manager.
     func findKey(of object: ObjectHead, then: @escaping (ManagedKeyCache.Response?) -> Void) {
         guard let query = object.bodyLock?.keyQuery else { return then(nil) }

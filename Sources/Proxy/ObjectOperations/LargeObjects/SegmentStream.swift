@@ -65,6 +65,8 @@ package final class SegmentStream: BodyStream {
     var outlet: (any CachedBytesOutlet)?
     /// Whether segments are passed on as they are stored.
     var keepsCiphertext = false
+    /// Is shown each encrypted segment before its bytes are passed on, and may cancel the stream.
+    var onEncryptedSegment: ((ObjectHead) -> Void)?
     private var isPaused = true
     private var isFilling = false
     private var isSending = false
@@ -132,6 +134,7 @@ package final class SegmentStream: BodyStream {
         onReady = nil
         onChunk = nil
         onEnd = nil
+        onEncryptedSegment = nil
         levels.removeAll()
         transfer?.cancel()
         transfer = nil
@@ -262,6 +265,7 @@ package final class SegmentStream: BodyStream {
     private func unlock(
         _ found: LinkedRead.Found, with managed: ManagedKeyCache.Response?, _ object: SegmentObject, _ piece: Piece
     ) {
+        if let notify = onEncryptedSegment, found.object.item(S3Item.encryption) != nil { notify(found.object) }
         guard onEnd != nil else { return }
         var found = found
         // A key that the client sends may be for some segments only.

@@ -60,7 +60,7 @@ final class ClassedUpload {
                 case .unavailable: withdraw(outcome)
                 }
             })
-        upload.preparation = { [loop, target, id] in CompletedUpload.announce(loop, target, id, then: $0) }
+        upload.addPreparation { [loop, target, id] in CompletedUpload.announce(loop, target, id, then: $0) }
         return upload
     }
 
@@ -71,11 +71,11 @@ final class ClassedUpload {
     /// The object says how its part is encrypted.
     private func addLock(then: @escaping () -> Void) {
         guard let method = target.encryption else { return then() }
-        loop.findKey(for: method, in: target.account) { [self] key in
-            do throws(EncryptionProblem) {
-                let lock = try key.flatMap(BodyLock.make(method, loop.objectKeys).lock).get()
-                metadata.items.set(MetadataItem(name: S3Item.encryption, value: lock.stored))
-            } catch { return withdraw(.unavailable(error.failure)) }
+        loop.makeManifestLock(for: method, in: target.account) { [self] result in
+            switch result {
+            case .success(let lock): metadata.items.set(lock)
+            case .failure(let problem): return withdraw(.unavailable(problem.failure))
+            }
             then()
         }
     }

@@ -14,6 +14,10 @@ package struct ObjectTarget {
     var showsPending = false
     /// The bucket that has admitted a write to it; see `BucketAdmission`.
     var bucket: ContainerFacts?
+    /// Set if a client's upload to it is bound by the quotas of `bucket`.
+    var quotaCheck: QuotaCheck?
+    /// Whether a write brings back one of its versions as it was stored.
+    var isRestore = false
     /// Of its container, but for parts that have left it (`UploadName.policy`).
     package let policy: UInt8
     private let containerPolicy: UInt8
@@ -37,6 +41,8 @@ package struct ObjectTarget {
     var isSuspended = false
     /// How its body is to be encrypted; `nil`: not at all.
     var encryption: Encryption?
+    /// What an `ObjectTransfer` to it has to be protected with at least; `nil`: the body stays as it is stored.
+    var transferEncryption: Encryption?
     /// That versions can be locked, if the container wants that.
     var lock: LockConfiguration?
     /// Whether it is written, or repaired by a read, also on a full device.
@@ -114,6 +120,8 @@ package struct ObjectTarget {
         opensExpired = other.opensExpired
         reserveAccess = other.reserveAccess
         bucket = other.bucket
+        quotaCheck = other.quotaCheck
+        transferEncryption = other.transferEncryption
     }
 
     /// Where its fragments go, if its storage policy uses erasure coding.

@@ -48,6 +48,10 @@ package final class ObjectUpload {
     var version: VersionID?
     /// What has to be done when the body is whole, before any replica keeps it.
     var preparation: Preparation?
+    /// The upload is refused as soon as its body is longer; see `QuotaCheck`.
+    var quotaRoom = Int64.max
+    /// Held until the commit has ended.
+    var quotaTicket: QuotaCommits.Ticket?
     /// Told to stop and go on reading the client.
     package var onPause: ((Bool) -> Void)?
 
@@ -57,7 +61,7 @@ package final class ObjectUpload {
     private var fragments: FragmentWrite?
     /// Set when the body is that of other objects.
     private var links: LinkWrite?
-    private var size: Int64 = 0
+    private(set) var size: Int64 = 0
     private var write: ReplicatedWrite?
     private var reservation: ObjectReservation?
     /// The reservation for its condition. A caller that has one of its own sets it, and gives no condition.
@@ -96,6 +100,7 @@ package final class ObjectUpload {
     package func write(_ chunk: ByteBuffer) {
         guard completion != nil, chunk.readableBytes > 0 else { return }
         size += Int64(chunk.readableBytes)
+        guard size <= quotaRoom else { return end(.unavailable(WriteRefusal.quota.failure)) }
         if let stream { return stream.write(chunk) }
         let inline = target.fragments == nil ? loop.limits.inlineBody : loop.limits.largestReplicatedBody
         if size <= Int64(inline), expectedLength <= Int64(inline) {
@@ -128,6 +133,16 @@ package final class ObjectUpload {
         }
         guard body.readableBytes <= SmallDigests.longest else { return hashed(body, etag: BodyDigest.md5(body)) }
         loop.smallDigests.add(body, for: self)
+    }
+
+    /// Adds a step that runs after the present `preparation` has succeeded.
+    func addPreparation(_ step: @escaping Preparation) {
+        guard let first = preparation else { return preparation = step }
+        preparation = { [weak self] then in
+            first { failure in
+                if failure == nil, self?.completion != nil { step(then) } else { then(failure) }
+            }
+        }
     }
 
     /// Postpones `finish` until `proceed`.
@@ -365,6 +380,7 @@ package final class ObjectUpload {
     }
 
     private func release() {
+        quotaTicket = nil
         reservation?.release()
         reservation = nil
         check?.end()

@@ -39,6 +39,7 @@ final class ArchivedVersions {
             containerHash: container.hash, object: name)
         place?.reserveAccess = target.reserveAccess
         place?.bucket = facts
+        place?.transferEncryption = facts?.encryption
         return place
     }
 
@@ -203,6 +204,8 @@ final class ArchivedVersions {
 
     private func restore(_ version: Version, then: @escaping (ObjectTransfer.Outcome) -> Void) {
         guard let source = place(version.name) else { return then(.missing) }
+        var target = target
+        target.transferEncryption = target.encryption
         let isExpected: ObjectUpload.Condition = { [self] reply in
             hasChanged = reply?.timestamp != expected
             return !hasChanged

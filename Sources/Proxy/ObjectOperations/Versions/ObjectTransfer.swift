@@ -1,3 +1,4 @@
+import Access
 import NIOCore
 import Ring
 import StorageWire
@@ -79,6 +80,22 @@ final class ObjectTransfer {
         // A delete may have to copy a body, which must not take what other deletes need.
         target.reserveAccess = min(target.reserveAccess, .limited)
         if let version = object.currentVersion { return open(read.target.version(version)) }
+        guard let method = target.transferEncryption, !object.isStaticManifest, object.link == nil,
+            EncryptionStrength(object.bodyLock?.method) < EncryptionStrength(method)
+        else { return write(object, reply, to: target) }
+        loop.findKey(for: method, in: target.account) { [self, target] key in
+            do throws(EncryptionProblem) {
+                let (lock, cipher) = try BodyLock.strengthen(object.bodyLock, to: method, key.get(), loop.objectKeys)
+                write(object.with(S3Item.encryption, lock.stored), reply, to: target, cipher: cipher)
+            } catch {
+                end(.unavailable(error.failure))
+            }
+        }
+    }
+
+    /// - Parameter cipher: for a body that is stored as plaintext.
+    private func write(_ object: ObjectHead, _ reply: ObjectReply, to target: ObjectTarget, cipher: BodyCipher? = nil) {
+        guard let read else { return }
         var copy = object
         var type = StoredType(object.contentType)
         if type.whole == nil, type.policy != nil {
@@ -107,12 +124,13 @@ final class ObjectTransfer {
                 }
             })
         upload.preparation = preparation
+        upload.cipher = cipher
         self.upload = upload
         if let body = reply.body {
             upload.write(body)
             return upload.finish()
         }
-        guard sharesBody, target.mayShareBodies, object.size > loop.limits.inlineBody,
+        guard sharesBody, cipher == nil, target.mayShareBodies, object.size > loop.limits.inlineBody,
             target.policy == StoredType(object.contentType).policy ?? read.storedPolicy
         else { return stream(object.size, of: reply, into: upload) }
         upload.share(read.sources(of: reply), etag: object.etag) { [self] in

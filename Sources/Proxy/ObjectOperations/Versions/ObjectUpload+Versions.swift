@@ -122,6 +122,29 @@ extension ObjectUpload {
         _ shared: VersionID?, _ expectedLength: Int64, accepts: @escaping ([UInt8], Int64) -> Bool,
         amend: @escaping (ObjectMetadata) -> ObjectMetadata, completion: @escaping (Outcome, VersionID?) -> Void
     ) -> ObjectUpload {
+        let upload = unguarded(
+            loop, target, metadata, condition, shared, expectedLength, accepts: accepts, amend: amend,
+            completion: completion)
+        guard let bucket = target.bucket else { return upload }
+        if bucket.encryption != nil, target.replica == nil, !target.isRestore,
+            let manifest = metadata.items.first(where: { $0.name == ObjectMetadata.manifest })?.value
+        {
+            upload.addPreparation { SegmentEncryption.check(manifest: manifest, in: bucket, loop, then: $0) }
+        }
+        // Of a multipart upload, only the parts bring bytes.
+        if let quotaCheck = target.quotaCheck, !target.object.starts(with: UploadName.uploads),
+            StoredType(metadata.contentType).whole?.upload == nil
+        {
+            quotaCheck.limit(upload, in: bucket)
+        }
+        return upload
+    }
+
+    private static func unguarded(
+        _ loop: ProxyLoop, _ target: ObjectTarget, _ metadata: ObjectMetadata, _ condition: Condition?,
+        _ shared: VersionID?, _ expectedLength: Int64, accepts: @escaping ([UInt8], Int64) -> Bool,
+        amend: @escaping (ObjectMetadata) -> ObjectMetadata, completion: @escaping (Outcome, VersionID?) -> Void
+    ) -> ObjectUpload {
         if let replica = target.replica {
             return ReplicaWrite(loop: loop, target: target, replica: replica).upload(
                 expectedLength: expectedLength, accepts: accepts, metadata: { amend(metadata) }, completion: completion)

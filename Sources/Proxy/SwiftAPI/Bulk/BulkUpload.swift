@@ -159,9 +159,7 @@ final class BulkUpload {
                 switch outcome {
                 case .stored: end(name, nil)
                 case .conditionFailed, .refused: end(name, OperationError(.checksumMismatch))
-                case .unavailable(let failure):
-                    request.log(failure)
-                    end(name, OperationError(.unavailable))
+                case .unavailable(let failure): end(name, request.error(for: failure))
                 }
             })
     }

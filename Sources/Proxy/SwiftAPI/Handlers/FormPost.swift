@@ -113,7 +113,7 @@ final class FormPost: GatewayRequest {
             part = .file(size: size, longest: longest)
             upload?.write(bytes)
         case (.partEnd, .field(let name, let value)): form.set(name, to: value)
-        case (.partEnd, .file(let size, _)): finish(size)
+        case (.partEnd, .file): finish()
         case (.bytes, .none), (.partEnd, .none): break
         case (.end, _): if let status { answer(status) } else { answer(400, UploadForm.noFiles) }
         case (.failure(let problem), _): refuse(UploadForm.invalid(problem.rawValue))
@@ -178,17 +178,11 @@ final class FormPost: GatewayRequest {
         self.upload = upload
     }
 
-    /// The file is whole. Only now is it known whether there is room for it.
-    private func finish(_ size: Int64) {
+    /// The file is whole.
+    private func finish() {
         part = .none
         isWaiting = true
-        guard let quotas = facts?.quotas, let account, let container else {
-            upload?.finish()
-            return
-        }
-        check(quotas, account, container, length: UInt64(clamping: size)) { [self] error in
-            if let error { conclude(error) } else { upload?.finish() }
-        }
+        upload?.finish()
     }
 
     private func stored(_ outcome: ObjectUpload.Outcome) {
@@ -199,9 +193,7 @@ final class FormPost: GatewayRequest {
             status = 201
             goOn()
         case .conditionFailed, .refused: conclude(OperationError(.checksumMismatch))
-        case .unavailable(let failure):
-            log(failure)
-            conclude(OperationError(.unavailable))
+        case .unavailable(let failure): conclude(error(for: failure))
         }
     }
 

@@ -111,6 +111,7 @@ final class ManifestStore {
 
     /// Segments that are looked at at once.
     private static let width = 16
+    private static let unprotected = "Not encrypted as the manifest's container requires"
 
     private let request: ObjectRequest
     private let target: ObjectTarget
@@ -166,6 +167,8 @@ final class ManifestStore {
         var isManifest: Bool
         var contentType: [UInt8]
         var modified: UInt64
+        /// Whether it is encrypted as the manifest's container demands.
+        var isProtected: Bool
     }
 
     func run(_ manifest: ManifestRequest) {
@@ -210,7 +213,8 @@ final class ManifestStore {
                     return Found(
                         size: type.whole?.size ?? object.size, etag: type.whole?.etag ?? ByteText.hex(object.etag),
                         isManifest: type.whole != nil, contentType: Array(type.visible),
-                        modified: found.reply.timestamp.ticks)
+                        modified: found.reply.timestamp.ticks,
+                        isProtected: SegmentEncryption.allows(object, default: target.encryption))
                 })
             promise.succeed()
         }
@@ -224,7 +228,10 @@ final class ManifestStore {
         entries.reserveCapacity(manifest.parts.count)
         for (index, part) in manifest.parts.enumerated() {
             switch part {
-            case .bytes(let bytes): entries.append(StaticManifest.Entry(Segment(.bytes(bytes))))
+            case .bytes(let bytes):
+                // A manifest is never encrypted.
+                if target.encryption != nil { problems.append((Array("Index \(index)".utf8), Self.unprotected)) }
+                entries.append(StaticManifest.Entry(Segment(.bytes(bytes))))
             case .object(let part):
                 let name = ObjectName(account: target.account, container: part.container, object: part.object)
                 let path = PercentEncoding.encoded(part.path)
@@ -247,7 +254,15 @@ final class ManifestStore {
             }
         }
         guard problems.isEmpty else { return end(.problems(problems)) }
-        store(entries)
+        guard let method = target.encryption else { return store(entries, lock: nil) }
+        request.loop.makeManifestLock(for: method, in: target.account) { [self] result in
+            guard completion != nil else { return }
+            switch result {
+            case .success(let lock): store(entries, lock: lock)
+            case .failure(.refused(let refusal)): end(.failed(OperationError(.forbidden, refusal.message)))
+            case .failure(let problem): end(.failed(request.error(for: problem.failure)))
+            }
+        }
     }
 
     private static func problems(
@@ -258,12 +273,13 @@ final class ManifestStore {
         if range?.isEmpty ?? false, !isLast { problems.append("Too small; each segment must be at least 1 byte.") }
         if let size = part.size, size != object.size { problems.append("Size Mismatch") }
         if let etag = part.etag, etag != object.etag { problems.append("Etag Mismatch") }
+        if !object.isProtected { problems.append(unprotected) }
         return problems
     }
 
     // MARK: The manifest
 
-    private func store(_ entries: [StaticManifest.Entry]) {
+    private func store(_ entries: [StaticManifest.Entry], lock: MetadataItem?) {
         guard let (text, whole) = StaticManifest.encode(entries) else {
             return end(.failed(OperationError(.invalid, "The segments are larger than any object may be")))
         }
@@ -277,6 +293,8 @@ final class ManifestStore {
         var metadata = metadata
         metadata.contentType = StoredType(visible: metadata.contentType[...], whole: whole).bytes
         metadata.items.set(MetadataItem(name: ObjectMetadata.staticLargeObject, value: Array("True".utf8)))
+        metadata.items.removeAll { $0.name == S3Item.encryption }
+        if let lock { metadata.items.append(lock) }
         metadata = metadata.recordingExpiry(at: target, request.loop)
         let upload = ObjectUpload.make(
             request.loop, target, metadata, condition: condition, expectedLength: Int64(text.count),
@@ -285,9 +303,7 @@ final class ManifestStore {
                 switch outcome {
                 case .stored(let timestamp, _, _): retainSegments(of: version, .stored(timestamp, etag: whole.etag))
                 case .conditionFailed, .refused: end(.failed(OperationError(.preconditionFailed)))
-                case .unavailable(let failure):
-                    request.log(failure)
-                    end(.failed(OperationError(.unavailable)))
+                case .unavailable(let failure): end(.failed(request.error(for: failure)))
                 }
             })
         self.upload = upload

@@ -26,7 +26,8 @@ final class ObjectPost: ObjectRequest {
 
     /// The key is updated before its version, so a refusal by the version has to be found out first.
     private func checkManifest(of target: ObjectTarget, _ given: ObjectHeaders, then: @escaping () -> Void) {
-        guard facts?.lock != nil, let prefix = given.items.first(where: { $0.name == ObjectMetadata.manifest })?.value
+        guard let facts, facts.lock != nil || facts.encryption != nil,
+            let prefix = given.items.first(where: { $0.name == ObjectMetadata.manifest })?.value
         else { return then() }
         ObjectRemoval.find(loop, target) { [self] found in
             if case .unavailable(let failure) = found { return fail(failure) }
@@ -34,8 +35,11 @@ final class ObjectPost: ObjectRequest {
             if let version = object.currentVersion {
                 return checkManifest(of: target.version(version), given, then: then)
             }
-            let isLocked = object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds)
-            if isLocked, prefix != object.dynamicManifest { fail(ObjectRemoval.locked) } else { then() }
+            guard prefix != object.dynamicManifest else { return then() }
+            if object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) { return fail(ObjectRemoval.locked) }
+            SegmentEncryption.check(manifest: prefix, in: facts, loop) { [self] failure in
+                if let failure { fail(failure) } else { then() }
+            }
         }
     }
 

@@ -178,9 +178,7 @@ final class SymlinkStore {
                 switch outcome {
                 case .stored(let timestamp, _, _): end(.success(timestamp))
                 case .conditionFailed, .refused: end(.failure(request.contradiction))
-                case .unavailable(let failure):
-                    request.log(failure)
-                    end(.failure(OperationError(.unavailable)))
+                case .unavailable(let failure): end(.failure(request.error(for: failure)))
                 }
             })
         upload.timestamp = request.signedTime

@@ -1,0 +1,70 @@
+import StorageWire
+
+/// Extends a bucket's default encryption to the segments of its Swift large objects.
+///
+/// Clients upload segments before the manifest, so only a container's name can tell whose segments it holds.
+/// `B_segments` and `B+segments` inherit the default of `B`. A manifest is refused if other segments are less protected.
+enum SegmentEncryption {
+    private static let suffixes: [StaticString] = ["_segments", "+segments"]
+
+    /// The containers that inherit a bucket's default.
+    static func containers(of bucket: [UInt8]) -> [[UInt8]] { suffixes.map { bucket + "\($0)".utf8 } }
+
+    /// The bucket whose default a container inherits.
+    static func bucket(of container: [UInt8]) -> [UInt8]? {
+        let suffix = suffixes.first {
+            container.count > $0.utf8CodeUnitCount && container.suffix($0.utf8CodeUnitCount).equals($0)
+        }
+        return suffix.map { Array(container.dropLast($0.utf8CodeUnitCount)) }
+    }
+
+    /// Finds how new objects of a container are encrypted: by its own default, or by a stronger one that it inherits.
+    static func findDefault(
+        of container: TableTarget, own: Encryption?, _ loop: ProxyLoop,
+        then: @escaping (Result<Encryption?, StorageFailure>) -> Void
+    ) {
+        guard let bucket = bucket(of: container.container) else { return then(.success(own)) }
+        readDefault(of: TableTarget(cluster: loop.cluster, account: container.account, container: bucket), loop) {
+            then($0.map { .ofCopy(from: $0, isSameAccount: true, default: own) })
+        }
+    }
+
+    /// Whether a static large object in a bucket with this default may have the segment.
+    static func allows(_ segment: ObjectHead, default demanded: Encryption?) -> Bool {
+        segment.size == 0 || EncryptionStrength(segment.bodyLock?.method) >= EncryptionStrength(demanded)
+    }
+
+    /// Fails with a `WriteRefusal` unless future segments of a dynamic large object get the protection of its bucket.
+    ///
+    /// - Parameter manifest: the value of `X-Object-Manifest`.
+    static func check(
+        manifest: [UInt8], in bucket: ContainerFacts, _ loop: ProxyLoop, then: @escaping (StorageFailure?) -> Void
+    ) {
+        let name = Array(PercentEncoding.decoded(manifest).prefix { $0 != UInt8(ascii: "/") })
+        guard bucket.encryption != nil, name != bucket.head.container else { return then(nil) }
+        let container = TableTarget(cluster: loop.cluster, account: bucket.head.account, container: name)
+        func decide(_ result: Result<Encryption?, StorageFailure>) {
+            switch result {
+            case .failure(let failure): then(failure)
+            case .success(let encryption):
+                let isWeaker = EncryptionStrength(encryption) < EncryptionStrength(bucket.encryption)
+                then(isWeaker ? WriteRefusal.unencryptedSegments.failure : nil)
+            }
+        }
+        readDefault(of: container, loop) { result in
+            guard case .success(let own) = result else { return decide(result) }
+            findDefault(of: container, own: own, loop, then: decide)
+        }
+    }
+
+    private static func readDefault(
+        of container: TableTarget, _ loop: ProxyLoop, then: @escaping (Result<Encryption?, StorageFailure>) -> Void
+    ) {
+        TableRead.run(loop, container, acceptsMinority: loop.cluster.acceptsMinority) { outcome in
+            switch outcome {
+            case .unavailable(let failure): then(.failure(failure))
+            case .state(let state): then(.success(state.isLive ? state.head?.encryption : nil))
+            }
+        }
+    }
+}
