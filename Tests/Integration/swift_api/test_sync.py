@@ -165,6 +165,17 @@ class TwoStoresTests(SyncTestCase):
         listings = [client("GET", f"{c}?format=json").body for client in (self.here, self.there)]
         self.assertEqual(*listings)
 
+    def test_an_encrypted_container_refuses_a_manifest_with_plain_segments(self):
+        s3 = connect(self.stores[1])
+        self.addCleanup(s3.close)
+        self.there("PUT", "/vault", headers={"X-Container-Sync-Key": USER_KEY})
+        rule = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}
+        s3.put_bucket_encryption(Bucket="vault", ServerSideEncryptionConfiguration={"Rules": [rule]})
+        path, headers = f"{self.there.account}/vault/o", {"X-Static-Large-Object": "True"}
+        for container, status in ("elsewhere", 400), ("vault_segments", 201):
+            manifest = json.dumps([{"name": f"/{container}/1", "bytes": 1, "hash": hashlib.md5(b"x").hexdigest()}])
+            self.assertEqual(signed(self.there.port, "PUT", path, manifest, headers).status, status)
+
     def test_both_ways(self):
         c = self.container
         self.sync(self.here, c, c, self.there)

@@ -41,14 +41,37 @@ enum SegmentEncryption {
         manifest: [UInt8], in bucket: ContainerFacts, _ loop: ProxyLoop, then: @escaping (StorageFailure?) -> Void
     ) {
         let name = Array(PercentEncoding.decoded(manifest).prefix { $0 != UInt8(ascii: "/") })
-        guard bucket.encryption != nil, name != bucket.head.container else { return then(nil) }
+        check(containers: [name], in: bucket, loop, then: then)
+    }
+
+    /// The same for a static manifest from container sync, whose segments may arrive after it.
+    static func check(
+        syncedManifest: [UInt8], in bucket: ContainerFacts, _ loop: ProxyLoop, then: @escaping (StorageFailure?) -> Void
+    ) {
+        let segments = StaticSegments(syncedManifest)
+        var names: Set<[UInt8]> = []
+        while case .segment(let segment) = segments.next() {
+            guard case .object(let object) = segment.content else {
+                return then(WriteRefusal.unencryptedSegments.failure)
+            }
+            names.insert(object.container)
+        }
+        check(containers: names.sorted { $0.lexicographicallyPrecedes($1) }[...], in: bucket, loop, then: then)
+    }
+
+    private static func check(
+        containers: ArraySlice<[UInt8]>, in bucket: ContainerFacts, _ loop: ProxyLoop,
+        then: @escaping (StorageFailure?) -> Void
+    ) {
+        let others = containers.drop { $0 == bucket.head.container }
+        guard bucket.encryption != nil, let name = others.first else { return then(nil) }
         let container = TableTarget(cluster: loop.cluster, account: bucket.head.account, container: name)
         func decide(_ result: Result<Encryption?, StorageFailure>) {
             switch result {
             case .failure(let failure): then(failure)
-            case .success(let encryption):
-                let isWeaker = EncryptionStrength(encryption) < EncryptionStrength(bucket.encryption)
-                then(isWeaker ? WriteRefusal.unencryptedSegments.failure : nil)
+            case .success(let encryption) where EncryptionStrength(encryption) < EncryptionStrength(bucket.encryption):
+                then(WriteRefusal.unencryptedSegments.failure)
+            case .success: loop.afterOthers { check(containers: others.dropFirst(), in: bucket, loop, then: then) }
             }
         }
         readDefault(of: container, loop) { result in

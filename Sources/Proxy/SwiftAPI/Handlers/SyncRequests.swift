@@ -187,6 +187,11 @@ final class SyncedManifestPut: WholeBodyRequest {
                     }
                 })
             upload.timestamp = signedTime
+            if let facts, facts.encryption != nil {
+                upload.addPreparation { [loop] in
+                    SegmentEncryption.check(syncedManifest: Array(body.readableBytesView), in: facts, loop, then: $0)
+                }
+            }
             self.upload = upload
             upload.write(body)
             upload.finish()
