@@ -32,10 +32,10 @@ package struct TableHead: Equatable, Sendable {
         }
 
         /// Bytes of its encoded form.
-        fileprivate var size: Int { name.count + value.count + 12 }
+        var size: Int { name.count + value.count + 12 }
 
         /// Whether a client has made up its name. The others grant access or delete objects, and are few.
-        fileprivate var isCustom: Bool {
+        var isCustom: Bool {
             guard name.first == UInt8(ascii: "X"), let prefix = Self.customPrefixes.first(where: { name.starts(with: $0) })
             else { return false }
             return !Self.keyNames.contains { $0.elementsEqual(name.dropFirst(prefix.count)) }
@@ -156,7 +156,7 @@ package struct TableHead: Equatable, Sendable {
                 ? left.timestamp < right.timestamp : left.name.lexicographicallyPrecedes(right.name)
         }
         // What says that others are void has to stay.
-        let named = metadata.indices.filter { !metadata[$0].name.isEmpty }
+        let named = metadata.indices.filter { !metadata[$0].name.isEmpty && !metadata[$0].isBoundary }
         guard var index = named.min(by: { isSooner(metadata[$0], metadata[$1]) }) else { return 0 }
         if !metadata[index].isCustom {
             let custom = named.filter { metadata[$0].value.isEmpty && metadata[$0].isCustom }
@@ -173,7 +173,7 @@ package struct TableHead: Equatable, Sendable {
         }
         put = max(put, other.put)
         deleted = max(deleted, other.deleted)
-        for item in other.metadata { merge(item) }
+        mergeMetadata(of: other)
         if let theirs = other.sharding {
             if sharding == nil { sharding = theirs } else { sharding?.merge(theirs) }
         }

@@ -138,6 +138,7 @@ enum TableTransition {
             if let old = head.metadata.first(where: { $0.name == item.name }), old.timestamp > update.timestamp {
                 return .refused(.superseded(old.timestamp))
             }
+            if head.isBelowFloor(item, at: update.timestamp) { return .refused(.superseded(head.floor)) }
             try head.merge(item, at: update.timestamp)
         }
         head.forgetVoidMetadata()

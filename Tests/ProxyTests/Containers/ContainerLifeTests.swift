@@ -1,3 +1,4 @@
+import Daemon
 import NIOCore
 import StorageWire
 import Synchronization
@@ -48,6 +49,80 @@ import Testing
             #expect(head.value(of: "X-Container-Read") == nil, "asked without \(other)")
             cluster.heal()
         }
+        try await cluster.stop()
+    }
+
+    private func post(_ cluster: TestCluster, _ items: [String: String]) async throws {
+        let state = try #require(await state(cluster))
+        let metadata = items.map { ObjectHead.Header(name: Array("X-Container-Meta-\($0)".utf8), value: Array($1.utf8)) }
+        let written = await cluster.run { loop, done in
+            ContainerChanges.post(loop, cluster.container(), metadata: metadata, state: state) {
+                done(TestCluster.written($0))
+            }
+        }
+        #expect(written.isStored)
+    }
+
+    @Test(arguments: 0..<3) func removedMetadataOutlastsAnyNumberOfRemovals(away: Int) async throws {
+        let cluster = try await TestCluster(formats: .release12)
+        try await put(cluster)
+        try await post(cluster, ["Removed": "1", "Kept": "1"])
+        cluster.nodes[(away + 1) % 3].fault = .refuses(.unreachable)
+        try await post(cluster, ["Missed": "1"])
+        cluster.heal()
+        cluster.nodes[away].fault = .refuses(.unreachable)
+        try await post(cluster, ["Removed": ""])
+        for round in 0..<15 {
+            try await post(cluster, Dictionary(uniqueKeysWithValues: (0..<80).map { ("\(round)-\($0)", "") }))
+        }
+        for other in 0..<3 {
+            cluster.heal()
+            cluster.nodes[other].fault = .refuses(.unreachable)
+            let head = try #require(await state(cluster)?.head)
+            #expect(Set(head.items.map(\.name)) == Set(["Kept", "Missed"].map { Array("X-Container-Meta-\($0)".utf8) }))
+        }
+        // It could otherwise be taken for an item that has been removed.
+        let late = await cluster.run { loop, done in
+            TableChanges.update(
+                loop, cluster.container(), creates: false, policy: UpdateTable.anyPolicy,
+                metadata: [ObjectHead.Header(name: Array("X-Container-Meta-Late".utf8), value: [1])], at: Timestamp(ticks: 1)
+            ) { outcome, _ in done(TestCluster.written(outcome)) }
+        }
+        #expect(!late.isStored)
+        try await cluster.stop()
+    }
+
+    /// One replica is unreachable, and another learns late that the last object is gone.
+    @Test func aFailedDeletionDoesNotUndoASuccessfulOne() async throws {
+        let cluster = try await TestCluster(isEventual: true)
+        try await put(cluster)
+        let target = cluster.container()
+        @Sendable func row(deleted: Bool, on device: UInt16) -> StorageRequest {
+            let row = TableRow(
+                name: [1], timestamp: Timestamp(ticks: deleted ? 2 : 1), deleted: deleted, policy: 0, bytes: 0, count: deleted ? 0 : 1,
+                value: ObjectRowValue(etag: BodyDigest.md5([]), contentType: []).encoded())
+            return .putRow(PutRow(table: target.address(device), row: row))
+        }
+        func send(_ request: StorageRequest, to device: Int) async throws {
+            let (node, eventLoop) = (cluster.nodes[device], cluster.eventLoop)
+            _ = try await eventLoop.flatSubmit { node.ask(request, within: .seconds(10), on: eventLoop) }.get()
+        }
+        try await send(row(deleted: true, on: 1), to: 1)
+        try await send(row(deleted: false, on: 2), to: 2)
+        let head = try #require(await state(cluster)?.head)
+        // The other client's deletion is the earlier one, and has reached the replicas 0 and 1.
+        for device in 0..<2 {
+            let deletion = DeleteTable(table: target.address(UInt16(device)), timestamp: head.put.next)
+            try await send(.deleteTable(deletion), to: device)
+        }
+        cluster.nodes[0].fault = .refuses(.unreachable)
+        let second = await cluster.run { loop, done in
+            TableChanges.delete(loop, target, head: head) { done(TestCluster.written($0)) }
+        }
+        #expect(second.isUnavailable)
+        try await send(row(deleted: true, on: 2), to: 2)
+        cluster.heal()
+        #expect(await cluster.isThere() == false)
         try await cluster.stop()
     }
 

@@ -34,6 +34,15 @@ package enum ContainerChanges {
                 }
             }
         }
+        MetadataCompaction.runIfDue(loop, target, state, failed: { completion(.unavailable($0)) }) {
+            write(loop, target, policy: policy, metadata: metadata, state: state, completion: completion)
+        }
+    }
+
+    private static func write(
+        _ loop: ProxyLoop, _ target: TableTarget, policy: UInt8, metadata: [ObjectHead.Header], state: TableState,
+        completion: @escaping (TableChanges.Outcome) -> Void
+    ) {
         // Also of one that lives on because of its objects.
         let deletion = state.head.flatMap { $0.put > $0.deleted ? nil : $0.deleted }
         TableChanges.update(
@@ -99,8 +108,10 @@ package enum ContainerChanges {
         completion: @escaping (TableChanges.Outcome) -> Void
     ) {
         func change() {
-            TableChanges.update(
-                loop, target, creates: false, policy: UpdateTable.anyPolicy, metadata: metadata, completion: completion)
+            MetadataCompaction.runIfDue(loop, target, state, failed: { completion(.unavailable($0)) }) {
+                TableChanges.update(
+                    loop, target, creates: false, policy: UpdateTable.anyPolicy, metadata: metadata, completion: completion)
+            }
         }
         guard !state.isStartKnown, let head = state.head else { return change() }
         TableChanges.restore(loop, target, head, undoing: head.deleted) { outcome in

@@ -86,7 +86,7 @@ package enum TableChanges {
     }
 
     private static func delete(
-        _ loop: ProxyLoop, _ target: TableTarget, head: TableHead?, makesMissing: Bool,
+        _ loop: ProxyLoop, _ target: TableTarget, head: TableHead?, makesMissing: Bool, until deadline: NIODeadline? = nil,
         completion: @escaping (Outcome) -> Void
     ) {
         var isMissingSomewhere = false
@@ -95,16 +95,34 @@ package enum TableChanges {
             if let head { return restore(loop, target, head, undoing: tried, completion: then) }
             update(loop, target, creates: true, policy: UpdateTable.anyPolicy, metadata: [], completion: then)
         }
+        func undo() {
+            make { made in
+                // Without that it is not as it was.
+                if case .unavailable = made { completion(made) } else { completion(.notEmpty) }
+            }
+        }
+        // Nothing keeps such a container's deletions apart, so an outdated row must not make one undo another.
+        func undoIfListed() {
+            let deadline = deadline ?? loop.eventLoop.now + patience
+            TableListing.run(loop, target, ListTable(table: target.address(0), limit: 1)) { listed in
+                switch listed {
+                case .unavailable(let failure): completion(.unavailable(failure))
+                case .page(_, 0, _) where loop.eventLoop.now < deadline:
+                    loop.eventLoop.assumeIsolated().scheduleTask(in: pause) {
+                        delete(loop, target, head: head, makesMissing: makesMissing, until: deadline, completion: completion)
+                    }
+                case .page(_, 0, _): completion(.unavailable(StorageFailure(.busy, "a replica lists a deleted object")))
+                case .page: undo()
+                }
+            }
+        }
         let shape = ReplicatedWrite.Shape(replicas: target.primaries.count)
         delete(
             loop, target, shape: shape, isMissing: { isMissingSomewhere = true }, isTried: { tried = max(tried, $0) }
         ) { result in
             switch result {
             case .refused(.notEmpty):
-                make { made in
-                    // Without that it is not as it was.
-                    if case .unavailable = made { completion(made) } else { completion(.notEmpty) }
-                }
+                if let head, loop.cluster.isEventual(head.policy) { undoIfListed() } else { undo() }
             case .unavailable where isMissingSomewhere && makesMissing:
                 make { made in
                     guard case .stored = made else { return completion(made) }

@@ -59,6 +59,8 @@ package struct TableState: Sendable {
     package var isStartKnown = true
     /// Whether a majority holds the same rows. If not, `sums` are one replica's and may miss acknowledged writes.
     var areSumsAgreed = true
+    /// The `TableHead.floor` that a majority has reached, while a `MetadataCompaction` is due.
+    var agreedFloor = Timestamp.never
 
     package var rows: Int64 { sums.reduce(0) { $0 + $1.rows } }
     package var bytes: Int64 { sums.reduce(0) { $0 + $1.bytes } }

@@ -96,6 +96,10 @@ package struct TableQuorum: Sendable {
             state.isStartKnown =
                 heads.count { $0.start == head.start && (reopening == nil || $0.closureItem == reopening) } >= majority
         }
+        if let head, head.floor > .never, head.dueHorizon != nil {
+            let floors = replies.compactMap { $0?.head }.compactMap { try? TableHead(decoding: $0).floor }
+            state.agreedFloor = floors.sorted(by: >).dropFirst(majority - 1).first ?? .never
+        }
         return state
     }
 

@@ -114,7 +114,7 @@ final class AccountWrite: GatewayRequest {
                 case .unavailable(let failure): fail(failure)
                 case .state(let state):
                     guard !state.isRefusedAccount(at: timestampNow) else { return refuseDeleted() }
-                    apply(update, to: target, state)
+                    MetadataCompaction.runIfDue(loop, target, state, failed: fail) { [self] in apply(update, to: target, state) }
                 }
             }
         } catch {
