@@ -464,7 +464,7 @@ let package = Package(
             ["ContainerServer", "StorageWire", "DeviceLog", "Ring", nioCore, nioPosix, logging]),
         tests(
             "StorageTests",
-            ["Storage", "StorageWire", "Ring", nioCore, .product(name: "NIOEmbedded", package: "swift-nio")]),
+            ["Storage", "StorageWire", "Ring", nioCore, logging, .product(name: "NIOEmbedded", package: "swift-nio")]),
         tests("VirtualDiskTests", ["VirtualDisk", "Daemon", "Ring", nioCore]),
         tests("AlertTests", ["OperatorTools", "PlatformKit"]),
         tests("AuditLogTests", ["OperatorTools", "PlatformKit", "Access", "Daemon", "JSON", "LocalNode", logging]),

@@ -53,7 +53,7 @@ package final class TimestampSource: Sendable {
     /// The newest of those that are more than a day ahead. They are counted apart, so that replacing one object from a
     /// wrong clock does not date every later write into the future.
     private let lastAhead = Atomic<UInt64>(0)
-    private let tieBreak: UInt64
+    private let tieBreak: Atomic<UInt64>
     /// Writes that meet the same newer one are made again in different ticks by most proxies: what overrules one of them must not be above the others.
     private static let steps: UInt64 = 64
 
@@ -65,7 +65,7 @@ package final class TimestampSource: Sendable {
     }
 
     package init(tieBreak: UInt64, clock: WallClock) {
-        self.tieBreak = tieBreak & (Timestamp.overruling - 1)
+        self.tieBreak = Atomic(tieBreak & (Timestamp.overruling - 1))
         self.clock = clock
         last = Atomic(0)
     }
@@ -80,8 +80,12 @@ package final class TimestampSource: Sendable {
         UInt64(node) << 3 | (start & 3) << 1 | (isOfWorkers ? 1 : 0)
     }
 
+    /// For a process that has found its number in use by another.
+    package func use(tieBreak: UInt64) { self.tieBreak.store(tieBreak & (Timestamp.overruling - 1), ordering: .relaxed) }
+
     /// A timestamp newer than `floor`, and than every one that this source gave before unless that is over a day ahead.
     package func next(after floor: Timestamp = .never) -> Timestamp {
+        let tieBreak = tieBreak.load(ordering: .relaxed)
         let wall = clock.latestTicks
         let horizon = wall &+ UInt64(ClockTrust.day)
         let least = max(wall, floor.ticks &+ 1 &+ (tieBreak >> 3) % Self.steps)

@@ -24,6 +24,7 @@ final class ProxyAssembly: Sendable {
     let buffers: BufferBudget
     let frontend: Frontend
     let clock: ClockKeeper
+    let timestamps: TimestampSource
     let application: ProxyRouter
     let registry: MetricsRegistry
     private let inUse: RingsInUse
@@ -63,6 +64,7 @@ final class ProxyAssembly: Sendable {
         users = try UserDirectory(
             store: directory.users(identity), clusterKey: identity.accessKey, now: UInt64(clock.seconds))
         let timestamps = TimestampSource(tieBreak: tieBreak, clock: clock)
+        self.timestamps = timestamps
         let api = Gateway(
             users: users, constraints: Constraints(),
             metrics: try ProxyMetrics(registry: registry, recorder: frontend.recorder),
@@ -87,6 +89,7 @@ final class ProxyAssembly: Sendable {
                         limits: StoreLimits())
                     settings.apply(to: loop)
                     loop.objectKeys = objectKeys
+                    loop.policySubjects = api.policySubjects
                     loop.digestLanes = digestLanes
                     return NIOLoopBound(loop, eventLoop: eventLoop)
                 }.wait()

@@ -51,6 +51,7 @@ final class StorageAssembly: Sendable {
         self.directory = directory
         self.logger = logger
         let own = NodeWorkers(registry, threads: workers)
+        let leases = ProcessNumberLeases()
         services = StorageServices(
             logs: logs, names: Self.names(served), rings: rings, times: replication,
             surroundings: StorageServices.Surroundings(
@@ -58,6 +59,9 @@ final class StorageAssembly: Sendable {
                 objectKeys: objectKeys, logger: logger, isSuspended: SuspendedAccounts(directory).contains,
                 mayShard: mayShard)
         ) { request, call in
+            if case .nodeCall(let message) = request, let reply = leases.reply(to: message, now: call.eventLoop.now) {
+                return call.reply(reply)
+            }
             switch request {
             case .program: call.reply(.program(.own))
             case .clock(let confirms): clock.handle(confirms: confirms, call: call)
@@ -135,7 +139,9 @@ final class StorageAssembly: Sendable {
                     store: directory.users(identity), clusterKey: identity.accessKey,
                     now: UInt64(WallClock.system.seconds))
             } catch {
-                logger.error("Failed to read the users; container sync is stopped", metadata: ["error": "\(error)"])
+                logger.error(
+                    "Failed to read the users; container sync is stopped, and other workers lack users' policies",
+                    metadata: ["error": "\(error)"])
                 return nil
             }
         }

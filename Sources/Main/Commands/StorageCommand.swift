@@ -2,6 +2,7 @@ import Access
 import ArgumentParser
 import Daemon
 import HTTPServer
+import Logging
 import NIOCore
 import NIOPosix
 import Proxy
@@ -63,7 +64,8 @@ struct StorageCommand: ServingCommand {
             rings: CurrentRings(rings),
             nodes: nodes, group: process.group, workers: process.workers, clock: process.clock,
             replication: replication.times,
-            tieBreak: try number.tieBreak(isOfWorkers: true), isFounding: devices.allSatisfy(\.isEmpty),
+            tieBreak: try number.tieBreak(ofLowestID: here[0].id, in: table, logger: process.logger),
+            isFounding: devices.allSatisfy(\.isEmpty),
             logger: process.logger, mayShard: upgrade.isComplete)
         let remote = table.connect(
             except: (server.listen, port, LocalNode(handler: storage.handler)), group: process.group,
@@ -150,6 +152,12 @@ struct ProxyCommand: ServingCommand {
             except: nil, group: process.group, credentials: try identity.wireCredentials(),
             encryption: links.encryption, logger: process.logger)
         nodes.set(remote.byDevice)
+        var quiet = process.logger
+        quiet.logLevel = .error
+        let leasing = DeviceTable(rings).connect(
+            except: nil, group: process.group, credentials: try identity.wireCredentials(), encryption: links.encryption,
+            logger: quiet)
+        let ownNumber = try ProxyNumber(number.processNumber, storage: leasing, on: process.group.next(), logger: quiet)
         var frontendSettings = FrontendSettings()
         try frontend.apply(to: &frontendSettings)
         let frontend = try Frontend(frontendSettings, process: process)
@@ -162,13 +170,14 @@ struct ProxyCommand: ServingCommand {
             directory: directory, identity: identity, rings: rings, nodes: nodes, settings: settings,
             listen: server.listen, port: port, certificates: certificates, frontend: frontend, group: process.group,
             workers: process.workers, buffers: process.buffers, clock: process.clock, registry: process.registry,
-            tieBreak: try number.tieBreak(isOfWorkers: false),
-            logger: process.logger)
+            tieBreak: ownNumber.tieBreak, logger: process.logger)
+        ownNumber.keep(for: proxy.timestamps)
         let address = "\(encryption.scheme)://\(Quoting.authority(server.listen, proxy.listener.address.port ?? port))"
         ReadyAddress(kind: "proxy", address: address).print(json: server.json)
 
         try process.waitForStop { frontend.reopenAccessLog() }
         proxy.drain()
+        ownNumber.stop()
         remote.close()
         process.end()
     }
