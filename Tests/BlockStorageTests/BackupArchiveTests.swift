@@ -192,6 +192,12 @@ struct BackupArchiveTests {
         #expect(store.names == ["p/spare-backups/a"])
     }
 
+    @Test func aBackupThatAnEarlierReleaseHasDeletedIsNotListed() throws {
+        try backUp("a", [0: 1])
+        try store.delete(store.names.filter { !$0.hasPrefix("p/spare") })
+        #expect(try archive.backups().isEmpty)
+    }
+
     @Test func aBackupFromBeforeTheUpgradeHasNoSpareAndServesAsAParent() throws {
         let manifest = try earlierArchive.create("a", of: PatternDisk([0: 1]), since: nil, details: .null) { _ in }
         try earlierArchive.repairManifest(of: "a")

@@ -52,7 +52,20 @@ package struct BackupArchive: Sendable {
     }
 
     /// The ids of the backups that the repository lists.
-    package func backups() throws -> Set<String> { try manifests.ids() }
+    package func backups() throws -> Set<String> {
+        try manifests.ids(countingLoneSpare: { id in
+            guard let manifest = try manifest(of: id) else { return false }
+            // The release that has left the spare has removed the index pages under their usual names.
+            return try Set(manifest.pages.compactMap(\.self)).allSatisfy {
+                try repository.size(of: chunks + name($0).hex) != nil
+            }
+        })
+    }
+
+    /// Whether a manifest exists under the name that all releases know.
+    package func hasFirstManifest(of backup: String) throws -> Bool {
+        try repository.size(of: manifests.folder + backup) != nil
+    }
 
     /// Backs up `source`. Ranges that have not changed since the backup `parent` are not read, if the repository still
     /// lists their chunks at the same size. Safe to repeat.
@@ -61,7 +74,7 @@ package struct BackupArchive: Sendable {
     ) throws -> BackupManifest {
         try requireOwnership()
         let manifest = try storeChunks(of: source, since: parent, details: details, progress: progress)
-        try copy(manifest, as: backup)
+        try copy(manifest, as: backup) { _ in try progress(1) }
         guard let notices else { return manifest }
 
         // Another cloud may have been deleting. Under any later notice it sees the manifest, so one repair is enough.
@@ -109,9 +122,10 @@ package struct BackupArchive: Sendable {
     }
 
     /// Stores a backup under a second id, so that either can be deleted.
-    package func copy(_ manifest: BackupManifest, as backup: String) throws {
+    package func copy(_ manifest: BackupManifest, as backup: String, progress: Progress = { _ in }) throws {
         try requireOwnership()
         try manifests.put(backup, isUpgraded ? manifest.encodedWithChecksum : manifest.encoded)
+        try notices?.awaitListing(of: backup, in: manifests.folder, progress: progress)
         // A cloud that has taken over meanwhile may have missed the manifest, and deleted its chunks.
         try requireOwnership()
     }

@@ -18,6 +18,8 @@ package protocol BackupRepository: Sendable {
     func list(prefix: String, after marker: String) throws -> [RepositoryEntry]
     /// `nil` unless backups have been locked here.
     var locks: ObjectLocks? { get }
+    /// Whether a listing may still show an object that has been deleted.
+    var listingMayLag: Bool { get }
 }
 
 /// An object in a listing.
@@ -34,6 +36,7 @@ package struct RepositoryEntry: Sendable {
 
 extension BackupRepository {
     package var locks: ObjectLocks? { nil }
+    package var listingMayLag: Bool { true }
 
     package func get(_ name: String, decode: ([UInt8]) throws -> [UInt8]) throws -> [UInt8]? {
         try get(name).map(decode)

@@ -6,6 +6,8 @@ struct ChunkSweep {
     /// The backups that are deleted, or whose chunks are in `live`.
     private var seen: Set<String>
     private var live: Set<UInt64> = []
+    /// Whether the target has a backup that this cloud does not know.
+    private var isShared = false
     private var batchNumber = 0
     /// What the journal has of the batches since the last notice.
     private var unconfirmed: [Int: [String]] = [:]
@@ -45,6 +47,7 @@ struct ChunkSweep {
     private mutating func readNewManifests(including others: [String] = [], progress: Progress) throws {
         let manifests = archive.manifests
         let ids = try manifests.ids(in: manifests.folder).union(others).subtracting(seen)
+        isShared = isShared || !ids.isSubset(of: others)
         live.formUnion(try archive.chunkNames(of: Array(ids), progress: progress))
         seen.formUnion(ids)
         for id in try manifests.ids(in: manifests.spareFolder).subtracting(seen) {
@@ -60,29 +63,83 @@ struct ChunkSweep {
     private mutating func announceAndRemove(_ garbage: [Candidate], journal: DeletionJournal, progress: Progress) throws
     {
         guard let notices = archive.notices, archive.isUpgraded else {
-            return try remove(garbage, journal: journal, progress: progress)
+            if archive.notices != nil, !garbage.isEmpty { try readNewManifests(progress: progress) }
+            return try remove(unneeded(in: garbage), journal: journal, progress: progress)
         }
         var rest = garbage
         while !rest.isEmpty {
-            if let notice = notices.post(rest.map { $0.object }) {
-                unconfirmed = [:]
-                defer { notices.reduce(notice, to: unconfirmed.values.flatMap { $0 }) }
-                return try remove(rest, journal: journal, progress: progress)
+            var batch = rest
+            var notice = Result { try notices.post(batch.map { $0.object }) }
+            if case .failure = notice, rest.count > 1 {
+                // The deleted manifests may have left room for this much.
+                batch = [rest[0]]
+                notice = Result { try notices.post(batch.map { $0.object }) }
             }
-            let batch = Array(rest.prefix(Self.unannouncedBatchSize))
-            try removeUnannounced(batch, journal: journal, progress: progress)
+            switch notice {
+            case .success(let name): try remove(batch, under: name, of: notices, journal: journal, progress: progress)
+            case .failure(let error):
+                batch = Array(rest.prefix(Self.unannouncedBatchSize))
+                try removeUnannounced(batch, because: error, journal: journal, progress: progress)
+            }
             rest.removeFirst(batch.count)
         }
     }
 
-    /// Makes room at a full target. It puts back what a backup has come to need meanwhile.
-    private mutating func removeUnannounced(_ batch: [Candidate], journal: DeletionJournal, progress: Progress) throws {
+    private mutating func remove(
+        _ batch: [Candidate], under notice: String, of notices: DeletionNotices, journal: DeletionJournal,
+        progress: Progress
+    ) throws {
+        unconfirmed = [:]
+        var stale: [String] = []
+        defer { notices.reduce(notice, to: Set(unconfirmed.values.joined()).union(stale).sorted()) }
+        try notices.awaitListing(of: notice, progress: progress)
+        try readNewManifests(progress: progress)
+        let objects = unneeded(in: batch)
+        let outcome = Result { try remove(objects, journal: journal, progress: progress) }
+        stale = (try? stillListed(objects)) ?? objects
+        try outcome.get()
+    }
+
+    /// The removed objects that a listing still shows, so that a backup would rely on them. They are of one folder.
+    private func stillListed(_ objects: [String]) throws -> [String] {
+        guard archive.repository.listingMayLag, let first = objects.min(), let last = objects.max() else { return [] }
+        let folder = first.hasPrefix(archive.chunks) ? archive.chunks : archive.spares
+        let (repository, removed) = (archive.repository, Set(objects))
+        var listed: [String] = []
+        var marker = String(first.dropLast())
+        while marker < last {
+            let names = try repository.list(prefix: folder, after: marker).map(\.name)
+            guard let next = names.last, next > marker else { break }
+            listed += names.filter(removed.contains)
+            marker = next
+        }
+        return try BackupArchive.parallelMap(listed) { try repository.size(of: $0) == nil ? $0 : nil }
+            .compactMap { $0 }
+    }
+
+    private func unneeded(in batch: [Candidate]) -> [String] {
+        batch.filter { !live.contains($0.chunk) }.map { $0.object }
+    }
+
+    /// Makes room at a full target that no other cloud uses. It puts back what a newcomer has come to need meanwhile.
+    private mutating func removeUnannounced(
+        _ candidates: [Candidate], because refusal: any Error, journal: DeletionJournal, progress: Progress
+    ) throws {
+        try readNewManifests(progress: progress)
+        let batch = candidates.filter { !live.contains($0.chunk) }
+        if batch.isEmpty { return }
+        guard !isShared else {
+            guard case BackupError.refused(let reason) = refusal else { throw refusal }
+            throw BackupError.refused(
+                "\(reason) It has backups that this cloud does not know, so freeing chunks needs a write. "
+                    + "Make room there, and delete this backup again.")
+        }
         let repository = archive.repository
         let contents = try BackupArchive.parallelMap(batch) { candidate -> [UInt8] in
             do { return try repository.get(candidate.object) ?? [] } catch BackupError.damaged { return [] }
         }
         let outcome = Result {
-            try remove(batch, journal: journal, progress: progress)
+            try remove(unneeded(in: batch), journal: journal, progress: progress)
             try readNewManifests(progress: progress)
         }
         let hasFailed = (try? outcome.get()) == nil
@@ -90,16 +147,17 @@ struct ChunkSweep {
             guard !bytes.isEmpty, (try? repository.size(of: candidate.object)) == nil else { continue }
             do { try repository.put(candidate.object, bytes) } catch {
                 // The first error decides whether the deletion is tried again.
-                if !hasFailed { throw error }
+                if hasFailed { continue }
+                throw BackupError.refused(
+                    "A chunk that another cloud's new backup needs was removed from the full target, and could not be "
+                        + "put back. Make room there, and verify that cloud's backups.")
             }
         }
         try outcome.get()
     }
 
-    private mutating func remove(_ garbage: [Candidate], journal: DeletionJournal, progress: Progress) throws {
+    private mutating func remove(_ objects: [String], journal: DeletionJournal, progress: Progress) throws {
         let archive = self.archive
-        if archive.notices != nil, !garbage.isEmpty { try readNewManifests(progress: progress) }
-        let objects = garbage.filter { !live.contains($0.chunk) }.map { $0.object }
         for batch in BackupArchive.batches(of: objects, size: Self.batchSize) {
             try progress(0.5)
             try archive.requireOwnership()

@@ -1,39 +1,58 @@
 import DiskImages
+import Glibc
 
 /// Tells other clouds at a target which chunks a deletion may remove. See Documentation/formats/volume-backup.md.
 ///
 /// A deletion writes a notice and then lists the manifests. A backup writes its manifest and then reads the notices.
-/// So at least one of them sees the other, and neither waits.
+/// Each goes on only once the target lists what it has written, so at least one of them sees the other.
 package struct DeletionNotices: Sendable {
     /// For how long a request to delete is taken to be able to hang.
     package static let lifetimeSeconds: Int64 = 90 * 86_400
     static let maxObjectsEach = 4096
     private static let maxObjects = 1_000_000
+    /// One for all projects, so that any deletion removes the expired notices of a project that is gone.
+    private static let folder = "deletions/"
 
+    /// The pauses between the listings that wait for a new object, about 20 seconds in all.
+    var pauseMilliseconds: [UInt32] = [10, 100, 1000] + repeatElement(2000, count: 10)
     private let repository: any BackupRepository
-    private let folder: String
+    private let suffix: String
     private let now: Int64
     private let newID: @Sendable () -> String
 
     /// `now` is in seconds since 1970.
     package init(of archive: BackupArchive, now: Int64, newID: @escaping @Sendable () -> String) {
         repository = archive.repository
-        folder = "\(archive.project)/deletions/"
+        suffix = ".\(archive.project)"
         self.now = now
         self.newID = newID
     }
 
-    /// Returns the notice's name, or `nil` if the target does not take it, as when it is full.
-    func post(_ objects: [String]) -> String? {
-        let name = "\(now).\(newID())"
-        if (try? write(objects, to: name)) != nil { return name }
-        try? repository.delete(folder + name)
-        return nil
+    /// Returns the notice's name. Throws if the target does not take it, as when it is full.
+    func post(_ objects: [String]) throws -> String {
+        let name = "\(now).\(newID())\(suffix)"
+        do { try write(objects, to: name) } catch {
+            try? repository.delete(Self.folder + name)
+            throw error
+        }
+        return name
+    }
+
+    /// Waits until the target lists a notice, or an object in another folder.
+    func awaitListing(of name: String, in folder: String = folder, progress: Progress) throws {
+        for pause in [0] + pauseMilliseconds {
+            if pause > 0 { usleep(pause * 1000) }
+            var isListed = false
+            try repository.forEachPage(prefix: folder) { isListed = isListed || $0.contains(name) }
+            if isListed { return }
+            try progress(0)
+        }
+        throw BackupError.unavailable("The backup target does not list its new objects yet.")
     }
 
     /// Deletes or, under object lock, empties a notice with nothing left. A failure only costs spare copies.
     func reduce(_ name: String, to objects: [String]) {
-        if objects.isEmpty, (try? repository.delete(folder + name)) != nil { return }
+        if objects.isEmpty, (try? repository.delete(Self.folder + name)) != nil { return }
         try? write(objects, to: name)
     }
 
@@ -43,25 +62,27 @@ package struct DeletionNotices: Sendable {
         try forEach(progress: progress) { _, objects in
             all.formUnion(objects)
             guard all.count <= Self.maxObjects else {
-                throw BackupError.refused("The backup target has too many unfinished deletions in \(folder).")
+                throw BackupError.refused("The backup target has too many unfinished deletions in \(Self.folder).")
             }
         }
         return all
     }
 
-    /// Removes the notices that are empty or have expired.
+    /// Removes the project's empty notices, and the expired ones of all projects.
     func prune(progress: Progress) throws {
         try forEach(progress: progress) { name, objects in
-            if objects.isEmpty { try? repository.delete(folder + name) }
+            if objects.isEmpty { try? repository.delete(Self.folder + name) }
         }
     }
 
     private func forEach(progress: Progress, _ body: (_ name: String, _ objects: [String]) throws -> Void) throws {
-        try repository.forEachPage(prefix: folder) { names in
+        try repository.forEachPage(prefix: Self.folder) { names in
             for name in names where ObjectName.isValid(name) {
                 guard let time = Int64(name.prefix { $0 != "." }) else { continue }
+                let hasExpired = time < now - Self.lifetimeSeconds
+                guard hasExpired || name.hasSuffix(suffix) else { continue }
                 try progress(0)
-                try body(name, time < now - Self.lifetimeSeconds ? [] : read(name))
+                try body(name, hasExpired ? [] : read(name))
             }
         }
     }
@@ -69,12 +90,12 @@ package struct DeletionNotices: Sendable {
     private func read(_ name: String) throws -> [String] {
         do {
             // Under object lock, this form of `get` returns the newest version.
-            let bytes = try repository.get(folder + name, decode: { $0 }) ?? []
+            let bytes = try repository.get(Self.folder + name, decode: { $0 }) ?? []
             return bytes.split(separator: UInt8(ascii: "\n")).map { String(decoding: $0, as: UTF8.self) }
         } catch BackupError.damaged { return [] }
     }
 
     private func write(_ objects: [String], to name: String) throws {
-        try repository.replace(folder + name, Array((objects.joined(separator: "\n") + "\n").utf8))
+        try repository.replace(Self.folder + name, Array((objects.joined(separator: "\n") + "\n").utf8))
     }
 }

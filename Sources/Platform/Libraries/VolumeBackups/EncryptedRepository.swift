@@ -28,6 +28,7 @@ package struct EncryptedRepository: BackupRepository {
     }
 
     package var locks: ObjectLocks? { base.locks.map { ObjectLocks(versions: $0.versions, folder: Self.folder) } }
+    package var listingMayLag: Bool { base.listingMayLag }
 
     package func get(_ name: String) throws -> [UInt8]? { try base.get(Self.folder + name).map { try open($0, name) } }
 

@@ -75,6 +75,8 @@ final class FolderRepository: BackupRepository {
         }
     }
 
+    var listingMayLag: Bool { false }
+
     /// One page has all names of the prefix's directory, because a directory has no order to continue in.
     func list(prefix: String, after marker: String) throws -> [RepositoryEntry] {
         let directory = String(prefix.dropLast(prefix.reversed().prefix { $0 != "/" }.count))

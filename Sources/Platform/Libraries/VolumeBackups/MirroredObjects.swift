@@ -28,8 +28,17 @@ package struct MirroredObjects: Sendable {
         for name in [folder + id, spareFolder + id, folder + id] { try repository.delete(name) }
     }
 
-    /// The ids of all objects that have either copy.
-    package func ids() throws -> Set<String> { try ids(in: folder).union(ids(in: spareFolder)) }
+    /// The ids of all objects that exist.
+    ///
+    /// - Parameter isInUse: whether a spare has lost its first copy by accident. An earlier release leaves the spare
+    ///   when it deletes a backup. One that is damaged counts, so that it is reported.
+    package func ids(countingLoneSpare isInUse: (String) throws -> Bool) throws -> Set<String> {
+        let first = try ids(in: folder)
+        let lone = try ids(in: spareFolder).subtracting(first).filter { id in
+            do { return try isInUse(id) } catch BackupError.damaged { return true }
+        }
+        return first.union(lone)
+    }
 
     func ids(in folder: String) throws -> Set<String> {
         var ids: Set<String> = []

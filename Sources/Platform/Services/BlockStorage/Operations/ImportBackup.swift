@@ -18,7 +18,7 @@ struct ImportBackup: VolumeOperation {
         let archive = try work.lockArchive(at: archive, exclusively: false)
         let manifest = try DiskWork.manifest(of: backupID, in: archive)
         if backupID.text != header.resourceID {
-            try archive.copy(manifest, as: header.resourceID)
+            try archive.copy(manifest, as: header.resourceID, progress: work.progress)
             // Another cloud that has deleted the original meanwhile may have missed the copy.
             if archive.notices != nil { _ = try DiskWork.manifest(of: backupID, in: archive) }
         }

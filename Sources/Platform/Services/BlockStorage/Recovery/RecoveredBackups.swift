@@ -91,7 +91,9 @@ struct RecoveredBackups {
     /// Returns the ids of their disks' manifests.
     private func reconcileServerBackups() throws -> Set<String> {
         let records = archive(at: location(of: "")).serverRecords
-        var unknown: Set<String> = try recovery.fetch("records") { try records.ids().filter(UUIDText.isOne) }
+        var unknown: Set<String> = try recovery.fetch("records") {
+            try ServerBackupRecord.ids(in: records) { archive(at: location(of: $0)) }
+        }
         // Clouds that share a target all have a project `admin`, so only the server tells whose backup it is.
         let servers = Set(
             try merge.texts("SELECT instance_id FROM attachment UNION SELECT server_id FROM restore_point"))

@@ -20,7 +20,8 @@ struct ServerBackupImport: Sendable {
     private func importPage(_ request: BackupImportRequest, _ call: Call) throws -> BackupImport {
         let records = try context.archive(at: location(request, project: "")).serverRecords
         let marker = request.marker ?? ""
-        let ids = try records.ids().filter { UUIDText.isOne($0) && $0 > marker }.sorted().prefix(Self.pageSize)
+        let all = try ServerBackupRecord.ids(in: records) { try context.archive(at: location(request, project: $0)) }
+        let ids = all.filter { $0 > marker }.sorted().prefix(Self.pageSize)
         var result = BackupImport()
         result.marker = ids.last
         for id in ids.map({ RestorePointID($0) }) {

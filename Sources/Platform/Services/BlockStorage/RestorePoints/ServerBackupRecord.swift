@@ -47,6 +47,17 @@ struct ServerBackupRecord: StoredValue {
             createdAt: max(0, createdAt), updatedAt: now, lockedUntil: lockEnd.map { $0 * Moment.perSecond })
     }
 
+    /// The ids of the backups at a target. `archive` gives that of a project.
+    static func ids(in records: MirroredObjects, archive: (String) throws -> BackupArchive) throws -> Set<String> {
+        try records.ids(countingLoneSpare: { id in
+            guard UUIDText.isOne(id),
+                let record = try records.get(id, decode: { try decode($0, as: RestorePointID(id)) })
+            else { return false }
+            let disks = try archive(record.projectID)
+            return try record.parts.contains { try disks.hasFirstManifest(of: $0.id.text) }
+        }).filter(UUIDText.isOne)
+    }
+
     static func read(_ id: RestorePointID, from records: MirroredObjects) throws -> ServerBackupRecord {
         guard UUIDText.isOne(id.text), let record = try records.get(id.text, decode: { try decode($0, as: id) }) else {
             throw damage(of: id)
