@@ -27,6 +27,8 @@ class S3ObjectCopy: ObjectCopy {
     private var isMissing = false
     /// An expiry deletes the object, so only a caller who may do that can restore one.
     private var mayExpire = false
+    /// Set while a manifest or a symlink is restored. If the copy is locked, it needs its own `SegmentCopies`.
+    private var restoredPointer: (key: ObjectTarget, source: SegmentRetention.Source)?
 
     override func run() {
         do throws(S3Error) {
@@ -157,7 +159,10 @@ class S3ObjectCopy: ObjectCopy {
     }
 
     override func copy(_ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead, to target: ObjectTarget) {
-        s3.copiesManifest = S3StoredVersion.keepsManifest(of: object, hasLock: target.lock != nil)
+        s3.copiesManifest = S3StoredVersion.keepsManifest(of: object, lock: target.lock, loop)
+        if s3.copiesManifest || object.link != nil, target.lock != nil, S3StoredVersion.isWanted(by: self) {
+            restoredPointer = (target, (read.target, object.segmentCopies))
+        }
         super.copy(object, reply, read, to: target)
     }
 
@@ -246,6 +251,13 @@ class S3ObjectCopy: ObjectCopy {
     var isPart: Bool { false }
 
     override func created(_ timestamp: Timestamp, _ etag: [UInt8]) {
+        if let (key, source) = restoredPointer.take(), let version = versionID.flatMap({ VersionID(parsing: $0) }) {
+            return SegmentRetention.run(loop, key, version, source: source) { [self] result in
+                if case .failure(let failure) = result { log(failure) }
+                guard !isGone else { return }
+                if case .success(.complete) = result { created(timestamp, etag) } else { fail(OperationError(.unavailable)) }
+            }
+        }
         var xml = XMLWriter(isPart ? "CopyPartResult" : "CopyObjectResult")
         xml.add("LastModified", SwiftTimestamp.s3(timestamp.ticks))
         xml.add("ETag", Preconditions.quoted(etag))

@@ -228,7 +228,10 @@ class S3ObjectGet: ObjectGet {
         headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
         headers.append("Accept-Ranges", "bytes")
         add(object, view, parameters, to: &headers)
-        if let stored { S3StoredVersion.describe(object, stored, hasLock: facts?.lock != nil, in: &headers) }
+        if let stored {
+            let keepsManifest = S3StoredVersion.keepsManifest(of: object, lock: facts?.lock, loop)
+            S3StoredVersion.describe(object, stored, keepsManifest: keepsManifest, in: &headers)
+        }
         let type = StoredType(object.contentType)
         if type.policy != nil || type.storageClass != nil {
             headers.append("x-amz-storage-class", bytes: loop.cluster.storageClass(of: type))

@@ -18,12 +18,16 @@ enum S3StoredVersion {
 
     /// Whether the copy of a static large object names the same segments, which keeps its ETag.
     ///
-    /// The parts of an upload belong to one version. So do the segments that a bucket's object lock has kept.
-    static func keepsManifest(of object: ObjectHead, hasLock: Bool) -> Bool {
-        object.isStaticManifest && object.upload == nil && !hasLock && object.segmentCopies == nil
+    /// The parts of an upload belong to one version. So do the segments that an object lock has kept, and only a
+    /// copy that is locked itself gets its own.
+    static func keepsManifest(of object: ObjectHead, lock: LockConfiguration?, _ loop: ProxyLoop) -> Bool {
+        guard object.isStaticManifest, object.upload == nil else { return false }
+        return lock?.retention == nil ? object.segmentCopies == nil : SegmentRetention.isAvailable(loop)
     }
 
-    static func describe(_ object: ObjectHead, _ reply: ObjectReply, hasLock: Bool, in headers: inout ResponseHeaders) {
+    static func describe(
+        _ object: ObjectHead, _ reply: ObjectReply, keepsManifest: Bool, in headers: inout ResponseHeaders
+    ) {
         // A Swift POST changes `LastModified`. A `null` version is written again when it is replaced, but keeps its id.
         let null = VersionName.decode(object.object).flatMap { $0.id.isNull ? $0.id : nil }
         let written = min(object.modified(reply.timestamp), null?.timestamp ?? reply.dataTimestamp)
@@ -35,7 +39,7 @@ enum S3StoredVersion {
             if let account = link.account { headers.append("x-ringfort-target-account", bytes: account) }
             if let etag = link.etag { headers.append("x-ringfort-target-etag", bytes: etag) }
         } else if object.isStaticManifest {
-            let kind = keepsManifest(of: object, hasLock: hasLock) ? "static-manifest" : "lockable-manifest"
+            let kind = keepsManifest ? "static-manifest" : "lockable-manifest"
             if object.upload == nil { headers.append("x-ringfort-kind", bytes: Array(kind.utf8)) }
         } else if let prefix = object.dynamicManifest {
             headers.append("x-ringfort-kind", "dynamic-manifest")

@@ -397,7 +397,7 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         self.assertEqual(failed, ["/in/inner", "/in/outer"])
         self.assertEqual(swift("GET", f"{base}/in/outer").body, b"new")
 
-    def test_a_rewind_under_object_lock_copies_the_bytes_of_a_large_object(self):
+    def test_a_rewind_under_object_lock_keeps_the_etag_of_a_large_object(self):
         self.command("bucket", "set", self.name, "--versioning", "on")
         self.bucket.put_object_lock_configuration(ObjectLockConfiguration={"ObjectLockEnabled": "Enabled"})
         swift, base = self.store.client(), f"/{self.name}"
@@ -406,9 +406,33 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
             swift("PUT", f"{base}/{key}?multipart-manifest=put", json.dumps([{"path": f"{base}/{segment}"}]))
         before = self.checkpoint()
         self.put({"inner": b"new"})
-        self.refused("/outer: an object that it names", "bucket", "rewind", self.name, "--to", before)
-        self.put({"segment": b"new"})
-        self.assertEqual(swift("GET", f"{base}/inner").body, b"old")
+        self.assertEqual(self.command("bucket", "rewind", self.name, "--to", before).stderr, b"")
+        self.assertEqual(swift("GET", f"{base}/outer").body, b"old")
+
+    def test_a_rewind_restores_locked_large_objects_whose_segments_are_gone(self):
+        source, replica = (s3.Bucket(self.s3, f"{self.name}-{name}") for name in ("source", "replica"))
+        for bucket in (source, replica):
+            bucket.create_bucket(ObjectLockEnabledForBucket=True)
+        retention = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}}}
+        source.put_object_lock_configuration(ObjectLockConfiguration=retention)
+        rule = {"Status": "Enabled", "Prefix": "", "Destination": {"Bucket": f"arn:aws:s3:::{replica.name}"}}
+        source.put_bucket_replication(ReplicationConfiguration={"Role": "any", "Rules": [rule]})
+        self.put({"segment": b"old"})
+        manifest = json.dumps([{"path": f"/{self.name}/segment"}])
+        self.store.client()("PUT", f"/{source.name}/large?multipart-manifest=put", manifest)
+        eventually(lambda: replica.list_objects_v2().get("Contents"), "it is replicated")
+        source.delete_bucket_replication()
+        etag = source.head_object(Key="large")["ETag"]
+        self.bucket.delete_object(Key="segment")
+        self.url = f"s3://{source.name}"
+        before = self.checkpoint()
+        # Only a copy that is locked itself can keep the segments.
+        for bucket, is_locked in ((source, True), (replica, False)):
+            bucket.put_object(Key="large", Body=b"new")
+            done = self.command("bucket", "rewind", bucket.name, "--to", before)
+            restored = bucket.get_object(Key="large")
+            self.assertEqual((restored["Body"].read(), restored["ETag"] == etag), (b"old", is_locked))
+            self.assertEqual(b"with another ETag" in done.stderr, not is_locked)
 
     def test_a_rewind_restores_no_expiry_where_deleting_is_denied(self):
         self.command("bucket", "set", self.name, "--versioning", "on")

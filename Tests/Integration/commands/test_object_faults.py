@@ -24,6 +24,20 @@ class FaultTests(CommandTestCase):
     def sent(self, method):
         return [request for request in self.relay.requests if request.command == method]
 
+    def test_a_rewind_names_lost_keys(self):
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        self.put(dict.fromkeys(("record", "version", "sound"), b"old"))
+
+        def lose(request):
+            path, _, query = request.path.partition("?")
+            if path.endswith("/version") or (path.endswith("/record") and "versionId" not in query):
+                return error(404, "NoSuchKey")
+
+        latest = max(row["modified"] for row in self.json("ls", "-r", "--versions", self.url))
+        self.relay.inject(lose)
+        failed = self.json("bucket", "rewind", self.name, "--to", latest, status=1)["failed"]
+        self.assertEqual([row["name"] for row in failed], [f"{self.url}/record", f"{self.url}/version"])
+
     def kill_at_third_part(self, *arguments):
         reached, killed = threading.Event(), threading.Event()
 

@@ -62,6 +62,8 @@ private struct KeyRewind: Sendable {
 
     /// Keys whose histories are in memory while their versions are looked up.
     static let batchSize = 256
+    private static let missing = CommandError(
+        "it is listed but cannot be read, so it has just expired or is lost. `ringfort verify` finds lost objects.")
 
     /// Throws only what is likely to concern every key.
     func step(for history: ObjectHistory) throws -> Step {
@@ -117,14 +119,30 @@ private struct KeyRewind: Sendable {
         guard Self.secondsOfID(entry) != nil else { return .unchanged }
         let found: StoredVersion?
         do { found = try S3Failure.ignoring(404) { try StoredVersion(entry, client) } } catch is CommandError {
+            guard try hasKey(of: entry, kind: .plain) else { throw Self.missing }
             return .unchanged
         }
-        guard let version = found else { return .absent }
+        guard let version = found else { throw Self.missing }
         guard let expiry = version.expiry, expiry <= now else {
+            guard try hasKey(of: entry, kind: version.kind) else { throw Self.missing }
             return version.needsTargets ? .dependent(Restoration(version, listedAs: entry, now: now)) : .unchanged
         }
         if expiry <= time { return .absent }
         return .restore(Restoration(version, listedAs: entry, now: now), notes: notes(on: version))
+    }
+
+    /// Whether the key leads anywhere. Its versions can outlive its own record.
+    private func hasKey(of entry: ObjectEntry, kind: StoredVersion.Kind) throws -> Bool {
+        var key = entry
+        key.versionID = nil
+        // A HEAD would follow these, and their targets may be missing.
+        let isFollowed = kind == .symlink || kind == .dynamicManifest
+        var request = S3Request(isFollowed ? "GET" : "HEAD", key)
+        if isFollowed { request.query["tagging"] = "" }
+        do { try client.send(request) } catch let failure as S3Failure where (400..<500).contains(failure.status) {
+            return failure.status != 404
+        }
+        return true
     }
 
     private func removal(of history: ObjectHistory) -> Step {
@@ -138,15 +156,23 @@ private struct KeyRewind: Sendable {
     private func isRestored(_ wanted: Restoration, _ past: StoredVersion, as entry: ObjectEntry) throws -> Bool {
         guard entry.etag != nil, wanted.entry.etag == entry.etag, wanted.entry.size == entry.size else { return false }
         let current: StoredVersion
-        do { current = try StoredVersion(entry, client) } catch is CommandError { return false }
+        do {
+            guard let found = try S3Failure.ignoring(404, in: { try StoredVersion(entry, client) }) else {
+                return false
+            }
+            current = found
+        } catch is CommandError { return false }
         return try past.head.metadata == current.head.metadata && wanted.storageHeaders == current.head.storageHeaders
             && past.pointer == current.pointer && wanted.expiry == current.expiry
             && client.tagHeader(of: wanted.entry) == client.tagHeader(of: entry)
+            && hasKey(of: entry, kind: current.kind)
+            && Restoration(current, listedAs: entry, now: now).hasTargets(client)
     }
 
     private func notes(on version: StoredVersion) -> [String] {
         var notes: [String] = []
         if let expiry = version.expiry, expiry <= now { notes.append("it expired at \(expiry), and now has no expiry") }
+        if version.kind == .lockableManifest { notes.append("this large object becomes one object, with another ETag") }
         let target = version.target
         if version.isPointer, version.kind != .staticManifest,
             target.map({ $0.bucket == folder.bucket && $0.key.starts(with: folder.key) }) != true

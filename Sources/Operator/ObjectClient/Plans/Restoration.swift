@@ -43,6 +43,14 @@ struct Restoration: Sendable {
         copy.keepsStoredForm = isPointer || expiry != nil && entry.size <= TransferSettings.partSizes.upperBound
         let keptParts = try partCount.map { try !copy.keepsStoredForm && copy.runKeepingParts(count: $0) }
         if keptParts != true { try copy.run() }
+        if kind == .symlink, needsTargets {
+            // A lock may have kept the target for the old version alone.
+            var key = entry
+            key.versionID = nil
+            guard try S3Failure.ignoring(404, 409, in: { try context.client.head(key) }) != nil else {
+                throw CommandError("it is restored, but its target is missing or has changed")
+            }
+        }
         guard let expiry, !copy.keepsStoredForm else { return }
         throw CommandError("it is restored, but is too large to keep its expiry at \(expiry)")
     }

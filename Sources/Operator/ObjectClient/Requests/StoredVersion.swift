@@ -6,7 +6,7 @@ struct StoredVersion: Sendable {
     enum Kind: String {
         case plain, symlink
         case staticManifest = "static-manifest"
-        /// A static one in a bucket with object lock. Its copy holds the bytes.
+        /// A static one whose copy has to hold the bytes, because of an object lock.
         case lockableManifest = "lockable-manifest"
         case dynamicManifest = "dynamic-manifest"
     }
