@@ -98,9 +98,9 @@ extension GatewayRequest {
                     else { return then(result) }
                     reachByOwnList(version.map(target.version) ?? target, facts) { [self] open in
                         guard let open else { return then(result) }
-                        guard version != nil else { return then(.success(open)) }
-                        s3.alsoAllowed.insert("GetObjectVersion")
-                        then(.success(target))
+                        if case .failure = result, facts.auditsObjects { audit(reaching: place, to: .read) }
+                        if version != nil { s3.alsoAllowed.insert("GetObjectVersion") }
+                        then(.success(version == nil ? open : target))
                     }
                 }
             }

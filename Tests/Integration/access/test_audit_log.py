@@ -338,6 +338,28 @@ class StoreTests(unittest.TestCase):
         )  # fmt: skip
         self.assertEqual(brief(search(self.store, resource="plain"), "action"), [("CreateBucket",)])
 
+    def test_indirect_reads_are_recorded(self):
+        ringfort("bucket", "create", "lent", "--audit-objects", "on", "--data", self.store.data)
+        ringfort("user", "add", "outside:eve", "--key", "k", "--role", ".admin", "--data", self.store.data)
+        eve = connect(self.store, "outside:eve", "k")
+        self.addCleanup(eve.close)
+        for key in ("copied", "part", "linked", "static", "dynamic"):
+            self.s3.put_object(Bucket="lent", Key=key, Body=b"x", ACL="authenticated-read")
+        eve.create_bucket(Bucket="taken")
+        eve.copy_object(Bucket="taken", Key="k", CopySource="lent/copied")
+        upload = eve.create_multipart_upload(Bucket="taken", Key="k")["UploadId"]
+        eve.upload_part_copy(Bucket="taken", Key="k", UploadId=upload, PartNumber=1, CopySource="lent/part")
+        self.swift("PUT", "/pointers")
+        self.swift("PUT", "/pointers/linked", b"", {"X-Symlink-Target": "lent/linked"})
+        self.swift("PUT", "/pointers/static?multipart-manifest=put", b'[{"path": "lent/static"}]')
+        self.swift("PUT", "/pointers/dynamic", b"", {"X-Object-Manifest": "lent/dynamic"})
+        for key in ("linked", "static", "dynamic"):
+            self.assertEqual(self.swift("GET", f"/pointers/{key}").body, b"x")
+        reads = {"copied": "CopyObject", "part": "UploadPartCopy"}
+        for key in ("copied", "part", "linked", "static", "dynamic"):
+            found = brief(search(self.store, resource=f"lent/{key}"), "action", "result")
+            self.assertEqual(found.count((reads.get(key, "GetObject"), "allowed")), 1, (key, found))
+
     def test_commands(self):
         data = ("--data", self.store.data)
         ringfort("user", "add", "photos:ann", "--role", ".admin", "--key", "s3cret-key", *data)
