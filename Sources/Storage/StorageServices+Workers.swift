@@ -68,7 +68,7 @@ extension StorageServices {
         }
         return NotificationWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
-            timestamps: surroundings.timestamps, source: source)
+            timestamps: surroundings.timestamps, keys: surroundings.objectKeys, source: source)
     }
 
     static func inventory(

@@ -48,6 +48,7 @@ package final class StorageServices: Sendable {
     private let expirer: Expirer
     private let reaper: AccountReaper
     private let sync: ContainerSync
+    private let subjects = Mutex<PolicySubjects?>(nil)
     private let sweeper: UploadSweeper
     private let lifecycle: LifecycleWorker
     private let notifications: NotificationWorker
@@ -179,11 +180,13 @@ package final class StorageServices: Sendable {
 
     /// What operators have set for the proxies counts for workers too.
     package func use(_ settings: ProxySettings?, users: () -> UserDirectory? = { nil }) {
-        sync.use(settings, users: users)
-        notifications.use(settings)
-        lifecycle.use(settings)
-        inventory.use(settings)
-        bucketReplication.use(settings)
+        let known = subjects.withLock { $0 } ?? users().map { PolicySubjects($0) }
+        subjects.withLock { $0 = known }
+        sync.use(settings, subjects: known)
+        notifications.use(settings, subjects: known)
+        lifecycle.use(settings, subjects: known)
+        inventory.use(settings, subjects: known)
+        bucketReplication.use(settings, subjects: known)
     }
 
     /// Of the workers, for operators.

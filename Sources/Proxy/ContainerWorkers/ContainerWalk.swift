@@ -19,6 +19,9 @@ final class ContainerWalk: @unchecked Sendable {
     private let passes: PassSchedule
     private let interval: TimeAmount
     private var visit: Visit?
+    /// The last lasting problem of this pass, and whether the pass before had one.
+    private var problem: String?
+    private var hadProblem = false
     var visitsDeleted = false
     /// For a worker that pauses only a part of its work itself.
     var ignoresPause = false
@@ -57,7 +60,8 @@ final class ContainerWalk: @unchecked Sendable {
             let devices = source.devices().sorted()
             return BoundedTasks.run(devices.count, width: 1, on: eventLoop) { [self] in
                 visitContainers(of: devices[$0], from: HashRange.all.first)
-            }.map { [control] in
+            }.map { [self] in
+                reportProblem()
                 control.note(activity: "")
                 control.endPass()
             }
@@ -66,6 +70,8 @@ final class ContainerWalk: @unchecked Sendable {
 
     /// What operators have set: what the worker does is told at once to whom they let it be told.
     func use(_ settings: ProxySettings?) { eventLoop.execute { [self] in loop.settings = settings } }
+
+    func use(_ subjects: PolicySubjects?) { eventLoop.execute { [self] in loop.policySubjects = subjects } }
 
     /// A pass now, or once more after the one under way.
     func run() -> EventLoopFuture<Void> { passes.run() }
@@ -125,6 +131,17 @@ final class ContainerWalk: @unchecked Sendable {
 
     func note(_ failure: StorageFailure, _ container: TableTarget) {
         control.note(error: "\(container.path): \(failure.reason) \(failure.detail)")
+    }
+
+    /// Notes that a policy has stopped a bucket's rule.
+    func note(_ denial: RuleDenial, _ bucket: TableTarget) { note(lasting: "\(denial.text) (\(bucket.path))") }
+
+    /// Notes a problem that needs an operator. It stays the worker's last error until a pass meets none.
+    func note(lasting problem: String) { self.problem = problem }
+
+    private func reportProblem() {
+        if let problem { control.note(error: problem) } else if hadProblem { control.noteRecovery() }
+        hadProblem = problem.take() != nil
     }
 }
 

@@ -22,7 +22,7 @@ package final class Gateway: Sendable {
     let quotaCommits = QuotaCommits()
     let signingKeys = SigningKeys()
     let userPolicies = UserPolicies()
-    let policySubjects: PolicySubjects
+    package let policySubjects: PolicySubjects
     let issuerKeys = IssuerKeys()
     let storedDocuments: StoredDocumentReports
     let accessLog = AccessLog()

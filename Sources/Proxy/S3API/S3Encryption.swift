@@ -116,7 +116,7 @@ extension GatewayRequest {
         guard facts?.head.blocks(encryption) != true else {
             throw S3Error(.accessDenied, "This bucket has blocked upload requests that specify SSE-C.")
         }
-        return encryption
+        return call.replicaOrigin == nil ? encryption : encryption?.ofReplica(in: facts)
     }
 }
 

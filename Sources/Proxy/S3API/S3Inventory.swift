@@ -55,21 +55,31 @@ final class S3InventoryPut: S3DocumentRequest {
                         .accessDenied,
                         "The policy of the destination bucket does not let s3.amazonaws.com put objects there"))
             }
-            guard inventory.account == account else { return keep(inventory) }
+            guard inventory.account == account else { return keep(inventory, writingTo: []) }
             // Buckets of one account take each other's lists, but not all of its users may write into all of them.
             reach(ObjectName(account: account, container: inventory.bucket, object: place), .write) { [self] result in
-                if case .failure(let error) = result { fail(error) } else { keep(inventory) }
+                if case .failure(let error) = result { fail(error) } else { keep(inventory, writingTo: [facts.head]) }
             }
         }
     }
 
-    private func keep(_ inventory: InventoryConfiguration) {
+    private func keep(_ inventory: InventoryConfiguration, writingTo destinations: [TableHead]) {
         readBucket { [self] bucket in
             let all = bucket.inventories.filter { $0.id != inventory.id } + [inventory]
             guard all.count <= InventoryConfiguration.most else {
                 return fail(S3Error(.invalidArgument, "There are too many inventory configurations"))
             }
-            change(S3Item.inventory, InventoryConfiguration.stored(all)) { [self] in respond(.ok, headers()) }
+            var others = RuleAuthors(.inventory, of: bucket)
+            others.byID = others.byID.filter { id, _ in all.contains { $0.id == id } }
+            do throws(S3Error) {
+                let authors = try s3.authorsItem(
+                    .inventory, id: inventory.id, others: others, buckets: [bucket] + destinations, of: self)
+                change(S3Item.inventory, InventoryConfiguration.stored(all), beside: [authors]) { [self] in
+                    respond(.ok, headers())
+                }
+            } catch {
+                fail(error)
+            }
         }
     }
 }

@@ -64,7 +64,8 @@ final class S3LifecyclePut: S3DocumentRequest {
             throw S3Error(.invalidArgument, details: [S3Error.Detail("ArgumentName", "\(SmallObjects.header)".utf8)])
         }
         let item = ObjectHead.Header(name: S3Item.smallObjectsStay, value: small == SmallObjects.stay ? small : [])
-        change(S3Item.lifecycle, Array(rules.document.written().readableBytesView), beside: [item]) { [self] in
+        let author = try s3.authorsItem(.lifecycle, buckets: facts.map { [$0.head] } ?? [], of: self)
+        change(S3Item.lifecycle, Array(rules.document.written().readableBytesView), beside: [item, author]) { [self] in
             var headers = headers()
             headers.append(SmallObjects.header, bytes: small)
             respond(.ok, headers)

@@ -26,6 +26,7 @@ final class S3LoggingPut: S3DocumentRequest {
         guard logging.bucket != container else {
             throw S3Error(.invalidArgument, "A bucket can't take its own log")
         }
+        let author = try s3.authorsItem(.logging, buckets: facts.map { [$0.head] } ?? [], of: self)
         findBucket(logging.bucket) { [self] result in
             guard case .success(let facts?) = result else {
                 if case .failure(let error) = result { return fail(error) }
@@ -41,7 +42,7 @@ final class S3LoggingPut: S3DocumentRequest {
                         .accessDenied,
                         "The policy of the target bucket does not let logging.s3.amazonaws.com put objects there"))
             }
-            change(S3Item.logging, logging.stored) { [self] in respond(.ok, headers()) }
+            change(S3Item.logging, logging.stored, beside: [author]) { [self] in respond(.ok, headers()) }
         }
     }
 }

@@ -17,6 +17,8 @@ final class S3ReplicationGet: GatewayRequest {
 /// PutBucketReplication. Both buckets keep versions. The destination belongs to the same account, or is at a remote.
 final class S3ReplicationPut: S3DocumentRequest {
     override var longestBody: Int { 2 * CompressedItem.maxLength }
+    /// Those in this cluster.
+    private var destinations: [TableHead] = []
 
     override func received(_ document: XMLElement?) throws(S3Error) {
         // Whoever is only let in by this bucket's policy could write into others so.
@@ -37,6 +39,7 @@ final class S3ReplicationPut: S3DocumentRequest {
                 }
                 consultPolicy("s3:PutObject", facts, key: nil) { [self] verdict in
                     guard verdict != .denied else { return fail(S3Error(.accessDenied)) }
+                    destinations.append(facts.head)
                     check(rest.dropFirst())
                 }
             }
@@ -56,14 +59,20 @@ final class S3ReplicationPut: S3DocumentRequest {
     /// Only new destinations are checked, so that rules can be changed while a remote is down.
     private func checkRemotes(of rules: ReplicationRules) {
         readBucket { [self] bucket in
+            let author: ObjectHead.Header
+            do throws(S3Error) {
+                author = try s3.authorsItem(.replication, buckets: [bucket] + destinations, of: self)
+            } catch {
+                return fail(error)
+            }
             let known = ReplicationStarts(of: bucket)
             let added = rules.remoteDestinations.filter { known[$0] == nil }
             check(added[...], from: bucket, ReplicationPeers(of: bucket)) { [self] peers in
                 let starts = known.updated(to: rules.remoteDestinations, now: loop.timestamps.next())
                 let item = ObjectHead.Header(name: S3Item.replicationStarts, value: starts.stored)
                 let stored = Array(rules.document.written().readableBytesView)
-                change(S3Item.replication, stored, beside: starts == known ? [] : [item, peers.item(for: rules)]) {
-                    [self] in
+                let others = starts == known ? [] : [item, peers.item(for: rules)]
+                change(S3Item.replication, stored, beside: [author] + others) { [self] in
                     guard !rules.remoteDestinations.isEmpty, loop.cluster.hasOtherProxies else {
                         return respond(.ok, headers())
                     }

@@ -22,6 +22,8 @@ package struct PolicyQuestion {
     package var budget = MatchBudget()
     /// Whether the caller owns the bucket. A stored denial that can't be read does not lock the owner out.
     package var isByOwner = false
+    /// Picks the condition keys that have no meaning here. A `Deny` that looks at one does not apply; an `Allow` may.
+    package var ignoresKey: ((String) -> Bool)?
     /// For the caller's own policies: what their credentials say about claims. `nil`: `values` has them.
     var claims: Session.Claims?
 
@@ -162,6 +164,10 @@ struct PolicyStatement: Sendable {
         if actions.isInverse, unknownAction != nil { outcome.mustHold = false }
         if outcome.mayHold { outcome.require(resources.match(question.resource, context)) }
         for condition in conditions where outcome.mayHold {
+            if question.ignoresKey?(condition.key) == true {
+                if isDenial { return PolicyOutcome(false) }
+                continue
+            }
             // The member whom a denial singles out could hold the key of this IAM user or role.
             if isDenial, principals != nil, let caller = question.caller, caller.mayBeAnyMember, !caller.isKeyHolder,
                 condition.mayName(memberOf: caller.home)

@@ -177,6 +177,24 @@ class KeyTests(OnPostgreSQL, KeyTestCase):
         self.command("kms", "enable", own)
         self.until("own", SMALL)
 
+    def test_a_replica_in_the_cluster_gets_the_key_of_its_bucket(self):
+        key, copy = self.new_key(), versioned(self.bucket.client, self.name + "-copy")
+        default = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": key}}
+        copy.put_bucket_encryption(ServerSideEncryptionConfiguration={"Rules": [default]})
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        replicate(self.bucket, rule("", "", Destination={"Bucket": f"arn:aws:s3:::{copy.name}"}))
+        self.bucket.put_object(Key="whole", Body=LARGE, ServerSideEncryption="AES256")
+        upload = Upload(self.bucket, "parts", ServerSideEncryption="AES256")
+        upload.send(1, LARGE)
+        upload.complete()
+        for name in ("whole", "parts"):
+            self.until(name, LARGE, copy)
+            self.assertEqual(copy.head_object(Key=name).get("SSEKMSKeyId"), key)
+        self.api("POST", f"{BASE}/keys/{key}/disable")
+        for name in ("whole", "parts"):
+            self.until(name, DISABLED, copy)
+            self.until(name, LARGE)
+
     def test_replication_waits_for_a_disabled_key(self):
         key, site = self.new_key(), Site(self.addCleanup)
         self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})

@@ -8,7 +8,8 @@ import io
 import json
 import unittest
 
-from harness.s3 import Bucket, S3TestCase
+from harness.ringfort import ringfort
+from harness.s3 import Bucket, S3TestCase, connect
 from harness.waiting import eventually
 
 
@@ -121,6 +122,34 @@ class InventoryTests(S3TestCase):
         self.want(bucket=name)
         self.lists = Bucket(other, name)
         self.assertEqual([row["Key"] for row in self.rows()], ["o"])
+
+    def test_a_deny_for_the_author_stops_lists_and_expiry(self):
+        def findings():
+            found = json.loads(ringfort("doctor", "--json", "--data", self.store.data, check=False).stdout)["findings"]
+            return [finding for finding in found if finding["check"] == "rule-denied"]
+
+        ringfort("user", "add", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
+        owner, self.bucket = self.bucket, Bucket(connect(self.store, "admin:bob", "k"), self.name)
+        self.addCleanup(self.bucket.client.close)
+        for key in ("kept", "old"):
+            owner.put_object(Key=key, Body=b"x")
+        denied = {"Effect": "Deny", "Principal": {"AWS": "arn:aws:iam::AUTH_admin:user/bob"}}
+        statements = [
+            denied | {"Action": "s3:ListBucket", "Resource": f"arn:aws:s3:::{self.name}"},
+            denied | {"Action": "s3:DeleteObject", "Resource": f"arn:aws:s3:::{self.name}/kept"},
+            denied | {"Principal": "*", "Action": "s3:DeleteObject", "Resource": f"arn:aws:s3:::{self.name}/old"},
+        ]
+        owner.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": statements}))
+        self.want()
+        expiry = {"Status": "Enabled", "Filter": {}, "Expiration": {"Date": "2020-01-01T00:00:00Z"}}
+        self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [expiry]})
+        eventually(lambda: len(findings()) == 2, "doctor reports both", pause=0.5)
+        self.assertEqual([row["Key"] for row in owner.list_objects_v2()["Contents"]], ["kept"])
+        self.assertNotIn("Contents", self.lists.list_objects_v2())
+        owner.delete_bucket_lifecycle()
+        owner.delete_bucket_policy()
+        self.assertEqual([row["Key"] for row in self.rows()], ["kept"])
+        eventually(lambda: not findings(), "doctor is content", pause=0.5)
 
     def test_what_is_refused(self):
         self.assertRefused("NotImplemented", lambda: self.want(fields=["ObjectLockMode"]))

@@ -3,9 +3,10 @@
 
 import json
 import re
+import time
 
 from harness.ringfort import call, ringfort
-from harness.s3 import Bucket, S3TestCase
+from harness.s3 import Bucket, S3TestCase, connect
 from harness.waiting import eventually
 
 # Source: Amazon S3 User Guide, "Amazon S3 server access log format".
@@ -97,6 +98,28 @@ class LoggingTests(S3TestCase):
         self.put("o")
         key = eventually(lambda: self.logs.list_objects_v2().get("Contents"), "a log")[0]["Key"]
         self.assertRegex(key, rf"^AUTH_admin/us-east-1/{self.name}/\d{{4}}/\d\d/\d\d/\d{{4}}-\d\d-\d\d-\d\d-\d\d-\d\d-[0-9A-F]+$")
+
+    def test_a_deny_stops_the_log(self):
+        def deny(bucket, principal, action, resource):
+            statement = {"Effect": "Deny", "Principal": principal, "Action": action, "Resource": resource}
+            bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": [statement]}))
+
+        self.logs.put_bucket_acl(ACL="log-delivery-write")
+        deny(self.logs, {"Service": "logging.s3.amazonaws.com"}, "s3:PutObject", f"arn:aws:s3:::{self.logs.name}/no/*")
+        self.assertRefused("AccessDenied", self.log, prefix="no/")
+        ringfort("user", "add", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
+        bob = connect(self.store, "admin:bob", "k")
+        self.addCleanup(bob.close)
+        deny(self.bucket, {"AWS": "arn:aws:iam::AUTH_admin:user/bob"}, "s3:ListBucket", "*")
+        enabled = {"TargetBucket": self.logs.name, "TargetPrefix": "bob/"}
+        bob.put_bucket_logging(Bucket=self.name, BucketLoggingStatus={"LoggingEnabled": enabled})
+        self.put("hidden")
+        # Longer than a log waits for its delivery.
+        time.sleep(3)
+        self.log()
+        self.put("shown")
+        eventually(lambda: "shown" in [line["key"] for line in self.lines()], "the owner's log is delivered")
+        self.assertNotIn("hidden", [line["key"] for line in self.lines()])
 
     def test_a_stop_loses_nothing(self):
         self.allow()

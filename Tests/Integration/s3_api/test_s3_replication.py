@@ -4,7 +4,8 @@
 import json
 import os
 
-from harness.s3 import Bucket, S3TestCase
+from harness.ringfort import ringfort
+from harness.s3 import Bucket, S3TestCase, connect
 from harness.waiting import eventually
 
 
@@ -89,6 +90,39 @@ class ReplicationTests(S3TestCase):
         self.bucket.delete_bucket_replication()
         self.put("a3")
         self.assertNotIn("ReplicationStatus", self.bucket.head_object(Key="a3"))
+
+    def test_a_rule_acts_as_its_author(self):
+        def deny(bucket, action, key, principal="*", **more):
+            resource = f"arn:aws:s3:::{bucket.name}/{key}"
+            return {"Effect": "Deny", "Principal": principal, "Action": action, "Resource": resource} | more
+
+        def restrict(bucket, *statements):
+            bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": statements}))
+
+        ringfort("user", "add", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
+        as_bob = connect(self.store, "admin:bob", "k")
+        self.addCleanup(as_bob.close)
+        self.replicate()
+        as_bob.put_bucket_replication(Bucket=self.name, ReplicationConfiguration=self.rule())
+        bob = {"AWS": "arn:aws:iam::AUTH_admin:user/bob"}
+        elsewhere = {"NotIpAddress": {"aws:SourceIp": "192.0.2.0/24"}}
+        restrict(
+            self.bucket,
+            deny(self.bucket, "s3:GetObject", "a-secret*", bob),
+            deny(self.bucket, "s3:GetObject", "*", Condition=elsewhere),
+        )
+        restrict(
+            self.copies, deny(self.copies, "s3:PutObject", "a-frozen"), deny(self.copies, "s3:DeleteObject", "a-kept")
+        )
+        for key in ("a-secret", "a-frozen", "a-kept"):
+            self.put(key)
+        self.bucket.delete_object(Key="a-kept")
+        self.put("a-last", os.urandom(1 << 20))
+        eventually(lambda: "a-last" in self.keys(), "an allowed object is copied")
+        self.assertEqual(self.keys(), ["a-kept", "a-last"])
+        self.bucket.put_bucket_replication(ReplicationConfiguration=self.rule())
+        self.put("a-secret-too")
+        eventually(lambda: "a-secret-too" in self.keys(), "the rule acts as its new author")
 
     def test_locks_of_the_copy_are_its_own(self):
         self.copies.delete_bucket()

@@ -405,6 +405,72 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.drain()
         self.assertEqual(current(self.copy), {"o": b"1"})
 
+    def test_a_purge_invents_no_marker_at_another_store(self):
+        self.relay(keeps_ids=False)
+        self.copy.delete_object(Key="theirs")
+        self.put("theirs", b"1")
+        self.put("rewritten", b"1")
+        self.bucket.delete_object(Key="rewritten")
+        self.put("rewritten", b"2")
+        self.drain()
+        self.copy.delete_object(Key="theirs", VersionId=self.copy.put_object(Key="theirs", Body=b"2")["VersionId"])
+        listed = self.bucket.list_object_versions()
+        for row in sorted(listed["Versions"] + listed["DeleteMarkers"], key=lambda row: row["IsLatest"]):
+            self.bucket.delete_object(Key=row["Key"], VersionId=row["VersionId"])
+        self.drain()
+        self.assertEqual(current(self.copy), {"theirs": b"1", "rewritten": b"2"})
+
+    def send_nothing_that_is_denied(self):
+        denied = {"Effect": "Deny", "Principal": "*", "Action": "s3:GetObject"}
+        objects = f"arn:aws:s3:::{self.name}/"
+        statements = [
+            denied | {"Resource": objects + "secret*"},
+            denied | {"Resource": objects + "*", "Condition": {"StringEquals": {"s3:ExistingObjectTag/closed": "1"}}},
+            denied | {"Resource": objects + "*", "Condition": {"Bool": {"aws:SecureTransport": "false"}}},
+        ]
+        self.bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": statements}))
+        # The worker reads the bucket's settings each second.
+        time.sleep(1.5)
+        self.put("secret")
+        self.put("tagged", Tagging="closed=1")
+        self.put("open")
+        self.here.client()("PUT", f"/{self.name}/manifest", b"", {"X-Object-Manifest": f"{self.name}/secret"})
+        self.drain()
+        self.assertEqual(current(self.copy), {"open": b"x"})
+        eventually(lambda: [report["failed"] for report in self.reports()] == [3], "the keys are counted")
+        self.assertIn("a policy denies s3:GetObject", ringfort("doctor", "--data", self.here.data, check=False).stdout)
+        self.bucket.delete_bucket_policy()
+        eventually(lambda: len(current(self.copy)) == 4, "they are sent once the policy is gone")
+
+    def test_a_deny_binds_replication_to_a_ringfort(self):
+        self.replicate()
+        self.send_nothing_that_is_denied()
+
+    def test_a_deny_binds_replication_to_another_store(self):
+        self.relay(keeps_ids=False)
+        self.send_nothing_that_is_denied()
+
+    def test_a_replica_gets_the_default_key_of_its_bucket(self):
+        default = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "theirs"}}
+        self.copy.put_bucket_encryption(ServerSideEncryptionConfiguration={"Rules": [default]})
+        # The sender cannot read the default, so the remote has to apply it.
+        self.relay().fault = lambda method, path: 403 if "?encryption" in path else None
+        self.put("kms", ServerSideEncryption="aws:kms", SSEKMSKeyId="ours")
+        self.put("s3", ServerSideEncryption="AES256")
+        self.drain()
+        self.assertEqual([self.copy.head_object(Key=key).get("SSEKMSKeyId") for key in ("kms", "s3")], ["theirs"] * 2)
+
+    def test_the_sender_asks_for_the_default_key(self):
+        default = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "theirs"}}
+        self.copy.put_bucket_encryption(ServerSideEncryptionConfiguration={"Rules": [default]})
+        other_key = {"StringNotEquals": {"s3:x-amz-server-side-encryption-aws-kms-key-id": "theirs"}}
+        denied = {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject", "Resource": "*", "Condition": other_key}
+        self.copy.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": [denied]}))
+        self.relay(keeps_ids=False)
+        self.put("kms", ServerSideEncryption="aws:kms", SSEKMSKeyId="ours")
+        self.drain(seconds=20)
+        self.assertEqual(self.copy.head_object(Key="kms")["SSEKMSKeyId"], "theirs")
+
     def test_a_purged_key_stays_deleted_at_another_store(self):
         self.relay(keeps_ids=False)
         self.purge_in_every_order()

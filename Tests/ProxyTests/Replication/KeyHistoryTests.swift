@@ -19,6 +19,12 @@ import Testing
         Receipt(state: .copied, copy: "c\(sequence)", sequence: sequence)
     }
 
+    private func undeleted(_ sequence: UInt64) -> Receipt {
+        var receipt = copied(sequence)
+        receipt.isUndeleted = true
+        return receipt
+    }
+
     /// Carries out the steps as a remote that accepts everything would, and names them.
     private func transcript(_ start: KeyHistory, _ scope: KeyHistory.Scope = KeyHistory.Scope()) -> [String] {
         var (history, steps) = (start, [String]())
@@ -71,13 +77,34 @@ import Testing
     }
 
     @Test func onlyAPurgedKeyThatWasDeletedGetsAnotherMarker() {
-        let purged = KeyHistory(versions: [], orphans: [id(1): copied(3)])
+        let purged = KeyHistory(versions: [], orphans: [id(1): undeleted(3)])
         let (copy, marker) = (RemoteVersion(id: "c3", isLatest: true), RemoteVersion(id: "m", isMarker: true))
         #expect(purged.isRevived(in: [copy, marker]))
-        #expect(!purged.isRevived(in: [copy]))
+        // The marker may be the remote's own, or older than the last write.
+        #expect(!KeyHistory(versions: [], orphans: [id(1): copied(3)]).isRevived(in: [copy, marker]))
+        let rewritten = KeyHistory(versions: [], orphans: [id(1): undeleted(3), id(2): copied(4)])
+        #expect(!rewritten.isRevived(in: [copy, marker]))
         #expect(!purged.isRevived(in: [RemoteVersion(id: "theirs", isLatest: true), RemoteVersion(id: "c3"), marker]))
         #expect(!purged.isRevived(in: [RemoteVersion(id: "new", isMarker: true, isLatest: true), marker]))
         #expect(!KeyHistory(versions: [version(2)], orphans: purged.orphans).isRevived(in: [copy, marker]))
+    }
+
+    @Test func aReceiptRemembersTheMarkerThatItsCopyHasReplaced() {
+        func undeletes(_ receipt: Receipt?, after orphan: Receipt) -> Bool {
+            KeyHistory(versions: [version(1, receipt)], orphans: [id(2): orphan]).undeletes(version(1, receipt))
+        }
+        var marker = copied(2)
+        marker.isMarker = true
+        #expect(undeletes(copied(1), after: marker))
+        #expect(undeletes(copied(1), after: undeleted(2)))
+        #expect(!undeletes(copied(1), after: copied(2)))
+        #expect(!undeletes(undeleted(1), after: copied(2)))
+        // A first copy, one above the marker, a repair, and a repeated attempt.
+        #expect(!undeletes(nil, after: marker))
+        #expect(!undeletes(copied(3), after: marker))
+        #expect(!undeletes(copied(0), after: marker))
+        #expect(undeletes(Receipt(state: .sending, isUndeleted: true), after: marker))
+        #expect(Receipt(stored: undeleted(1).stored) == undeleted(1))
     }
 
     @Test func aSkippedVersionIsLookedAtAgainOnlyAfterAChange() {

@@ -67,7 +67,9 @@ package final class InventoryWorker: @unchecked Sendable {
     package func start() {
         walk.eventLoop.execute { [self] in
             walk.start { [self] bucket, state in
-                guard bucket.shareKeys != nil else { return walk.eventLoop.makeSucceededVoidFuture() }
+                guard bucket.shareKeys != nil, let head = state.head else {
+                    return walk.eventLoop.makeSucceededVoidFuture()
+                }
                 let promise = walk.eventLoop.makePromise(of: Void.self)
                 let now = Int64(clamping: loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond)
                 let all = state.head?.inventories ?? []
@@ -82,7 +84,7 @@ package final class InventoryWorker: @unchecked Sendable {
                         && (days[fingerprint].map { !(0..<inventory.interval).contains(now / 86_400 - $0) } ?? true)
                 }
                 let configured = state.head?.metadata.first { $0.name == Self.item }?.timestamp ?? .never
-                write(due[...], bucket, days, configured) { promise.succeed() }
+                write(due[...], bucket, head, days, configured) { promise.succeed() }
                 return promise.futureResult
             }
         }
@@ -91,12 +93,15 @@ package final class InventoryWorker: @unchecked Sendable {
     package func stop() { walk.eventLoop.execute { [self] in walk.stop() } }
 
     /// What operators have set for the proxies from now on.
-    package func use(_ settings: ProxySettings?) { walk.use(settings) }
+    package func use(_ settings: ProxySettings?, subjects: PolicySubjects? = nil) {
+        walk.use(settings)
+        walk.use(subjects)
+    }
 
     /// - Parameter configured: when the bucket's inventories were last changed. Lists from before are not continued.
     private func write(
-        _ due: ArraySlice<InventoryConfiguration>, _ bucket: TableTarget, _ days: [[UInt8]: Int64], _ configured: Timestamp,
-        then: @escaping () -> Void
+        _ due: ArraySlice<InventoryConfiguration>, _ bucket: TableTarget, _ head: TableHead, _ days: [[UInt8]: Int64],
+        _ configured: Timestamp, then: @escaping () -> Void
     ) {
         guard let inventory = due.first, !walk.isStopped else { return then() }
         let id = String(decoding: inventory.id, as: UTF8.self)
@@ -107,10 +112,15 @@ package final class InventoryWorker: @unchecked Sendable {
             if failures.count >= Self.maximumFailures { failures.removeAll() }
             failures[Failure(bucket: bucket.shareHash, fingerprint: inventory.fingerprint)] = walk.eventLoop.now + rest
             control.note(error: "\(bucket.path): the inventory \(id) can't be written: \(problem)")
-            write(due.dropFirst(), bucket, days, configured, then: then)
+            write(due.dropFirst(), bucket, head, days, configured, then: then)
         }
         find(inventory, bucket) { [self] destination, problem in
             guard let destination else { return fail(problem ?? "") }
+            let denials = RuleDenials(.inventory, id: inventory.id, of: head, policy: head.bucketPolicy, loop)
+            if let denial = denials.denial(toWrite: inventory, in: destination) {
+                walk.note(denial, bucket)
+                return write(due.dropFirst(), bucket, head, days, configured, then: then)
+            }
             let fingerprint = inventory.fingerprint
             let list = InventoryList(
                 loop: loop, bucket: bucket, table: InventoryTable(bucket: bucket.container, configuration: inventory),
@@ -119,14 +129,14 @@ package final class InventoryWorker: @unchecked Sendable {
             list.advance { [self] result in
                 switch result {
                 case .failure(let problem): fail(problem.text)
-                case .success(nil): write(due.dropFirst(), bucket, days, configured, then: then)
+                case .success(nil): write(due.dropFirst(), bucket, head, days, configured, then: then)
                 case .success(let began?):
                     var days = days
                     days[fingerprint] = began / 86_400
                     _ = control.step(1)
                     note(days, bucket) { [self] in
                         list.removePlan()
-                        write(due.dropFirst(), bucket, days, configured, then: then)
+                        write(due.dropFirst(), bucket, head, days, configured, then: then)
                     }
                 }
             }

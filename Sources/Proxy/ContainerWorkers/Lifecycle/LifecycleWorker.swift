@@ -23,6 +23,11 @@ package final class LifecycleWorker: @unchecked Sendable {
     /// Counts what was deleted or moved.
     package let control = WorkerControl(name: "lifecycle", unit: .objects)
 
+    /// Buckets in which a policy has stopped a rule, and when they are due again with the same rules.
+    private var denied: [PathHash: (denial: RuleDenial, rules: [UInt8], until: NIODeadline)] = [:]
+    /// Such a bucket rests so many times as long as its turn has taken.
+    private static let restFactor: Int64 = 99
+
     private static let width = 8
     private static let page = 1000
     private static let maximumMemories = 100_000
@@ -52,7 +57,10 @@ package final class LifecycleWorker: @unchecked Sendable {
     }
 
     /// What operators have set for the proxies from now on.
-    package func use(_ settings: ProxySettings?) { walk.use(settings) }
+    package func use(_ settings: ProxySettings?, subjects: PolicySubjects? = nil) {
+        walk.use(settings)
+        walk.use(subjects)
+    }
 
     /// A pass now, or once more after the one under way.
     package func runPass() -> EventLoopFuture<Void> { walk.run() }
@@ -68,6 +76,7 @@ package final class LifecycleWorker: @unchecked Sendable {
         var isWhole = true
         /// The settings have changed. The next pass starts again.
         var isCancelled = false
+        var denial: RuleDenial?
         /// Of a transition that is due, if no policy has that name.
         private(set) var unknownClass: [UInt8]?
         var hasVersions: Bool { facts.hasVersions }
@@ -123,6 +132,11 @@ package final class LifecycleWorker: @unchecked Sendable {
         guard let head = state.head, let text = head.storedItem(Self.item),
             done[bucket.shareHash].map({ $0.day != now / day || $0.rules != text }) ?? true, var rules = head.lifecycle
         else { return walk.eventLoop.makeSucceededVoidFuture() }
+        let began = walk.eventLoop.now
+        if let known = denied[bucket.shareHash], known.rules == text, began < known.until {
+            walk.note(known.denial, bucket)
+            return walk.eventLoop.makeSucceededVoidFuture()
+        }
         storedDocuments?.check(head)
         control.note(activity: "going through \(bucket.path)")
         rules.dayLength = day
@@ -134,6 +148,7 @@ package final class LifecycleWorker: @unchecked Sendable {
                     if let name = turn.unknownClass.map({ String(decoding: $0, as: UTF8.self).debugDescription }) {
                         control.note(error: "\(bucket.path): objects cannot move to \(name), which is no storage policy")
                     }
+                    remember(turn, rules: text, began: began)
                     if done.count >= Self.maximumMemories { done.removeAll() }
                     if turn.isWhole, !turn.isCancelled { done[bucket.shareHash] = (now / day, text) }
                     promise.succeed()
@@ -143,14 +158,41 @@ package final class LifecycleWorker: @unchecked Sendable {
         return promise.futureResult
     }
 
+    private func remember(_ turn: Turn, rules: [UInt8], began: NIODeadline) {
+        let now = walk.eventLoop.now
+        let until = now + .nanoseconds((now - began).nanoseconds * Self.restFactor)
+        if denied.count >= Self.maximumMemories { denied.removeAll() }
+        denied[turn.bucket.shareHash] = turn.denial.map { ($0, rules, until) }
+        if let denial = turn.denial { walk.note(denial, turn.bucket) }
+    }
+
+    /// A change as policies name it.
+    private typealias Deletion = (action: String, key: [UInt8], tags: TagSet?)
+
+    private func isDenied(_ deletion: Deletion, _ turn: Turn, in current: TableHead) -> Bool {
+        let isSame = current.storedItem(S3Item.policy) == turn.head.storedItem(S3Item.policy)
+        let policy = isSame ? turn.facts.policy : current.bucketPolicy
+        let denials = RuleDenials(.lifecycle, of: current, policy: policy, loop)
+        guard let denial = denials.denial(of: [deletion.action], key: deletion.key, tags: deletion.tags) else {
+            return false
+        }
+        turn.denial = denial
+        turn.isWhole = false
+        return true
+    }
+
     /// Makes a change only if the bucket's settings are still those of the turn, which can last for hours.
-    private func confirm(_ turn: Turn, else skip: @escaping () -> Void, _ change: @escaping () -> Void) {
+    private func confirm(
+        _ turn: Turn, _ deletion: Deletion? = nil, else skip: @escaping () -> Void, _ change: @escaping () -> Void
+    ) {
         guard !turn.isCancelled else { return skip() }
         TableRead.run(loop, turn.bucket) { [self] outcome in
             switch outcome {
             case .unavailable(let failure): note(.unavailable(failure), turn)
             case .state(let state):
-                if state.isLive, let head = state.head, turn.applies(to: head) { return change() }
+                if state.isLive, let head = state.head, turn.applies(to: head) {
+                    return deletion.map { isDenied($0, turn, in: head) } == true ? skip() : change()
+                }
                 turn.isCancelled = true
             }
             skip()
@@ -273,7 +315,9 @@ package final class LifecycleWorker: @unchecked Sendable {
                     guard let tags, let end = turn.rules.expiration(of: item, tags: tags), end.date <= turn.now else {
                         return then()
                     }
-                    confirm(turn, else: then) { [self] in remove(target, reply, turn, then: then) }
+                    confirm(turn, ("DeleteObject", name, tags), else: then) { [self] in
+                        remove(target, reply, turn, then: then)
+                    }
                 }
             }
         }
@@ -445,7 +489,7 @@ package final class LifecycleWorker: @unchecked Sendable {
             else { return then() }
             ReplicationLink.isAwaited(loop, turn.facts, version.object, version.id, object) { [self] isAwaited in
                 guard !isAwaited else { return then() }
-                confirm(turn, else: then) { [self] in
+                confirm(turn, ("DeleteObjectVersion", version.object, tags), else: then) { [self] in
                     let isSame: ReservedDeletion.Condition = { $1.timestamp == reply.timestamp }
                     VersionRemoval.run(loop, target, .version(version.id), reason: .noncurrent, if: isSame) { [self] in
                         note($0.outcome, turn)
@@ -491,7 +535,7 @@ package final class LifecycleWorker: @unchecked Sendable {
 
     private func abort(_ key: [UInt8], _ id: [UInt8], _ turn: Turn, then: @escaping () -> Void) {
         guard let target = turn.target(key, in: loop.cluster) else { return then() }
-        confirm(turn, else: then) { [self] in
+        confirm(turn, ("AbortMultipartUpload", key, nil), else: then) { [self] in
             UploadAbort.run(loop, target, id, now: UInt64(clamping: turn.now)) { [self] outcome in
                 switch outcome {
                 case .done: _ = control.step(1)

@@ -1,3 +1,4 @@
+package import Access
 package import Daemon
 package import NIOCore
 import Ring
@@ -29,13 +30,16 @@ package final class NotificationWorker: @unchecked Sendable {
     /// - Parameters:
     ///   - interval: from the end of a pass to the next one.
     ///   - timestamps: the clock of this node.
+    ///   - keys: for replicas that get the key of their bucket.
     package init(
         eventLoop: any EventLoop, workers: WorkerPool, interval: TimeAmount = .seconds(30),
-        timestamps: TimestampSource, limits: StoreLimits = StoreLimits(), source: TableSource
+        timestamps: TimestampSource, limits: StoreLimits = StoreLimits(), keys: ObjectKeys? = nil,
+        source: TableSource
     ) {
         walk = ContainerWalk(
             control, width: Self.width, eventLoop: eventLoop, workers: workers, interval: interval,
             timestamps: timestamps, limits: limits, source: source)
+        walk.loop.objectKeys = keys
     }
 
     package func start() {
@@ -57,7 +61,10 @@ package final class NotificationWorker: @unchecked Sendable {
     package func runPass() -> EventLoopFuture<Void> { walk.run() }
 
     /// Where events can be sent from now on.
-    package func use(_ settings: ProxySettings?) { self.settings.withLock { $0 = settings } }
+    package func use(_ settings: ProxySettings?, subjects: PolicySubjects? = nil) {
+        self.settings.withLock { $0 = settings }
+        walk.use(subjects)
+    }
 
     private func deliver(
         of bucket: TableTarget, _ facts: ContainerFacts, after marker: [UInt8], then: @escaping () -> Void
@@ -126,6 +133,9 @@ package final class NotificationWorker: @unchecked Sendable {
                             case .refused(let reason):
                                 refusal = reason
                                 end(nil)
+                            case .denied(let denial):
+                                walk.note(denial, bucket)
+                                end(nil)
                             case .away(let reason):
                                 // Of copies others may succeed.
                                 if isCopy { refusal = reason } else { problem = problem ?? reason }
@@ -136,7 +146,7 @@ package final class NotificationWorker: @unchecked Sendable {
                             loop.courier.send(record, to: target, then: sent)
                         } else {
                             ReplicaCopy.run(
-                                loop, record, beside: place, attempt: process + names[index], then: sent)
+                                loop, record, beside: place, known: facts, attempt: process + names[index], then: sent)
                         }
                     }
                 }

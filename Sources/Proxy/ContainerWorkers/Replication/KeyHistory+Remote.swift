@@ -80,16 +80,29 @@ extension KeyHistory {
         }
     }
 
-    /// Whether the key's last version has been deleted here while its copy was current.
-    var isPurged: Bool {
-        let last = orphans.values.filter { $0.state == .copied }.max { $0.sequence < $1.sequence }
-        return versions.isEmpty && !hasUnsettled && last?.isMarker == false
+    /// Of the versions that have been deleted here, the one whose copy arrived last.
+    private var lastOrphan: Receipt? { orphans.values.filter { $0.state == .copied }.max { $0.sequence < $1.sequence } }
+
+    /// Whether sending a version again makes it current at the remote in place of a delete marker of ours, or of a
+    /// version that had taken the place of one.
+    func undeletes(_ version: Version) -> Bool {
+        guard let receipt = version.receipt, !version.isMarker else { return false }
+        // A sequence of 0 is a repair's, and says nothing about the order.
+        guard version.id == versions.last?.id, receipt.state == .copied, receipt.sequence > 0, let removed = lastOrphan,
+            versions.allSatisfy({ $0.receipt?.sequence ?? 0 < removed.sequence })
+        else { return receipt.isUndeleted }
+        return removed.isMarker || removed.isUndeleted
     }
 
+    /// Whether the key's last version has been deleted here, after its delete marker.
+    var isPurged: Bool { versions.isEmpty && !hasUnsettled && lastOrphan?.isUndeleted == true }
+
     /// Whether a purged key was deleted at the remote, and is current only because its marker was purged first.
+    ///
+    /// Only receipts can tell that. A marker in the remote's listing may be its own, or older than the last write.
     func isRevived(in remote: [RemoteVersion]) -> Bool {
         guard isPurged, let current = remote.first(where: \.isLatest), !current.isMarker else { return false }
-        return claimed.contains(current.id) && remote.contains(where: \.isMarker)
+        return current.id == lastOrphan?.copy
     }
 
     /// The versions whose receipts say `copied` although the remote does not have them so.

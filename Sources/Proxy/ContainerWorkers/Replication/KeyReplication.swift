@@ -181,13 +181,22 @@ final class KeyReplication {
             return finish(version, receipt, then: then)
         }
         if let reason = ReplicaHeaders.obstacle(in: object) { return giveUp(version, reason, then: then) }
-        let intent = version.intent
+        let tags = version.isMarker ? nil : object.tagSet
+        if let denial = link.denials.denial(toRead: key, version: version.id, tags: tags) {
+            let hasCopy = earlier.state == .copied || !earlier.replaced.isEmpty
+            return fail(version, ReplicationFailure(denial, hasCopy: hasCopy), then: then)
+        }
+        var intent = version.intent
+        intent.isUndeleted = history.undeletes(version)
         guard !version.isMarker else { return sendMarker(version, intent, then: then) }
-        link.target(name(of: version)).orFail(then) { place in
-            VersionBody.open(link, object, at: place) { [self] result in
-                switch result {
-                case .success(let body): upload(version, object, body, intent, keyID: rule?.replicaKeyID, then: then)
-                case .failure(let failure): fail(version, failure, then: then)
+        bucket.readEncryption(if: object.bodyLock != nil) { [self, intent] result in
+            result.flatMap { link.target(name(of: version)) }.orFail(then) { place in
+                VersionBody.open(link, object, at: place) { [self] result in
+                    switch result {
+                    case .success(let body):
+                        upload(version, object, body, intent, keyID: rule?.replicaKeyID, then: then)
+                    case .failure(let failure): fail(version, failure, then: then)
+                    }
                 }
             }
         }
@@ -227,9 +236,10 @@ final class KeyReplication {
         }
         let resumes = body.isImmutable && earlier.headers == intent.headers && earlier.tags == intent.tags
         if resumes { intent.upload = earlier.upload }
+        let encryption = encrypts ? headers.encryptionHeaders(keyID: keyID, bucketDefault: bucket.encryption) : []
         let upload = VersionUpload(
             bucket, key: key, body,
-            headers: headers.all(origin: link.origin(of: version.id), replicaKeyID: keyID, encrypts: encrypts),
+            headers: headers.all(origin: link.origin(of: version.id), encryption: encryption),
             record: { [self] id, recorded in
                 intent.upload = id
                 store(intent, of: version.id, then: recorded)

@@ -163,7 +163,13 @@ final class ReplicationLane {
                     if state.isSharded { ReplicationLease(link, table: ShardLayout.root, holder: holder).remove() }
                     break
                 }
-                if changed.digest != link.digest { for share in shares { share.scanAgain() } }
+                // Another policy or author may allow what was denied.
+                let hasOtherRights = [S3Item.policy, RuleKind.replication.authorsItem].contains {
+                    changed.facts.head.storedItem($0) != link.facts.head.storedItem($0)
+                }
+                if changed.digest != link.digest || hasOtherRights && (failedKeys > 0 || !running.isEmpty) {
+                    for share in shares { share.scanAgain() }
+                }
                 link = changed
             }
             then(.success(()))

@@ -95,6 +95,9 @@ struct ReplicationLink {
 
     var now: Timestamp { Timestamp(ticks: loop.timestamps.wallTicks()) }
 
+    /// What policies forbid the rules' author to read.
+    var denials: RuleDenials { RuleDenials(.replication, of: facts.head, policy: facts.policy, loop) }
+
     func origin(of version: VersionID) -> String { ReplicaOrigin.text(bucket: facts.hash, version: version) }
 
     /// The rules for a key, the highest priority first.
@@ -156,7 +159,9 @@ struct ReplicationLink {
     /// Stores a receipt, or deletes it if it is `nil`.
     func store(_ receipt: Receipt?, of key: [UInt8], _ id: VersionID, then: @escaping ReplicationCallback<Void>) {
         let name = Receipt.name(key, id, in: destination)
-        guard let receipt else { return remove(name, then: then) }
+        guard var receipt else { return remove(name, then: then) }
+        // As if the rules had changed, so that every scan and repair tries the version again.
+        if receipt.isDenied { receipt.rules = "" }
         target(name).orFail(then) { object in
             EmptyObject.write(loop, object.beside(name), ObjectMetadata(contentType: receipt.stored)) {
                 then(Result(storage: $0))

@@ -71,7 +71,10 @@ package final class ReplicationWorker: @unchecked Sendable {
     }
 
     /// Takes over the remotes that operators have registered.
-    package func use(_ settings: ProxySettings?) { self.settings.withLock { $0 = settings?.remotes ?? [:] } }
+    package func use(_ settings: ProxySettings?, subjects: PolicySubjects? = nil) {
+        self.settings.withLock { $0 = settings?.remotes ?? [:] }
+        walk.use(subjects)
+    }
 
     var remotes: [String: Remote] { settings.withLock { $0 } }
 

@@ -11,6 +11,7 @@ final class VersionBody {
     private let place: ObjectTarget
     private var segments: [Segment] = []
     private let find: LinkedRead.Finder
+    private let denials: SegmentDenials
 
     private init(_ link: ReplicationLink, _ object: ObjectHead, at place: ObjectTarget) {
         self.link = link
@@ -18,7 +19,8 @@ final class VersionBody {
         self.place = place
         let objects = AccountObjects(link.loop, account: place.account)
         objects.remember(link.facts)
-        find = SegmentCopies.finder(object.segmentCopies, at: place, link.loop, original: objects.find)
+        denials = SegmentDenials(link)
+        find = SegmentCopies.finder(object.segmentCopies, at: place, link.loop, original: denials.finder(objects))
     }
 
     /// - Parameter place: where `object` is stored.
@@ -89,8 +91,10 @@ final class VersionBody {
         reading?.open { $0 ? reading?.resume() : end(false) }
     }
 
-    /// After a failed read: fails permanently if a static large object has lost one of its segments.
+    /// After a failed read: fails permanently if a static large object has lost one of its segments, or if a policy
+    /// denies one.
     func checkSegments(then: @escaping ReplicationCallback<Void>) {
+        if let denial = denials.denial { return then(.failure(ReplicationFailure(denial))) }
         guard object.isStaticManifest, object.upload == nil else { return then(.success(())) }
         link.loop.forEach(segments[...], { [self] in check($0, then: $1) }, then: then)
     }

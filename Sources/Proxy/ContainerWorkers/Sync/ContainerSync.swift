@@ -1,4 +1,4 @@
-package import Access
+import Access
 package import Daemon
 package import NIOCore
 import Ring
@@ -57,10 +57,10 @@ package final class ContainerSync: @unchecked Sendable {
 
     /// What operators allow from now on; without any of it the worker does nothing.
     ///
-    /// - Parameter users: opens the users, if their policies matter. Nothing is synced if that fails.
-    package func use(_ settings: ProxySettings?, users: () -> UserDirectory? = { nil }) {
+    /// - Parameter users: `nil` if they cannot be read. If their policies matter, nothing is synced then.
+    package func use(_ settings: ProxySettings?, subjects users: PolicySubjects? = nil) {
         let needsUsers = settings?.sync != nil && settings?.swiftEnforcesPolicies == true
-        let found = needsUsers ? subjects.withLock { $0 } ?? users().map { PolicySubjects($0) } : nil
+        let found = needsUsers ? users : nil
         subjects.withLock { $0 = found }
         self.settings.withLock { $0 = needsUsers && found == nil ? nil : settings?.sync }
     }

@@ -15,6 +15,8 @@ package final class ProxyLoop {
     package var swiftEnforcesPolicies = false
     /// What keys of encrypted objects are locked with; `nil` where none are read.
     package var objectKeys: ObjectKeys?
+    /// The users as whom buckets' rules act; `nil` if they cannot be read.
+    package var policySubjects: PolicySubjects?
     package let timestamps: TimestampSource
     /// Where bodies are hashed.
     package let workers: WorkerPool

@@ -201,6 +201,10 @@ extension Encryption {
     /// Of the key for clients that name none.
     static let ownKeyName = Array("aws/s3".utf8)
 
+    /// For a replica from another site. Its sender asks for SSE-S3 only because it knows no key here, so the SSE-KMS
+    /// key of the bucket takes precedence.
+    func ofReplica(in bucket: ContainerFacts?) -> Encryption { self == .store ? bucket?.encryption ?? self : self }
+
     /// - Parameter name: of a key; the store's own without it.
     init(method: [UInt8], name: [UInt8]?) throws(S3Error) {
         if method.equals("AES256"), name == nil {

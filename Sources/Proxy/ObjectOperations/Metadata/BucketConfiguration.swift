@@ -74,7 +74,8 @@ extension TableHead {
     /// Source: Amazon S3 User Guide, "Granting permissions for Amazon S3 Inventory".
     func takes(_ inventory: InventoryConfiguration, ofBucket bucket: [UInt8], account: [UInt8]) -> Bool {
         let place = inventory.place(ofBucket: bucket)
-        return self.account == account || lets("s3.amazonaws.com", put: place, for: bucket, of: account)
+        return self.account == account
+            || verdict(on: "s3.amazonaws.com", put: place, for: bucket, of: account) == .allowed
     }
 
     /// Whether this bucket takes the log of another: by its policy, or by its access control list.
@@ -85,14 +86,16 @@ extension TableHead {
         let isGranted = list?.grants.contains { grant in
             grant.grantee == .logDelivery && (grant.permission == .write || grant.permission == .fullControl)
         }
-        if isGranted ?? false { return true }
-        return lets("logging.s3.amazonaws.com", put: logging.prefix, for: bucket, of: source)
+        let verdict = verdict(on: "logging.s3.amazonaws.com", put: logging.prefix, for: bucket, of: source)
+        return verdict == .allowed || verdict == .silent && isGranted == true
     }
 
     /// Whether the policy of this bucket lets a part of the store put objects there for another bucket.
     ///
     /// - Parameter name: of the object, or what it begins with.
-    func lets(_ service: String, put name: [UInt8], for bucket: [UInt8], of account: [UInt8]) -> Bool {
+    private func verdict(on service: String, put name: [UInt8], for bucket: [UInt8], of account: [UInt8])
+        -> PolicyVerdict
+    {
         let question = PolicyQuestion(
             action: "s3:PutObject", resource: container + [UInt8(ascii: "/")] + name,
             caller: PolicyCaller(service: service)
@@ -108,7 +111,7 @@ extension TableHead {
             default: nil
             }
         }
-        return bucketPolicy?.judge(question) == .allowed
+        return bucketPolicy?.judge(question) ?? .silent
     }
 }
 

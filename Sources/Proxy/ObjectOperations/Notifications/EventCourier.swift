@@ -15,12 +15,15 @@ final class EventCourier {
         case refused(String)
         /// It would be the same with every other event.
         case away(String)
+        /// Of a copy to another bucket.
+        case denied(RuleDenial)
 
         /// What went wrong, for people.
         var problem: String? {
             switch self {
             case .taken: nil
             case .refused(let reason), .away(let reason): reason
+            case .denied(let denial): denial.text
             }
         }
     }
@@ -66,7 +69,8 @@ final class EventCourier {
             guard copies < Self.mostCopies else { return }
             copies += 1
             let attempt = (0..<16).map { _ in UInt8.random(in: .min ... .max) }
-            return ReplicaCopy.run(loop, event.record, beside: object, attempt: attempt) { [self] outcome in
+            return ReplicaCopy.run(loop, event.record, beside: object, known: object.bucket, attempt: attempt) {
+                [self] outcome in
                 copies -= 1
                 if outcome == .taken { event.remove(loop, beside: object) { _ in } }
             }

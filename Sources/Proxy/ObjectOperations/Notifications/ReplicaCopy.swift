@@ -78,14 +78,15 @@ final class ReplicaCopy {
 
     /// - Parameters:
     ///   - place: of anything in the bucket.
+    ///   - known: the bucket as it was read last, so that its rules need not be parsed again.
     ///   - attempt: the same for attempts that follow each other, and never for two at once: they write the same parts, and what is left of one a client may have removed.
     static func run(
-        _ loop: ProxyLoop, _ record: [UInt8], beside place: ObjectTarget, attempt: [UInt8],
+        _ loop: ProxyLoop, _ record: [UInt8], beside place: ObjectTarget, known: ContainerFacts?, attempt: [UInt8],
         then: @escaping (EventCourier.Outcome) -> Void
     ) {
         // What can't be read nobody will ever read.
         guard let order = Order(record) else { return then(.taken) }
-        ReplicaCopy(loop, order, place.beside(order.key), attempt: attempt, completion: then).findBucket()
+        ReplicaCopy(loop, order, place.beside(order.key), attempt: attempt, completion: then).findRule(known)
     }
 
     /// The bucket that gets the copy.
@@ -93,11 +94,27 @@ final class ReplicaCopy {
         /// The object there.
         var target: ObjectTarget
         var facts: ContainerFacts
+        var denials: RuleDenials
         /// Whether it has no room for another object of so many bytes.
         var isFull: (UInt64) -> Bool
     }
 
-    private func findBucket() {
+    private func findRule(_ known: ContainerFacts?) {
+        let table = TableTarget(cluster: loop.cluster, account: source.account, container: source.container)
+        read(table) { [self] state in
+            guard state.isLive, let head = state.head else { return completion(.taken) }
+            let facts =
+                known.flatMap { $0.head.hasSettings(of: head) ? $0 : nil } ?? ContainerFacts(of: table.hash, head: head)
+            // The author of the rules that have replaced the order's own has not asked for this copy.
+            guard facts.replication?.rules(for: order.key).contains(where: { $0.bucket == order.bucket }) ?? true else {
+                guard let version = order.version else { return completion(.taken) }
+                return note(version, .failed)
+            }
+            findBucket(RuleDenials(.replication, of: head, policy: facts.policy, loop))
+        }
+    }
+
+    private func findBucket(_ denials: RuleDenials) {
         let cluster = loop.cluster
         read(TableTarget(cluster: cluster, account: source.account)) { [self] account in
             let table = TableTarget(cluster: cluster, account: source.account, container: order.bucket)
@@ -111,7 +128,7 @@ final class ReplicaCopy {
                 }
                 let quotas = Quotas(container: head, account: account.head, policy: cluster.policyName(head.policy))
                 findVersion(
-                    to: Destination(target: target.beside(order.key), facts: facts) { size in
+                    to: Destination(target: target.beside(order.key), facts: facts, denials: denials) { size in
                         quotas.container.isExceeded(by: size, with: (state.bytes, state.count))
                             || quotas.account.isExceeded(by: size, with: (account.bytes, account.count))
                     })
@@ -148,18 +165,55 @@ final class ReplicaCopy {
             case .unavailable(let failure): fail(failure)
             case .missing: completion(.taken)
             case .found(let reply, let object):
-                if object.contentType == DeletionMark.contentType { return mark(version, target) }
+                if object.contentType == DeletionMark.contentType {
+                    return authorize(version, object, over: nil, destination) { mark(version, target) }
+                }
                 guard let tags = object.tagSet,
                     order.tags.allSatisfy({ tag in tags.tags.contains { $0.key == tag.key && $0.value == tag.value } })
                 else { return completion(.taken) }
                 ObjectRemoval.find(loop, target.version(version)) { [self] found in
                     switch found {
                     case .unavailable(let failure): fail(failure)
-                    case .missing: copy(version, reply, object, to: destination)
-                    case .found: follow(version, object, target)
+                    case .missing:
+                        rewrap(object, for: destination.facts) { [self] object in
+                            authorize(version, object, over: nil, destination) {
+                                copy(version, reply, object, to: destination)
+                            }
+                        }
+                    case .found(_, let replica):
+                        authorize(version, object, over: replica, destination) { follow(version, object, target) }
                     }
                 }
             }
+        }
+    }
+
+    private func authorize(
+        _ version: VersionID, _ object: ObjectHead, over replica: ObjectHead?, _ destination: Destination,
+        then: () -> Void
+    ) {
+        let denials = destination.denials
+        // A replica that is there follows its source's tags, also those that close it.
+        let readsData = replica == nil && object.contentType != DeletionMark.contentType
+        let denial =
+            denials.denial(toRead: order.key, version: version, tags: readsData ? object.tagSet : nil)
+            ?? denials.denial(toWrite: object, over: replica, key: order.key, in: destination.facts)
+        if let denial { completion(.denied(denial)) } else { then() }
+    }
+
+    /// Puts the data key under the SSE-KMS key of the other bucket, unless a key of the key manager has it already.
+    private func rewrap(_ object: ObjectHead, for bucket: ContainerFacts, then: @escaping (ObjectHead) -> Void) {
+        guard let lock = object.bodyLock, lock.isUnderClusterKey, let method = bucket.encryption, method != .store
+        else { return then(object) }
+        loop.findKey(for: method, in: source.account) { [self] result in
+            guard case .success(let key) = result else {
+                return completion(.away("the encryption key of the other bucket cannot be used"))
+            }
+            guard let key else { return then(object) }
+            guard let rewrapped = lock.rewrapped(as: method, with: key, loop.objectKeys) else {
+                return completion(.away("the object's data key cannot be read"))
+            }
+            then(object.with(S3Item.encryption, rewrapped.stored))
         }
     }
 
@@ -307,12 +361,14 @@ final class ReplicaCopy {
     }
 
     /// The version says itself that it is elsewhere too.
-    private func note(_ version: VersionID) {
+    private func note(_ version: VersionID, _ status: ReplicationStatus = .completed) {
         guard !order.leavesStatus else { return completion(.taken) }
         let place = source.version(version)
-        let state = Array("COMPLETED".utf8)
+        let state = status.stored
         ObjectRemoval.find(loop, place) { [self] found in
-            guard case .found(let reply, let object) = found, object.item(S3Item.replication) != state else {
+            guard case .found(let reply, let object) = found, object.item(S3Item.replication) != state,
+                status == .completed || object.replicationStatus == .pending
+            else {
                 return completion(.taken)
             }
             // In the tick of its last change, so that clients see no other time; the next moment belongs to `ObjectMove`.

@@ -15,6 +15,8 @@ struct PolicyDenials {
     let head: TableHead?
     let policy: BucketPolicy?
     let now: Timestamp
+    /// See `PolicyQuestion.ignoresKey`.
+    var ignoresKey: ((String) -> Bool)?
 
     private static let existingTag = "s3:existingobjecttag/"
 
@@ -41,6 +43,7 @@ struct PolicyDenials {
                 subject.conditionValues(key) ?? conditionValues(key, tags) ?? requestValue(key).map { [$0] }
             }
             question.budget = budget
+            question.ignoresKey = ignoresKey
             if subject.hasUnreadablePolicy || subject.policies?.judge(question) == .denied { return true }
             question.isByOwner = subject.caller?.accounts.contains(account) ?? false
             return policy?.judge(question) == .denied

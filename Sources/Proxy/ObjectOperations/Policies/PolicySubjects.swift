@@ -1,4 +1,4 @@
-import Access
+package import Access
 import S3Protocol
 import Synchronization
 
@@ -9,6 +9,8 @@ struct PolicySubject: Sendable {
     /// `nil` unless the caller is one of the store's own users.
     var user: UserFile.User?
     var policies: CallerPolicies?
+    /// The user's policies that have a `Deny`.
+    var denials: [UserPolicy] = []
     /// One of the user's policies cannot be read. It may deny anything.
     var hasUnreadablePolicy = false
 
@@ -35,8 +37,8 @@ struct PolicySubject: Sendable {
     }
 }
 
-/// Finds the subjects of Swift API requests, and caches them until the users change.
-final class PolicySubjects: Sendable {
+/// Finds the subjects of Swift API requests and of workers, and caches them until the users change.
+package final class PolicySubjects: Sendable {
     private struct Cache {
         var revision: UInt64 = 0
         var users: [[UInt8]: PolicySubject] = [:]
@@ -49,7 +51,7 @@ final class PolicySubjects: Sendable {
     private let directory: UserDirectory
     private let cache = Mutex(Cache())
 
-    init(_ directory: UserDirectory) { self.directory = directory }
+    package init(_ directory: UserDirectory) { self.directory = directory }
 
     /// The holder of a token, or an anonymous client.
     func subject(of identity: Identity?, now: UInt64) -> PolicySubject {
@@ -96,9 +98,10 @@ final class PolicySubjects: Sendable {
     private static func subject(_ user: UserFile.User, of users: UserFile) -> PolicySubject {
         let documents = users.policies(of: user)
         let policies = documents.compactMap { try? UserPolicy(stored: $0.document) }
+        let denials = policies.filter(\.hasDenials)
         return PolicySubject(
             caller: PolicyCaller(accounts: user.identity.ownedAccounts, user: user.qualifiedName), user: user,
-            policies: CallerPolicies(policies.filter(\.hasDenials), limits: []),
+            policies: CallerPolicies(denials, limits: []), denials: denials,
             hasUnreadablePolicy: policies.count < documents.count)
     }
 }

@@ -46,7 +46,11 @@ struct Receipt: Equatable {
     var isDynamic = false
     /// Of a dynamic large object: the ETag of the `replaced` copy.
     var replacedETag = ""
+    /// The version was sent again because the delete marker above it was removed here.
+    var isUndeleted = false
 
+    /// Whether it has failed only because of a policy here, which may change.
+    var isDenied: Bool { state == .failed && reason.hasPrefix(RuleDenial.prefix) }
     var lacksLock: Bool { state == .copied && !reason.isEmpty }
 
     /// The `copy` of a version for which the remote has made no version of its own.
@@ -68,6 +72,7 @@ struct Receipt: Equatable {
             ("sequence", "\(sequence)"), ("changed", "\(changed)"), ("etag", etag), ("headers", headers),
             ("tags", tags), ("rules", rules), ("upload", upload), ("replaced", replaced), ("reason", reason),
             ("dynamic", isDynamic ? "1" : ""), ("replaced-etag", replacedETag), ("lock", lock),
+            ("undeleted", isUndeleted ? "1" : ""),
         ]
         let pairs = fields.filter { !$0.1.isEmpty }.map { Array("\($0.0)=".utf8) + PercentEncoding.encoded($0.1.utf8) }
         return Array(pairs.joined(separator: [UInt8(ascii: "&")]))
@@ -89,7 +94,8 @@ extension Receipt {
             isOwn: text("foreign") != "1", sequence: UInt64(text("sequence")) ?? 0,
             changed: UInt64(text("changed")) ?? 0, etag: text("etag"), headers: text("headers"), tags: text("tags"),
             rules: text("rules"), upload: text("upload"), replaced: text("replaced"), lock: text("lock"),
-            reason: text("reason"), isDynamic: text("dynamic") == "1", replacedETag: text("replaced-etag"))
+            reason: text("reason"), isDynamic: text("dynamic") == "1", replacedETag: text("replaced-etag"),
+            isUndeleted: text("undeleted") == "1")
     }
 
     /// A short digest by which a change is noticed.

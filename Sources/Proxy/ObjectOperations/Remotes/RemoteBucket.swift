@@ -36,6 +36,9 @@ final class RemoteBucket {
     var pace = TransferPace()
     /// Whether the bucket is a peer that replicates to ours, as of the last `check`.
     private(set) var replicatesBack = false
+    /// Its default encryption if that is SSE-KMS, as of the last `readEncryption`.
+    private(set) var encryption: RemoteEncryption?
+    private var encryptionExpiry = NIODeadline.distantPast
     private let loop: ProxyLoop
     private let name: String
     private let signer: RequestSigner
@@ -44,6 +47,9 @@ final class RemoteBucket {
 
     static let closed = ReplicationFailure(.unavailable, "replication was interrupted")
     static let unreadableBody = ReplicationFailure(.refused, "the object's data cannot be read")
+    private static let encryptionLifetime = TimeAmount.seconds(2)
+    /// Each refused request is a record in the remote's audit log.
+    private static let refusalLifetime = TimeAmount.minutes(10)
     private static let checkTimeout = Duration.seconds(15)
 
     init(
@@ -60,6 +66,23 @@ final class RemoteBucket {
         self.remote = remote
         self.signer = signer
         name = destination.bucket
+    }
+
+    /// Brings `encryption` up to date, if `isNeeded`. A remote that refuses the request counts as having no default.
+    func readEncryption(if isNeeded: Bool, then: @escaping ReplicationCallback<Void>) {
+        guard isNeeded, !remote.allowsUnencrypted, loop.eventLoop.now >= encryptionExpiry else {
+            return then(.success(()))
+        }
+        fetch(Request(method: "GET", query: [("encryption", [])], timeout: Self.checkTimeout)) { [self] result in
+            if case .failure(let failure) = result, failure.kind == .unavailable, failure != .invalidResponse {
+                return then(.failure(failure))
+            }
+            encryption = (try? result.get()).flatMap { document, _ in RemoteEncryption.kmsDefault(in: document) }
+            var lifetime = Self.encryptionLifetime
+            if case .failure(let failure) = result, failure.status == 403 { lifetime = Self.refusalLifetime }
+            encryptionExpiry = loop.eventLoop.now + lifetime
+            then(.success(()))
+        }
     }
 
     /// Succeeds if the bucket exists, accepts the credentials, keeps versions and is not `source` itself.

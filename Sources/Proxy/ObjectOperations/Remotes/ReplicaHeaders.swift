@@ -74,19 +74,44 @@ struct ReplicaHeaders {
     }
 
     /// The headers of `PutObject` or `CreateMultipartUpload`.
-    func all(origin: String, replicaKeyID: [UInt8]?, encrypts: Bool) -> [MetadataItem] {
+    func all(origin: String, encryption: [MetadataItem]) -> [MetadataItem] {
         var headers = attributes + [MetadataItem(ReplicaOrigin.header, origin)]
         let marker = MetadataItem(ReplicaOrigin.metadataHeader, origin)
         let user = (metadata + [marker]).filter { $0.name.starts(with: Self.userPrefix.utf8) }
         if user.reduce(0, { $0 + $1.name.count + $1.value.count }) <= Self.maxUserBytes { headers.append(marker) }
-        return encrypts ? headers + encryptionHeaders(keyID: replicaKeyID) : headers
+        return headers + encryption
     }
 
     /// Asks the remote to encrypt a version that is encrypted here.
-    func encryptionHeaders(keyID: [UInt8]?) -> [MetadataItem] {
+    ///
+    /// - Parameter bucketDefault: of the remote bucket. Any other request would override it.
+    func encryptionHeaders(keyID: [UInt8]?, bucketDefault: RemoteEncryption?) -> [MetadataItem] {
         guard let encryption else { return [] }
+        if case .named = encryption, let keyID { return RemoteEncryption(method: "aws:kms", keyID: keyID).headers }
+        return (bucketDefault ?? RemoteEncryption(method: "AES256")).headers
+    }
+}
+
+/// Server-side encryption at a remote.
+struct RemoteEncryption: Equatable {
+    var method: String
+    var keyID: [UInt8]?
+
+    private static let maxKeyIDLength = 2048
+
+    var headers: [MetadataItem] {
         let name = "x-amz-server-side-encryption"
-        guard case .named = encryption, let keyID else { return [MetadataItem(name, "AES256")] }
-        return [MetadataItem(name, "aws:kms"), MetadataItem(name: Array("\(name)-aws-kms-key-id".utf8), value: keyID)]
+        let key = keyID.map { MetadataItem(name: Array("\(name)-aws-kms-key-id".utf8), value: $0) }
+        return [MetadataItem(name, method)] + (key.map { [$0] } ?? [])
+    }
+
+    /// The SSE-KMS default in a response of `GetBucketEncryption`; `nil` if there is none.
+    static func kmsDefault(in document: XMLElement) -> RemoteEncryption? {
+        guard let rule = document.child("Rule")?.child("ApplyServerSideEncryptionByDefault"),
+            let method = rule.child("SSEAlgorithm").map({ String(decoding: $0.trimmedText, as: UTF8.self) }),
+            ["aws:kms", "aws:kms:dsse"].contains(method)
+        else { return nil }
+        let keyID = rule.child("KMSMasterKeyID")?.trimmedText ?? []
+        return RemoteEncryption(method: method, keyID: (1...maxKeyIDLength).contains(keyID.count) ? keyID : nil)
     }
 }

@@ -40,6 +40,9 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
         self.summary = summary
     }
 
+    /// A version that has a copy keeps its receipt, and so it waits in the backlog instead of being given up.
+    init(_ denial: RuleDenial, hasCopy: Bool = false) { self.init(hasCopy ? .refused : .permanent, denial.text) }
+
     init(_ failure: StorageFailure) {
         self.init(.unavailable, "this cluster is unavailable")
         detail = "\(failure.reason) \(failure.detail)"

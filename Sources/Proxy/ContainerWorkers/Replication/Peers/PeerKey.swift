@@ -40,7 +40,8 @@ struct PeerKey {
         guard !object.isMarker else { return send("DELETE", nil, description.headers, then: then) }
         // With the request for encryption, which a policy may require of every write.
         let headers = ReplicaHeaders(object)
-        let encryption = headers.encryptionHeaders(keyID: link.matchingRules(key).first?.replicaKeyID)
+        let encryption = headers.encryptionHeaders(
+            keyID: link.matchingRules(key).first?.replicaKeyID, bucketDefault: bucket.encryption)
         send("POST", description.id, description.headers + headers.attributes + encryption, then: then)
     }
 

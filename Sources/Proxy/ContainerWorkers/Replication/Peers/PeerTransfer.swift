@@ -34,6 +34,18 @@ final class PeerTransfer {
     func start(sendsBytes: Bool) {
         let object = version.head
         guard object.link == nil else { return fail(ReplicationFailure(.permanent, "it is a symlink")) }
+        // A copy that is there follows its source's tags, also those that close it.
+        let tags = sendsBytes && !object.isMarker ? object.tagSet : nil
+        if let denial = peer.link.denials.denial(toRead: peer.key, version: version.id, tags: tags) {
+            return fail(ReplicationFailure(denial, hasCopy: hasCopy))
+        }
+        peer.bucket.readEncryption(if: headers.isEncrypted) { [self] result in
+            result.orFail(completion) { transfer(sendsBytes: sendsBytes) }
+        }
+    }
+
+    private func transfer(sendsBytes: Bool) {
+        let object = version.head
         let isSmall = object.isPlain && !object.isMarker && object.size <= Self.maxUnaskedSize
         if sendsBytes, isSmall, !description.flags.contains(.repair) { return send() }
         // A copy that the peer has lost comes back only through a repair.
@@ -77,7 +89,8 @@ final class PeerTransfer {
 
     private func send(_ body: VersionBody) {
         let encrypts = body.ciphertext == nil && !peer.bucket.remote.allowsUnencrypted
-        let encryption = encrypts ? headers.encryptionHeaders(keyID: peer.rule(for: version)?.replicaKeyID) : []
+        let keyID = peer.rule(for: version)?.replicaKeyID
+        let encryption = encrypts ? headers.encryptionHeaders(keyID: keyID, bucketDefault: peer.bucket.encryption) : []
         VersionUpload(
             peer.bucket, key: peer.key, body, headers: headers.attributes + encryption, replica: description,
             record: { [self] id, recorded in
