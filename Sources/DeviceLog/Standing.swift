@@ -61,6 +61,25 @@ final class Standing: Sendable {
         var spaces: [PartitionSpace: Behind] = [:]
 
         var isBehind: Bool { everywhere || spaces.values.contains { !$0.partitions.isEmpty } }
+
+        /// See `DeviceLog.place`.
+        mutating func place(
+            _ space: PartitionSpace, partPower: Int, new: [UInt32: UInt16?], all: Set<UInt32>,
+            predecessors: [UInt32: UInt16]
+        ) {
+            var behind = spaces[space] ?? Behind()
+            while !behind.partitions.isEmpty, behind.partPower < partPower {
+                let halves = behind.partitions.flatMap { [($0.key * 2, $0.value), ($0.key * 2 + 1, $0.value)] }
+                behind = Behind(partPower: behind.partPower + 1, partitions: Dictionary(uniqueKeysWithValues: halves))
+            }
+            behind.partPower = partPower
+            behind.partitions.merge(new) { old, _ in old }
+            for partition in everywhere ? all : [] {
+                behind.partitions[partition] = .some((behind.partitions[partition] ?? nil) ?? predecessors[partition])
+            }
+            behind.partitions = behind.partitions.filter { all.contains($0.key) }
+            spaces[space] = behind.partitions.isEmpty ? nil : behind
+        }
     }
 
     private static let magic: UInt32 = 0x4842_4652  // "RFBH"
@@ -277,21 +296,12 @@ extension DeviceLog {
     /// - Parameters:
     ///   - new: partitions that the device belongs to since now, with the device whose place it took.
     ///   - all: all partitions that it belongs to; it is behind in all of them when it was opened as a newcomer and not placed yet.
+    ///   - predecessors: the devices that it replaces in a ring change that has not settled, which an empty disk cannot know.
     package func place(
-        _ space: PartitionSpace, partPower: Int, new: [UInt32: UInt16?], all: Set<UInt32>
+        _ space: PartitionSpace, partPower: Int, new: [UInt32: UInt16?], all: Set<UInt32>,
+        predecessors: [UInt32: UInt16] = [:]
     ) throws(DeviceLogError) {
-        try standing.change { state in
-            var behind = state.spaces[space] ?? Standing.Behind()
-            while !behind.partitions.isEmpty, behind.partPower < partPower {
-                let halves = behind.partitions.flatMap { [($0.key * 2, $0.value), ($0.key * 2 + 1, $0.value)] }
-                behind = Standing.Behind(partPower: behind.partPower + 1, partitions: Dictionary(uniqueKeysWithValues: halves))
-            }
-            behind.partPower = partPower
-            behind.partitions.merge(new) { old, _ in old }
-            if state.everywhere { for partition in all { behind.partitions[partition] = .some(new[partition] ?? nil) } }
-            behind.partitions = behind.partitions.filter { all.contains($0.key) }
-            state.spaces[space] = behind.partitions.isEmpty ? nil : behind
-        }
+        try standing.change { $0.place(space, partPower: partPower, new: new, all: all, predecessors: predecessors) }
         standing.setMembers(space, partPower: partPower, all)
     }
 

@@ -26,17 +26,19 @@ extension ClusterRings {
             let old = last.flatMap { $0.version == ring.version ? nil : $0.grown(to: ring.partPower) }
             let held = old.map { ring.partitionsInSync(on: devices, after: $0, settled: former) } ?? [:]
             for device in devices {
-                var new: [UInt32: UInt16?] = [:]
-                for partition in all[device] ?? [] where old != nil && !(held[device]?.contains(partition) ?? false) {
+                var own = DevicePlacement.Space(space: space, partPower: ring.partPower, all: all[device] ?? [])
+                for partition in own.all {
                     // In the rings before the changes whose data may still be under way each partition has moved once at most since.
-                    new[partition] = .some(ring.formerHolder(of: device, Int(partition), in: former))
+                    let predecessor = ring.formerHolder(of: device, Int(partition), in: former)
+                    own.predecessors[partition] = predecessor
+                    if old != nil, held[device]?.contains(partition) != true { own.new[partition] = .some(predecessor) }
                 }
-                found[device]?.spaces.append((space, ring.partPower, new, all[device] ?? []))
+                found[device]?.spaces.append(own)
             }
         }
         for index in policies.indices where policies[index].isRemoved {
             for space in [UInt8(index), Fragment.space(of: UInt8(index))] {
-                for device in devices { found[device]?.spaces.append((.objects(space), 0, [:], [])) }
+                for device in devices { found[device]?.spaces.append(.init(space: .objects(space), partPower: 0, all: [])) }
             }
         }
         return found
@@ -68,12 +70,23 @@ extension ClusterRings {
 
 /// The partitions of one device.
 package struct DevicePlacement: Sendable {
+    /// The arguments of `DeviceLog.place`.
+    fileprivate struct Space {
+        let space: PartitionSpace
+        let partPower: Int
+        let all: Set<UInt32>
+        var new: [UInt32: UInt16?] = [:]
+        var predecessors: [UInt32: UInt16] = [:]
+    }
+
     fileprivate let compressed: Set<UInt8>
-    fileprivate var spaces: [(space: PartitionSpace, partPower: Int, new: [UInt32: UInt16?], all: Set<UInt32>)] = []
+    fileprivate var spaces: [Space] = []
 
     /// Blocks.
     package func apply(to log: DeviceLog) throws(DeviceLogError) {
-        for (space, partPower, new, all) in spaces { try log.place(space, partPower: partPower, new: new, all: all) }
+        for own in spaces {
+            try log.place(own.space, partPower: own.partPower, new: own.new, all: own.all, predecessors: own.predecessors)
+        }
         try log.placed()
         log.compress(spaces: compressed)
     }

@@ -50,6 +50,21 @@ struct StandingTests {
         log.close()
     }
 
+    @Test func aReplacedOrMissingDiskWaitsForItsPredecessor() throws {
+        let log = try open(MemoryFileSystem(), isNewcomer: true)
+        try log.place(.objects(0), partPower: 4, new: [:], all: [3, 5], predecessors: [3: 9])
+        try log.placed()
+        #expect(log.behind(.objects(0)) == [3: 9, 5: nil])
+        try log.fallBehind()
+        try log.place(.objects(0), partPower: 4, new: [:], all: [3, 5])
+        try log.placed()
+        #expect(log.behind(.objects(0)) == [3: 9, 5: nil])
+        try log.caughtUp(.objects(0), [3, 5])
+        try log.place(.objects(0), partPower: 4, new: [:], all: [3, 5], predecessors: [3: 9])
+        #expect(!log.isBehind)
+        log.close()
+    }
+
     /// Wherever the power fails while a newcomer is opened and placed, it never counts as one that has everything.
     @Test func aCrashForgetsNothing() throws {
         for seed in 0..<60 as Range<UInt64> {
