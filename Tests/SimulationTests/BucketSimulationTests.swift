@@ -21,8 +21,8 @@ struct BucketSimulationTests {
         case lateWrite
         /// The sweeper destroyed what a lost shard had listed.
         case lostShard
-        /// A locked large object lost its segment.
-        case lockedSegments
+        /// A locked large object lost its segment, and a locked symlink its target.
+        case lockedSegments, lockedSymlink
 
         var features: Set<BucketFeature> {
             switch self {
@@ -38,6 +38,7 @@ struct BucketSimulationTests {
             case .lateWrite: [.bucketDeletion, .linkFaults, .versioning]
             case .lostShard: [.lostListings, .shards, .multipart, .versioning]
             case .lockedSegments: [.locks, .largeObjects]
+            case .lockedSymlink: [.locks, .symlinks]
             }
         }
     }

@@ -93,12 +93,14 @@ struct DoctorCommand: ParsableCommand {
             let nodes = try NodeView.all(map, client)
             let directory = ClusterDirectory(options.data)
             let users = try? directory.users(directory.open()).load()
+            let workers = try client.workers(map)
             return try ClusterHealth(map: map, nodes: nodes, data: options.data).findings
                 + LossHealth(client, in: directory, nodes: nodes).findings(searchesListings: true)
                 + ListingHealth.findings(map: map, nodes: nodes, data: options.data)
                 + PolicyGaps(map: map, client: client).findings(nodes: nodes, users: users, data: options.data)
                 + UnknownPolicies(map: map, client: client).findings(nodes: nodes)
                 + ReplicationHealth.findings(map: map, data: options.data)
+                + DeniedRules.findings(workers) + UnprotectedLocks.findings(workers)
                 + AuditClient(client, in: directory).findings(of: nodes.filter { $0.status != nil }.map(\.node))
         }
     }

@@ -73,8 +73,11 @@ extension ObjectRequest {
             SegmentRetention.run(loop, key, storedAs: changed.object) { [self] result in
                 switch result {
                 case .failure(let failure): fail(failure)
-                case .success(.incomplete) where addsLock:
-                    let message = "The object is locked, but lacks a segment. Restore that, and lock the object again."
+                case .success(let outcome) where addsLock && outcome != .complete:
+                    let message =
+                        outcome == .incomplete
+                        ? "The object is locked, but lacks a segment. Restore that, and lock the object again."
+                        : "The object is locked, but its segments' copies exceed a quota. Raise it, and lock again."
                     key.queueForRemotes(loop) { [self] _ in fail(S3Error(.invalidRequest, message)) }
                 case .success: then(true)
                 }

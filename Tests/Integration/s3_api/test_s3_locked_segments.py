@@ -1,4 +1,4 @@
-"""Object lock keeps the bytes of a Swift static large object, whatever becomes of its segments."""
+"""Object lock keeps the bytes of a Swift static large object or symlink, whatever becomes of the originals."""
 # run.py: level=ci part=s3
 
 import datetime
@@ -108,6 +108,47 @@ class LockedSegmentTests(S3TestCase):
         self.hold()
         self.delete_segments()
         self.assertEqual(self.read(), b"segment")
+
+    def link(self, path, key):
+        target = f"{self.segments.name}/{key}"
+        etag = self.client("HEAD", f"/{target}?multipart-manifest=get").headers["etag"].strip('"')
+        return self.client("PUT", path, b"", {"X-Symlink-Target": target, "X-Symlink-Target-Etag": etag}).status
+
+    def test_a_lock_keeps_the_target_of_a_static_symlink(self):
+        self.enable_lock()
+        self.segments.put_object(Key="plain", Body=b"target", Metadata={"color": "red"}, ContentType="a/b")
+        self.manifest(f"/{self.segments.name}/large", "plain", "plain")
+        self.assertEqual(self.link(f"/{self.segments.name}/link", "plain"), 201)
+        for key in ("plain", "large", "link"):
+            self.assertEqual(self.link(f"/{self.name}/{key}", key), 201)
+            self.hold(key)
+        self.enable_lock(Rule={"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}})
+        self.assertEqual(self.link(f"/{self.name}/default", "plain"), 201)
+        self.delete_segments()
+        for key, body in {"plain": b"target", "link": b"target", "default": b"target", "large": b"target" * 2}.items():
+            self.assertEqual(self.client("GET", f"/{self.name}/{key}").body, body, key)
+            self.assertEqual(self.bucket.get_object(Key=key)["Body"].read(), body, key)
+            ringfort("verify", f"AUTH_admin/{self.name}/{key}", "--data", self.store.data)
+        found = self.bucket.head_object(Key="plain")
+        self.assertEqual((found["Metadata"], found["ContentType"]), ({"color": "red"}, "a/b"))
+
+    def test_the_copies_obey_the_quota(self):
+        def set_quota(size):
+            self.client("POST", f"/{self.name}", b"", {"X-Container-Meta-Quota-Bytes": str(size)})
+
+        self.enable_lock()
+        self.segments.put_object(Key="1", Body=os.urandom(20_000))
+        self.manifest(self.big, "1")
+        set_quota(10_000)
+        self.assertRaisesRegex(self.s3.exceptions.ClientError, "locked, but .* quota", self.hold)
+        self.assertLess(int(self.client("HEAD", f"/{self.name}").headers["x-container-bytes-used"]), 10_000)
+        set_quota(30_000)
+        self.hold()
+        self.enable_lock(Rule={"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}})
+        entries = json.dumps([{"path": f"/{self.segments.name}/1"}])
+        self.assertEqual(self.client("PUT", f"/{self.name}/more?multipart-manifest=put", entries).status, 413)
+        self.assertEqual(self.link(f"/{self.name}/more", "1"), 413)
+        self.assertEqual([row["Key"] for row in self.bucket.list_object_versions()["Versions"]], ["big"])
 
     def test_a_replica_in_another_bucket_has_its_own_copies(self):
         self.enable_lock(Rule={"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}})

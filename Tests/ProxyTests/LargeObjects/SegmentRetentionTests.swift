@@ -64,6 +64,22 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test func theSweeperReportsALockWithoutCopiesUntilItHasThem() async throws {
+        let cluster = try await store(["1"])
+        let sweeper = cluster.uploadSweeper()
+        defer { sweeper.stop() }
+        _ = await cluster.commits {}
+        for _ in 0..<2 {
+            try await sweeper.run().get()
+            #expect(sweeper.control.status.lastError == UploadSweeper.unprotectedPrefix + "a/c/big")
+        }
+        #expect(await cluster.put("1", [1]).isStored)
+        try await cluster.sweepUploads()
+        try await sweeper.run().get()
+        #expect(sweeper.control.status.lastError == "")
+        try await cluster.stop()
+    }
+
     @Test func copiesWaitForTheFinishOfAnUpgrade() async throws {
         let cluster = try await store(["1"], formats: .original)
         #expect(await cluster.put("1", [1]).isStored)

@@ -176,6 +176,13 @@ final class TestCluster: @unchecked Sendable {
         // Only a container's first replica sweeps it, and only if it has the marks itself. A write is acknowledged by
         // any two, so the first may still lack them; a real node would find them in its next pass.
         _ = await commits {}
+        let sweeper = uploadSweeper(after: seconds)
+        defer { sweeper.stop() }
+        try await sweeper.run().get()
+    }
+
+    /// A sweeper that has been started.
+    func uploadSweeper(after seconds: Int = 0) -> UploadSweeper {
         let (servers, cluster, eventLoop) = (containers, cluster, eventLoop)
         let sweeper = UploadSweeper(
             eventLoop: eventLoop, workers: workers, interval: .hours(1),
@@ -189,8 +196,7 @@ final class TestCluster: @unchecked Sendable {
                 },
                 cluster: { cluster }))
         sweeper.start()
-        defer { sweeper.stop() }
-        try await sweeper.run().get()
+        return sweeper
     }
 
     func stop() async throws {

@@ -150,7 +150,8 @@ final class BucketWorkload {
             hasLock = try step(BucketCall(.enableLock)).outcome == .done
             if world.chance(0.3) { try rest() }
         }
-        if has(.largeObjects), world.chance(0.4) { return try lockLargeObject() }
+        if has(.largeObjects), world.chance(0.4) { return try lockReference(.manifest) }
+        if has(.symlinks), world.chance(0.3) { return try lockReference(.symlink) }
         for entry in try step(BucketCall(.listVersions)).entries.shuffled(using: &world.random).prefix(2) {
             let id = entry.version ?? "null"
             var rivals = has(.tags) && world.chance(0.5) ? [BucketCall(.tag, entry.key)] : []
@@ -165,10 +166,10 @@ final class BucketWorkload {
         }
     }
 
-    /// A locked large object has to outlive its segment.
-    private func lockLargeObject() throws {
+    /// A locked large object has to outlive its segment, and a locked symlink its target.
+    private func lockReference(_ means: BucketCall.Means) throws {
         guard let content = sources.popLast() else { return }
-        let put = try step(BucketCall(.put(content, nil, nil), world.pick(keys), api: .swift, by: .manifest))
+        let put = try step(BucketCall(.put(content, nil, nil), world.pick(keys), api: .swift, by: means))
         guard let id = put.version, id != "null",
             try step(BucketCall(.retain(id, untilDay: BucketCall.lastDay), put.key), risk: 0.3).outcome == .done
         else { return }

@@ -7,10 +7,14 @@ import StorageWire
 ///
 /// It has to list all versions, so it goes through a bucket at most once a day, and only after a change. Bound to its
 /// event loop.
-final class PendingVersionSweep {
+final class PendingVersionSweep: @unchecked Sendable {
+    // Unchecked: everything happens on the walk's event loop.
+
     private let walk: ContainerWalk
     /// The day of a bucket's last sweep, and the last change that needs no other.
     private var swept: [PathHash: (day: Int64, change: Timestamp)] = [:]
+    /// By bucket, the stored name of a locked version whose copies could not be completed.
+    private var unprotected: [PathHash: [UInt8]] = [:]
 
     /// A commit follows its version within seconds. One that comes after the sweep fails.
     private static let minAgeSeconds: Int64 = 3_600
@@ -22,6 +26,31 @@ final class PendingVersionSweep {
     init(_ walk: ContainerWalk) { self.walk = walk }
 
     func visit(_ bucket: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
+        recheck(bucket, state).flatMap { [self] in sweepIfDue(bucket, state) }.map { [self] in
+            guard let name = unprotected[bucket.shareHash] else { return }
+            let version = ObjectName(bucket.account, bucket.container, name)
+            walk.note(lasting: UploadSweeper.unprotectedPrefix + version.label)
+        }
+    }
+
+    /// Once the version that is reported has its copies or is gone, the next one is looked for at once.
+    private func recheck(_ bucket: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
+        guard let name = unprotected[bucket.shareHash], let head = state.head,
+            let key = key(of: name, ContainerFacts(of: bucket.hash, head: head))
+        else { return walk.eventLoop.makeSucceededVoidFuture() }
+        let promise = walk.eventLoop.makePromise(of: Void.self)
+        SegmentRetention.isComplete(loop, key, storedAs: name) { [self] result in
+            if case .success(true) = result { (unprotected[bucket.shareHash], swept[bucket.shareHash]) = (nil, nil) }
+            promise.succeed()
+        }
+        return promise.futureResult
+    }
+
+    private func key(of name: [UInt8], _ facts: ContainerFacts) -> ObjectTarget? {
+        facts.ownTarget(VersionName.decode(name)?.object ?? name, in: loop.cluster)
+    }
+
+    private func sweepIfDue(_ bucket: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
         let day = loop.timestamps.trustedSeconds / 86_400
         guard let head = state.head, head.value(of: "X-Versions-Enabled") != nil,
             swept[bucket.shareHash].map({ $0.day != day && $0.change != state.lastChange }) ?? true
@@ -64,11 +93,15 @@ final class PendingVersionSweep {
         then: @escaping (Bool) -> Void
     ) {
         guard let row = rows.first else { return then(isClean) }
-        guard !walk.isStopped, SegmentRetention.isAvailable(loop),
-            let key = facts.ownTarget(VersionName.decode(row.name)?.object ?? row.name, in: loop.cluster)
-        else { return then(false) }
+        guard !walk.isStopped, SegmentRetention.isAvailable(loop), let key = key(of: row.name, facts) else {
+            return then(false)
+        }
         SegmentRetention.run(loop, key, storedAs: row.name) { [self] result in
-            if case .failure(let failure) = result { walk.note(failure, bucket) }
+            switch result {
+            case .failure(let failure): walk.note(failure, bucket)
+            case .success(.complete): break
+            case .success: if unprotected.count < Self.maxRemembered { unprotected[bucket.shareHash] = row.name }
+            }
             let isClean = isClean && (try? result.get()) == .complete
             loop.afterOthers { [self] in retainSegments(rows.dropFirst(), bucket, facts, isClean: isClean, then: then) }
         }

@@ -15,6 +15,8 @@ package final class UploadSweeper: @unchecked Sendable {
     package static let names: [UInt8] = [0]
     /// A bucket with object lock is visited also without such names, for its `null` versions.
     package static let item = S3Item.lock
+    /// Begins the worker's error while a locked version lacks `SegmentCopies`. The version's name follows.
+    package static let unprotectedPrefix = "a lock lacks copies of segments: "
 
     private let walk: ContainerWalk
     private var loop: ProxyLoop { walk.loop }

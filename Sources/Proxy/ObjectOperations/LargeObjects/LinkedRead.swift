@@ -34,8 +34,7 @@ struct LinkWalk {
     private var hops = 0
     /// What the last link wants its target to have.
     private var expected: [UInt8]?
-    /// A multipart object keeps only this ETag when it moves to another storage class.
-    private var expectedLarge: [UInt8]?
+    private var lastLink: StoredType.Link?
     /// Those that are not bound to one object are targets too.
     private let stopsAtNames: Bool
     private let stopsAtLinks: Bool
@@ -70,12 +69,12 @@ struct LinkWalk {
             }
             hops += 1
             expected = link.etag
-            expectedLarge = link.largeETag
+            lastLink = link
             location = link.location(from: object.account)
             version = nil
             return link.target(from: object.account)
         }
-        if let expected, expected != etag, object.upload == nil || expectedLarge != object.visibleETag {
+        if let expected, expected != etag, lastLink?.accepts(object) != true {
             func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
             throw OperationError(
                 .conflict,

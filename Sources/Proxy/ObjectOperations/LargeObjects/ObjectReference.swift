@@ -15,7 +15,8 @@ package struct ObjectReference {
     /// What readers get in its place, if that exists: one of the `SegmentCopies`.
     package private(set) var copy: ObjectName?
     private var segment: SegmentObject?
-    private var etag, largeETag: [UInt8]?
+    /// Set if it has fixed bytes.
+    private var link: StoredType.Link?
 
     private init(_ kind: Kind, _ name: ObjectName) {
         self.kind = kind
@@ -33,9 +34,7 @@ package struct ObjectReference {
             self.init(.version, name)
         } else if let link = head.link {
             self.init(.target, link.target(from: owner.account))
-            // The ETag of no bytes is also that of a dynamic symlink, which may lead anywhere.
-            etag = link.etag == ByteText.hex(head.etag) ? nil : link.etag
-            largeETag = link.largeETag
+            self.link = link.hasFixedBytes ? link : nil
             findCopy(type.segmentCopies, at: owner)
         } else if let body = type.body, let policy = type.policy, head.size > 0 {
             name.object = UploadName.part(1, of: body, in: policy)
@@ -82,12 +81,12 @@ package struct ObjectReference {
     }
 
     /// False for a dynamic symlink, which may point to a name that does not exist.
-    package var isRequired: Bool { kind != .target || etag != nil }
+    package var isRequired: Bool { kind != .target || link != nil }
 
     /// Whether a reader accepts the object that the name leads to, behind versions and symlinks.
     package func isMet(by head: ObjectHead) -> Bool {
         if let segment { return segment.isMet(by: head) }
-        return etag == nil || etag == ByteText.hex(head.etag) || head.upload != nil && largeETag == head.visibleETag
+        return link?.accepts(head) ?? true
     }
 
     /// What it is to its owner, such as `part 3`.

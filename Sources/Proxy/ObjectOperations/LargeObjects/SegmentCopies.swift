@@ -1,7 +1,8 @@
 import Access
 import StorageWire
 
-/// Where the hidden copies of a locked large object's segments are. `SegmentRetention` writes them; see decision 78.
+/// Where the hidden copies of a locked large object's segments, or of a symlink's target, are.
+/// `SegmentRetention` writes them; see decision 78.
 ///
 /// They are named like the parts of an upload, so that `UploadSweeper` removes them with their version. The copy of a
 /// nested manifest or of a symlink has copies of its own, under the same id.
@@ -48,8 +49,22 @@ struct SegmentCopies {
 }
 
 extension StoredType {
-    /// Whether it is a static large object whose segments clients can name, unlike the parts of an upload.
-    var hasNamedSegments: Bool { whole != nil && whole?.upload == nil }
+    /// Whether it stands for fixed bytes of objects that clients can name, unlike the parts of an upload.
+    var hasNamedSegments: Bool { whole != nil && whole?.upload == nil || link?.hasFixedBytes == true }
+}
+
+extension StoredType.Link {
+    /// Also that of a dynamic symlink or large object, which may lead anywhere.
+    private static let emptyETag = ByteText.hex(BodyDigest.md5([]))
+
+    var hasFixedBytes: Bool { etag != nil && etag != Self.emptyETag }
+
+    /// Whether a static symlink may lead to this object.
+    func accepts(_ object: ObjectHead) -> Bool {
+        if etag == ByteText.hex(object.etag) { return true }
+        // A multipart object keeps only this ETag when it moves to another storage class, and so does its copy.
+        return (object.upload != nil || object.segmentCopies != nil) && largeETag == object.visibleETag
+    }
 }
 
 extension ObjectHead {

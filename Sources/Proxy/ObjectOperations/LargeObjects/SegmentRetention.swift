@@ -2,9 +2,10 @@ import Access
 import Daemon
 import NIOCore
 import Ring
+import S3Protocol
 import StorageWire
 
-/// Gives a locked static large object its `SegmentCopies`, so that deleting a segment does not harm it.
+/// Gives a locked static large object or symlink its `SegmentCopies`, so that deleting an original does not harm it.
 ///
 /// The version names the copies before they exist, so a second run continues the first. The sweeper's marker says when
 /// all are there. Keeps itself until it is done. Bound to its event loop.
@@ -14,6 +15,8 @@ final class SegmentRetention {
         case complete
         /// Some segments had been deleted or replaced already. The others are copied.
         case incomplete
+        /// Nothing more was copied.
+        case overQuota
     }
 
     /// The version in another bucket of which this one is a replica, and the id of its copies.
@@ -22,12 +25,20 @@ final class SegmentRetention {
     /// An object that a reader of the version would open.
     private struct Step {
         var name: ObjectName
-        /// What it has to be, or to lead to if it is a symlink.
-        var segment: SegmentObject
+        /// Whether an object is what it has to be, or to lead to if it is a symlink.
+        var accepts: (ObjectHead) -> Bool
+        var isManifest: Bool
         var copy: [UInt8]
         var find: LinkedRead.Finder
+        /// The number of manifests above it. Zero for the target of a locked symlink.
         var depth: Int
         var links = 0
+
+        func isMet(by object: ObjectHead) -> Bool {
+            guard let link = object.link else { return accepts(object) }
+            // A static symlink leads only through static ones.
+            return links < LinkWalk.longest && (depth > 0 || link.hasFixedBytes)
+        }
     }
 
     /// Of one version, with those of nested manifests.
@@ -87,19 +98,61 @@ final class SegmentRetention {
         }
     }
 
+    /// For a new version, which the bucket's default retention may have locked.
+    static func runAfterWrite(
+        _ loop: ProxyLoop, _ key: ObjectTarget, _ version: VersionID?, then: @escaping (StorageFailure?) -> Void
+    ) {
+        guard let version, key.lock?.retention != nil else { return then(nil) }
+        run(loop, key, version) { result in
+            switch result {
+            case .success(.complete): then(nil)
+            case .success: then(StorageFailure(.busy, "a segment or the quota has changed during the request"))
+            case .failure(let failure): then(failure)
+            }
+        }
+    }
+
     /// - Parameter name: under which the version was found; the key itself for a `null` version.
     static func run(
         _ loop: ProxyLoop, _ key: ObjectTarget, storedAs name: [UInt8], then: @escaping StorageCallback<Outcome>
     ) {
-        if let version = VersionName.decode(name) { return run(loop, key, version.id, then: then) }
+        findID(loop, key, storedAs: name) { result in
+            result.orFail(then) { id in
+                if let id { run(loop, key, id, then: then) } else { then(.success(.complete)) }
+            }
+        }
+    }
+
+    /// Whether a run would have nothing to do. Reads no segment.
+    static func isComplete(
+        _ loop: ProxyLoop, _ key: ObjectTarget, storedAs name: [UInt8], then: @escaping StorageCallback<Bool>
+    ) {
+        func check(_ version: StoredVersion?) {
+            guard let head = version?.head, isNeeded(for: head, loop) else { return then(.success(true)) }
+            guard let id = head.segmentCopies else { return then(.success(false)) }
+            StoredHead.read(loop, key.beside(UploadName.completed(key.object, id))) { result in
+                then(result.map { $0.flatMap { CompletedUpload.holder(in: $0.head) } != nil })
+            }
+        }
+        findID(loop, key, storedAs: name) { result in
+            result.orFail(then) { id in
+                guard let id else { return then(.success(true)) }
+                StoredVersion.find(loop, key, id) { found in found.orFail(then) { check($0.version) } }
+            }
+        }
+    }
+
+    private static func findID(
+        _ loop: ProxyLoop, _ key: ObjectTarget, storedAs name: [UInt8], then: @escaping StorageCallback<VersionID?>
+    ) {
+        if let version = VersionName.decode(name) { return then(.success(version.id)) }
         ObjectRemoval.find(loop, key) { found in
             if case .unavailable(let failure) = found { return then(.failure(failure)) }
             if case .found(let reply, let head) = found, head.currentVersion == nil {
-                return run(loop, key, head.nullID(reply), then: then)
+                return then(.success(head.nullID(reply)))
             }
             NullVersion.locate(loop, key) { result in
-                guard case .success(.version(let id)?) = result else { return then(result.map { _ in .complete }) }
-                run(loop, key, id, then: then)
+                then(result.map { if case .version(let id)? = $0 { id } else { nil } })
             }
         }
     }
@@ -126,15 +179,24 @@ final class SegmentRetention {
         StoredHead.read(loop, key.beside(UploadName.completed(key.object, id))) { [self] result in
             result.orFail(then) { marker in
                 if let marker, CompletedUpload.holder(in: marker.head) != nil { return then(.success(.complete)) }
-                CompletedUpload.announce(loop, key, id) { [self] failure in
-                    if let failure { return then(.failure(failure)) }
-                    let find = source.map {
-                        SegmentCopies.finder($0.copies, at: $0.place, loop, original: findOriginal)
-                    }
-                    copySegments(of: version.head, at: version.place, as: nil, find ?? findOriginal) { [self] failure in
-                        if let failure { then(.failure(failure)) } else { finish(then: then) }
+                // The usage includes what an earlier run has copied.
+                let size =
+                    marker == nil ? Self.copiedSize(of: StoredType(version.head.contentType), in: key.account) : 0
+                Self.findRefusal(of: size, in: key, loop) { [self] result in
+                    result.orFail(then) { refusal in
+                        if refusal == nil { begin(source: source, then: then) } else { then(.success(.overQuota)) }
                     }
                 }
+            }
+        }
+    }
+
+    private func begin(source: Source?, then: @escaping StorageCallback<Outcome>) {
+        CompletedUpload.announce(loop, key, id) { [self] failure in
+            if let failure { return then(.failure(failure)) }
+            let find = source.map { SegmentCopies.finder($0.copies, at: $0.place, loop, original: findOriginal) }
+            copyAll(find ?? findOriginal) { [self] failure in
+                if let failure { then(.failure(failure)) } else { finish(then: then) }
             }
         }
     }
@@ -148,6 +210,20 @@ final class SegmentRetention {
 
     // MARK: Copying
 
+    private func copyAll(_ find: @escaping LinkedRead.Finder, then: @escaping (StorageFailure?) -> Void) {
+        guard let link = version.head.link else {
+            return copySegments(of: version.head, at: version.place, as: nil, find, then: then)
+        }
+        let name = link.target(from: key.account)
+        // A lock does not keep another account from deleting its data.
+        guard name.account == key.account else { return then(nil) }
+        let step = Step(
+            name: name, accepts: link.accepts, isManifest: link.largeETag != nil,
+            copy: SegmentCopies(id: id, holder: version.place.object).name(of: name),
+            find: SegmentCopies.finder(id, at: version.place, loop, original: find), depth: 0, links: 1)
+        take(step, then: then)
+    }
+
     /// Nested manifests go one at a time, or the number of transfers would multiply with each level.
     private func take(_ steps: [Step], then: @escaping (StorageFailure?) -> Void) {
         segmentCount += steps.count
@@ -160,12 +236,12 @@ final class SegmentRetention {
                 if let failure { then(failure) } else { takeNested(rest.dropFirst()) }
             }
         }
-        let plain = steps.filter { !$0.segment.isManifest }
+        let plain = steps.filter { !$0.isManifest }
         loop.runAll(plain.count) { [self] index, done in
             take(plain[index], then: done)
         } then: { result in
             if case .failure(let failure) = result { return then(failure) }
-            takeNested(steps.filter(\.segment.isManifest)[...])
+            takeNested(steps.filter(\.isManifest)[...])
         }
     }
 
@@ -175,8 +251,7 @@ final class SegmentRetention {
             loop.afterOthers { [self] in
                 read.end()
                 switch result {
-                case .success(let found)
-                where found.object.link == nil ? step.segment.isMet(by: found.object) : step.links < LinkWalk.longest:
+                case .success(let found) where step.isMet(by: found.object):
                     // Readers use a copy at once, so what it refers to comes first.
                     follow(found.object, at: found.read.target, step) { [self] failure in
                         if let failure { return then(failure) }
@@ -201,7 +276,7 @@ final class SegmentRetention {
         var type = StoredType(visible: stored.visible, whole: stored.whole, link: stored.link)
         type.whole?.upload = nil
         // The manifest has the ETag of what the link leads to.
-        type.link?.etag = nil
+        if step.depth > 0 { type.link?.etag = nil }
         if type.whole != nil || type.link?.target(from: key.account).account == key.account { type.segmentCopies = id }
         let needed = [ObjectMetadata.staticLargeObject, ObjectMetadata.linkTarget, S3Item.encryption]
         let place = key.beside(step.copy)
@@ -210,7 +285,8 @@ final class SegmentRetention {
             amend: { [type] head in
                 head.contentType = type.bytes
                 head.deleteAt = 0
-                head.headers.removeAll { !needed.contains($0.name) }
+                // The readers of a symlink get its target's metadata.
+                head.headers.removeAll { !needed.contains($0.name) && (step.depth > 0 || S3Item.isOne($0.name)) }
             },
             sharesBody: type.whole == nil,
             completion: { outcome in
@@ -228,7 +304,6 @@ final class SegmentRetention {
         _ object: ObjectHead, at place: ObjectTarget, _ step: Step, then: @escaping (StorageFailure?) -> Void
     ) {
         if object.isStaticManifest { return copySegments(of: object, at: place, as: step, findOriginal, then: then) }
-        // A lock does not keep another account from deleting its data.
         guard let target = object.link?.target(from: key.account), target.account == key.account else {
             return then(nil)
         }
@@ -262,7 +337,9 @@ final class SegmentRetention {
                 let found = segments.compactMap { segment -> Step? in
                     let name = segment.name(in: key.account)
                     guard seen.insert(name).inserted else { return nil }
-                    return Step(name: name, segment: segment, copy: copies.name(of: name), find: find, depth: depth)
+                    return Step(
+                        name: name, accepts: segment.isMet, isManifest: segment.isManifest,
+                        copy: copies.name(of: name), find: find, depth: depth)
                 }
                 take(found, then: then)
             }

@@ -105,7 +105,7 @@ package struct StoredType: Equatable, Sendable {
     var order: Timestamp?
     /// When a client wrote its bytes, if a move has dated them later. The id of a `NullVersion` follows from that.
     var written: Timestamp?
-    /// Of a static large object that has been locked: the id of its `SegmentCopies`.
+    /// Of a static large object or symlink that has been locked: the id of its `SegmentCopies`.
     var segmentCopies: [UInt8]?
 
     /// What parameters begin with that are not the client's.

@@ -307,19 +307,15 @@ final class ManifestStore {
                 }
             })
         self.upload = upload
+        SegmentRetention.limit(upload, of: StoredType(metadata.contentType), to: target, request.loop)
         upload.write(ByteBuffer(bytes: text))
         upload.finish()
     }
 
-    /// The bucket's default retention may have locked the new version.
     private func retainSegments(of version: VersionID?, _ stored: Outcome) {
-        guard let version, target.lock?.retention != nil else { return end(stored) }
-        SegmentRetention.run(request.loop, target, version) { [self] result in
-            switch result {
-            case .success(.complete): return end(stored)
-            case .success(.incomplete): request.log(StorageFailure(.busy, "a segment has changed during the request"))
-            case .failure(let failure): request.log(failure)
-            }
+        SegmentRetention.runAfterWrite(request.loop, target, version) { [self] failure in
+            guard let failure else { return end(stored) }
+            request.log(failure)
             end(.failed(OperationError(.unavailable)))
         }
     }

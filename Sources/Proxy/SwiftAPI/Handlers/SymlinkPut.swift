@@ -176,13 +176,23 @@ final class SymlinkStore {
             completion: { [self] outcome, version in
                 request.versionID = version?.text
                 switch outcome {
-                case .stored(let timestamp, _, _): end(.success(timestamp))
+                case .stored(let timestamp, _, _): retainTarget(of: version, written: timestamp)
                 case .conditionFailed, .refused: end(.failure(request.contradiction))
                 case .unavailable(let failure): end(.failure(request.error(for: failure)))
                 }
             })
         upload.timestamp = request.signedTime
+        SegmentRetention.limit(upload, of: StoredType(metadata.contentType), to: target, request.loop)
         self.upload = upload
         upload.finish()
+    }
+
+    private func retainTarget(of version: VersionID?, written timestamp: Timestamp) {
+        SegmentRetention.runAfterWrite(request.loop, target, version) { [self] failure in
+            // Container sync may bring the target later. The sweeper copies it then.
+            guard let failure, request.signedTime == nil else { return end(.success(timestamp)) }
+            request.log(failure)
+            end(.failure(OperationError(.unavailable)))
+        }
     }
 }
