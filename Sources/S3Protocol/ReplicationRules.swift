@@ -3,7 +3,7 @@
 /// Source: Amazon S3 User Guide, "Replication configuration file elements".
 package struct ReplicationRules: Sendable {
     package struct Rule: Sendable {
-        var isEnabled: Bool
+        package var isEnabled: Bool
         var priority: Int32
         var prefix: [UInt8] = []
         /// All of them.

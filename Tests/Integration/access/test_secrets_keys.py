@@ -177,6 +177,22 @@ class KeyTests(OnPostgreSQL, KeyTestCase):
         self.command("kms", "enable", own)
         self.until("own", SMALL)
 
+    def test_only_a_whole_copy_in_the_same_bucket_keeps_the_key(self):
+        key, other, source = self.new_key(), Bucket(self.bucket.client, self.name + "-other"), f"{self.name}/source"
+        other.create_bucket()
+        self.put("source", key)
+        self.assertEqual(self.store.client()("COPY", f"/{source}", headers={"Destination": source}).status, 201)
+        self.assertEqual(self.bucket.copy_object(Key="same", CopySource=source)["SSEKMSKeyId"], key)
+        self.assertEqual(other.copy_object(Key="moved", CopySource=source)["ServerSideEncryption"], "AES256")
+        upload = Upload(self.bucket, "parts")
+        part = self.bucket.upload_part_copy(PartNumber=1, CopySource=source, **upload.named)
+        upload.complete([(1, part["CopyPartResult"]["ETag"])])
+        self.api("POST", f"{BASE}/keys/{key}/disable")
+        for name in ("source", "same"):
+            self.until(name, DISABLED)
+        self.until("parts", SMALL)
+        self.until("moved", SMALL, other)
+
     def test_a_replica_in_the_cluster_gets_the_key_of_its_bucket(self):
         key, copy = self.new_key(), versioned(self.bucket.client, self.name + "-copy")
         default = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": key}}

@@ -122,15 +122,13 @@ class EncryptionTests(S3TestCase):
         self.assertEqual(self.client("PUT", f"{self.container}/large?multipart-manifest=put", manifest).status, 201)
         for source, key, body in ("o", "o", mark), ("o", "swift", mark), ("large", "joined", b"plain " + mark):
             copied = self.client("COPY", f"{self.container}/{source}", headers={"Destination": f"{self.name}/{key}"})
-            self.assertEqual((copied.status, self.get(key), self.key_of(key)), (201, body, "mine"))
+            self.assertEqual((copied.status, self.get(key), self.key_of(key)), (201, body, "AES256"))
             copied = self.bucket.copy_object(Key="s3", CopySource=f"{self.name}/{source}")
-            self.assertEqual((copied["SSEKMSKeyId"], self.get("s3", ChecksumMode="ENABLED")), ("mine", body))
+            self.assertEqual((copied["ServerSideEncryption"], self.get("s3", ChecksumMode="ENABLED")), ("AES256", body))
         upload = Upload(self.bucket, "parts")
         part = self.bucket.upload_part_copy(PartNumber=1, CopySource=f"{self.name}/o", **upload.named)
         upload.complete([(1, part["CopyPartResult"]["ETag"])])
         self.assertEqual((self.get("parts"), self.on_disk(mark)), (mark, False))
-        self.bucket.copy_object(Key="o", CopySource=f"{self.name}/o", ServerSideEncryption="AES256")
-        self.assertEqual(self.key_of("o"), "AES256")
 
     def test_swift_segments_get_the_default_of_their_bucket(self):
         body = b"no segment has this as plaintext " * 10
@@ -142,6 +140,9 @@ class EncryptionTests(S3TestCase):
             self.swift("upload", "-S", "100", f"--use-{kind}", "--object-name", kind, self.name, "file")
             self.assertEqual((self.get(kind), self.key_of(kind)), (body, claimed))
         self.assertFalse(self.on_disk(body[:32]))
+        earlier = json.dumps([{"path": f"{self.name}_segments/earlier"}])
+        self.assertEqual(self.client("PUT", f"{self.container}/old?multipart-manifest=put", earlier).status, 201)
+        self.assertEqual((self.get("old"), self.key_of("old")), (b"x", None))
         self.swift("delete", self.name, "slo", "dlo")
         self.assertEqual(self.client.names(f"{self.container}_segments"), ["earlier"])
 

@@ -100,13 +100,15 @@ class LoggingTests(S3TestCase):
         self.assertRegex(key, rf"^AUTH_admin/us-east-1/{self.name}/\d{{4}}/\d\d/\d\d/\d{{4}}-\d\d-\d\d-\d\d-\d\d-\d\d-[0-9A-F]+$")
 
     def test_a_deny_stops_the_log(self):
-        def deny(bucket, principal, action, resource):
-            statement = {"Effect": "Deny", "Principal": principal, "Action": action, "Resource": resource}
+        def deny(bucket, principal, action, resource, **more):
+            statement = {"Effect": "Deny", "Principal": principal, "Action": action, "Resource": resource, **more}
             bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": [statement]}))
 
         self.logs.put_bucket_acl(ACL="log-delivery-write")
         deny(self.logs, {"Service": "logging.s3.amazonaws.com"}, "s3:PutObject", f"arn:aws:s3:::{self.logs.name}/no/*")
         self.assertRefused("AccessDenied", self.log, prefix="no/")
+        plain = {"StringNotEquals": {"s3:x-amz-server-side-encryption": "AES256"}}
+        deny(self.logs, "*", "s3:PutObject", "*", Condition=plain)
         ringfort("user", "add", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
         bob = connect(self.store, "admin:bob", "k")
         self.addCleanup(bob.close)

@@ -91,6 +91,20 @@ class ReplicationTests(S3TestCase):
         self.put("a3")
         self.assertNotIn("ReplicationStatus", self.bucket.head_object(Key="a3"))
 
+    def test_waiting_copies_outlast_a_disabled_rule(self):
+        self.replicate()
+        self.copies.put_bucket_versioning(VersioningConfiguration={"Status": "Suspended"})
+        self.put("a-waiting")
+        self.bucket.put_bucket_replication(ReplicationConfiguration=self.rule(Status="Disabled"))
+        self.copies.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+
+        def is_held_back():
+            return "the rule is disabled" in ringfort("workers", "list", "--json", "--data", self.store.data).stdout
+
+        eventually(is_held_back, "the worker meets the disabled rule", 90, pause=0.5)
+        self.bucket.put_bucket_replication(ReplicationConfiguration=self.rule())
+        eventually(lambda: self.keys() == ["a-waiting"], "it is copied", 90)
+
     def test_a_rule_acts_as_its_author(self):
         def deny(bucket, action, key, principal="*", **more):
             resource = f"arn:aws:s3:::{bucket.name}/{key}"

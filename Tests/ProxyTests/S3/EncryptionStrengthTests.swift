@@ -7,7 +7,7 @@ import Testing
     private let other = Encryption.named(Array("other".utf8))
 
     private func copy(of source: Encryption?, into standard: Encryption?) -> Encryption? {
-        Encryption.ofCopy(from: source, isSameAccount: true, default: standard)
+        Encryption.ofCopy(from: source, keepsKey: true, default: standard)
     }
 
     @Test func aCopyGetsTheStrongerOfItsSourceAndTheDefault() {
@@ -23,7 +23,7 @@ import Testing
 
     @Test func theClusterKeyReplacesAKeyThatTheCopyCannotUse() {
         #expect(copy(of: .customer(nil), into: nil) == .store)
-        #expect(Encryption.ofCopy(from: mine, isSameAccount: false, default: nil) == .store)
+        #expect(Encryption.ofCopy(from: mine, keepsKey: false, default: nil) == .store)
     }
 
     @Test(arguments: [("b_segments", "b"), ("b+segments", "b"), ("_segments", nil), ("b-segments", nil)])

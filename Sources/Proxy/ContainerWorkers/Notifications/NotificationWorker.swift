@@ -116,9 +116,13 @@ package final class NotificationWorker: @unchecked Sendable {
                 if let failure { walk.note(failure, bucket) }
                 promise.succeed()
             }
-            if isTooOld(time) {
+            func drop() {
                 control.note(error: "\(bucket.path): dropped an event that could not be delivered for three days")
                 WaitingEvent.remove(loop, place, then: end)
+            }
+            // An old copy gets another attempt, because one that a policy denies waits until that changes.
+            if isTooOld(time), !isCopy {
+                drop()
             } else if problem == nil {
                 WaitingEvent.read(loop, place) { [self] result in
                     switch result {
@@ -130,6 +134,7 @@ package final class NotificationWorker: @unchecked Sendable {
                             case .taken:
                                 _ = control.step(1)
                                 WaitingEvent.remove(loop, place, then: end)
+                            case .refused where isCopy && isTooOld(time), .away where isCopy && isTooOld(time): drop()
                             case .refused(let reason):
                                 refusal = reason
                                 end(nil)

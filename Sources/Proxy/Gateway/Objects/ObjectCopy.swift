@@ -131,7 +131,8 @@ class ObjectCopy: ObjectRequest {
                     guard self.read != nil else { return }
                     guard let reply = unlocked(reply, of: object, read, with: key) else { return finish() }
                     let keepsManifest = call.readOptions(of: self).wantsManifest
-                    copy(view, object, reply, target.protecting(object), keepsManifest: keepsManifest)
+                    let target = target.protecting(object, isPart: call.isAboutPart)
+                    copy(view, object, reply, target, keepsManifest: keepsManifest)
                 }
             }
         }
@@ -199,7 +200,7 @@ class ObjectCopy: ObjectRequest {
                     view: view, reply: reply, range: range.map { Int64($0.lowerBound)..<Int64($0.upperBound) } ?? whole,
                     metadata: metadata, place: place
                 ) { [self] segment in
-                    let stronger = target.protecting(segment)
+                    let stronger = target.protecting(segment, isPart: call.isAboutPart)
                     guard requestedEncryption == nil, stronger.encryption != target.encryption else { return }
                     stream.take()?.cancel()
                     upload.take()?.cancel()

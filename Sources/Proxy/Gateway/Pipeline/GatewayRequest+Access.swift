@@ -326,14 +326,12 @@ extension GatewayRequest {
                         container: head, account: standing.head, policy: loop.cluster.policyName(head.policy))
                     gateway.storedDocuments.check(head)
                     SegmentEncryption.findDefault(of: target, own: head.encryption, loop) { [self] result in
-                        then(
-                            result.map { encryption in
-                                let facts = ContainerFacts(
-                                    of: hash, head: head, account: standing.head,
-                                    quotas: quotas.isEmpty ? nil : quotas, encryption: encryption)
-                                gateway.facts.insert(facts, generation: generation, now: asked)
-                                return facts
-                            })
+                        let facts = ContainerFacts(
+                            of: hash, head: head, account: standing.head, quotas: quotas.isEmpty ? nil : quotas,
+                            encryption: (try? result.get()) ?? head.encryption)
+                        if case .success = result { gateway.facts.insert(facts, generation: generation, now: asked) }
+                        // Only a request that stores bytes needs the other bucket.
+                        then([.get, .head, .delete].contains(self.head.method) ? .success(facts) : result.map { _ in facts })
                     }
                 }
             }

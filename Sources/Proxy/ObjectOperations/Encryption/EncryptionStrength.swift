@@ -23,12 +23,12 @@ enum EncryptionStrength: Comparable {
 extension Encryption {
     /// For a copy whose request names no encryption: the source's if that is stronger, and otherwise the default.
     ///
-    /// A client's key, and a key of another project, cannot be used for the copy. The cluster key takes their place.
-    static func ofCopy(from source: Encryption?, isSameAccount: Bool, default standard: Encryption?) -> Encryption? {
+    /// The cluster key takes the place of a client's key, and of a named one unless `keepsKey` is set.
+    static func ofCopy(from source: Encryption?, keepsKey: Bool, default standard: Encryption?) -> Encryption? {
         let usable: Encryption? =
             switch source {
             case nil: nil
-            case .named where isSameAccount: source
+            case .named where keepsKey: source
             case .store, .named, .customer: .store
             }
         return EncryptionStrength(usable) > EncryptionStrength(standard) ? usable : standard
@@ -52,11 +52,18 @@ extension BodyLock {
 }
 
 extension ObjectTarget {
-    /// The same place, encrypted at least as well as an object whose bytes are copied to it.
-    func protecting(_ source: ObjectHead) -> ObjectTarget {
+    /// The same place, encrypted if an object whose bytes are copied to it is.
+    ///
+    /// Only a copy that shows its key, in the source's own bucket, keeps that key. Users rely on any other copy to
+    /// outlive it.
+    func protecting(_ source: ObjectHead, isPart: Bool) -> ObjectTarget {
+        let isSameBucket = source.account == account && source.container == container
+        // Container sync would skip it.
+        guard isSameBucket || bucket?.head.value(of: "X-Container-Sync-To") == nil else { return self }
+        let lock = source.bodyLock
         var target = self
         target.encryption = .ofCopy(
-            from: source.bodyLock?.method, isSameAccount: source.account == account, default: encryption)
+            from: lock?.method, keepsKey: isSameBucket && !isPart && lock?.keyID != nil, default: encryption)
         return target
     }
 }

@@ -10,6 +10,11 @@ enum SegmentEncryption {
     /// The containers that inherit a bucket's default.
     static func containers(of bucket: [UInt8]) -> [[UInt8]] { suffixes.map { bucket + "\($0)".utf8 } }
 
+    /// Whether a container is the bucket itself, or inherits its default.
+    static func hasDefault(of bucket: [UInt8], _ container: [UInt8]) -> Bool {
+        container == bucket || self.bucket(of: container) == bucket
+    }
+
     /// The bucket whose default a container inherits.
     static func bucket(of container: [UInt8]) -> [UInt8]? {
         let suffix = suffixes.first {
@@ -25,7 +30,7 @@ enum SegmentEncryption {
     ) {
         guard let bucket = bucket(of: container.container) else { return then(.success(own)) }
         readDefault(of: TableTarget(cluster: loop.cluster, account: container.account, container: bucket), loop) {
-            then($0.map { .ofCopy(from: $0, isSameAccount: true, default: own) })
+            then($0.map { .ofCopy(from: $0, keepsKey: true, default: own) })
         }
     }
 

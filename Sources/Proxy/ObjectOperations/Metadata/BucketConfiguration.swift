@@ -86,17 +86,21 @@ extension TableHead {
         let isGranted = list?.grants.contains { grant in
             grant.grantee == .logDelivery && (grant.permission == .write || grant.permission == .fullControl)
         }
-        let verdict = verdict(on: "logging.s3.amazonaws.com", put: logging.prefix, for: bucket, of: source)
+        // A log has no connection and no headers, so a Deny that depends on them does not override the ACL.
+        let verdict = verdict(
+            on: "logging.s3.amazonaws.com", put: logging.prefix, for: bucket, of: source,
+            ignoring: isGranted == true ? { RuleDenials.describesRequest($0, false) } : nil)
         return verdict == .allowed || verdict == .silent && isGranted == true
     }
 
     /// Whether the policy of this bucket lets a part of the store put objects there for another bucket.
     ///
     /// - Parameter name: of the object, or what it begins with.
-    private func verdict(on service: String, put name: [UInt8], for bucket: [UInt8], of account: [UInt8])
-        -> PolicyVerdict
-    {
-        let question = PolicyQuestion(
+    private func verdict(
+        on service: String, put name: [UInt8], for bucket: [UInt8], of account: [UInt8],
+        ignoring isIgnored: ((String) -> Bool)? = nil
+    ) -> PolicyVerdict {
+        var question = PolicyQuestion(
             action: "s3:PutObject", resource: container + [UInt8(ascii: "/")] + name,
             caller: PolicyCaller(service: service)
         ) { key in
@@ -111,6 +115,7 @@ extension TableHead {
             default: nil
             }
         }
+        question.ignoresKey = isIgnored
         return bucketPolicy?.judge(question) ?? .silent
     }
 }

@@ -106,7 +106,12 @@ final class ReplicaCopy {
             let facts =
                 known.flatMap { $0.head.hasSettings(of: head) ? $0 : nil } ?? ContainerFacts(of: table.hash, head: head)
             // The author of the rules that have replaced the order's own has not asked for this copy.
-            guard facts.replication?.rules(for: order.key).contains(where: { $0.bucket == order.bucket }) ?? true else {
+            if let replication = facts.replication,
+                !replication.rules(for: order.key).contains(where: { $0.bucket == order.bucket })
+            {
+                if replication.rules.contains(where: { !$0.isEnabled && $0.bucket == order.bucket }) {
+                    return completion(.away("the rule is disabled"))
+                }
                 guard let version = order.version else { return completion(.taken) }
                 return note(version, .failed)
             }

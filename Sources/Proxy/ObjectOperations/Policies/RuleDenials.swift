@@ -110,7 +110,7 @@ struct RuleDenials {
     }
 
     /// Whether a condition key depends on how a client sends its request, and not on who asks for what, and when.
-    private static func describesRequest(_ key: String, _ knowsTags: Bool) -> Bool {
+    static func describesRequest(_ key: String, _ knowsTags: Bool) -> Bool {
         if key.hasPrefix("s3:existingobjecttag/") { return !knowsTags }
         if key.hasPrefix("s3:") { return key != "s3:resourceaccount" }
         return RuleAuthor.connectionKeys.contains(key) || key == "aws:referer" || key == "aws:useragent"

@@ -225,6 +225,7 @@ final class ManifestStore {
     ) {
         var problems: [(path: [UInt8], status: String)] = []
         var entries: [StaticManifest.Entry] = []
+        var method = target.encryption
         entries.reserveCapacity(manifest.parts.count)
         for (index, part) in manifest.parts.enumerated() {
             switch part {
@@ -242,6 +243,11 @@ final class ManifestStore {
                     for problem in Self.problems(part, object, range, isLast: isLast) {
                         problems.append((path, problem))
                     }
+                    if !object.isProtected {
+                        // Such a segment is older than the default. The manifest then claims no encryption.
+                        let isOwn = SegmentEncryption.hasDefault(of: target.container, part.container)
+                        if isOwn { method = nil } else { problems.append((path, Self.unprotected)) }
+                    }
                     let segment = SegmentObject(
                         container: part.container, object: part.object, etag: object.etag, size: object.size,
                         range: range, isManifest: object.isManifest)
@@ -254,7 +260,7 @@ final class ManifestStore {
             }
         }
         guard problems.isEmpty else { return end(.problems(problems)) }
-        guard let method = target.encryption else { return store(entries, lock: nil) }
+        guard let method else { return store(entries, lock: nil) }
         request.loop.makeManifestLock(for: method, in: target.account) { [self] result in
             guard completion != nil else { return }
             switch result {
@@ -273,7 +279,6 @@ final class ManifestStore {
         if range?.isEmpty ?? false, !isLast { problems.append("Too small; each segment must be at least 1 byte.") }
         if let size = part.size, size != object.size { problems.append("Size Mismatch") }
         if let etag = part.etag, etag != object.etag { problems.append("Etag Mismatch") }
-        if !object.isProtected { problems.append(unprotected) }
         return problems
     }
 
