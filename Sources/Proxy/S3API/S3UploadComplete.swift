@@ -87,7 +87,7 @@ final class S3UploadComplete: S3DocumentRequest {
     }
 
     private func checkCount(_ target: ObjectTarget, then: @escaping () -> Void) {
-        guard let check = target.quotaCheck, let facts else { return then() }
+        guard let check = target.quotaCheck?.value, let facts else { return then() }
         check.admitCompletion(in: facts) { [self] failure in
             if let failure { fail(failure) } else if !isGone { then() }
         }

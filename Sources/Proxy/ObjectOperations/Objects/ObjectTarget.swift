@@ -15,7 +15,7 @@ package struct ObjectTarget {
     /// The bucket that has admitted a write to it; see `BucketAdmission`.
     var bucket: ContainerFacts?
     /// Set if a client's upload to it is bound by the quotas of `bucket`.
-    var quotaCheck: QuotaCheck?
+    var quotaCheck: NIOLoopBoundBox<QuotaCheck>?
     /// Whether a write brings back one of its versions as it was stored.
     var isRestore = false
     /// Of its container, but for parts that have left it (`UploadName.policy`).

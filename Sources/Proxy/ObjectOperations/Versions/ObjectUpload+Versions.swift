@@ -132,7 +132,7 @@ extension ObjectUpload {
             upload.addPreparation { SegmentEncryption.check(manifest: manifest, in: bucket, loop, then: $0) }
         }
         // Of a multipart upload, only the parts bring bytes.
-        if let quotaCheck = target.quotaCheck, !target.object.starts(with: UploadName.uploads),
+        if let quotaCheck = target.quotaCheck?.value, !target.object.starts(with: UploadName.uploads),
             StoredType(metadata.contentType).whole?.upload == nil
         {
             quotaCheck.limit(upload, in: bucket)
