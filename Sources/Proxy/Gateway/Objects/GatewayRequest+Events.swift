@@ -9,9 +9,7 @@ extension GatewayRequest {
     func target(_ object: [UInt8], in facts: ContainerFacts) -> ObjectTarget? {
         var target = facts.target(object, in: loop.cluster)
         target?.bucket = facts
-        if facts.quotas != nil, head.method != .get, head.method != .head {
-            target?.quotaCheck = NIOLoopBoundBox(quotaCheck, eventLoop: loop.eventLoop)
-        }
+        if facts.quotas != nil, head.method != .get, head.method != .head { target?.quotaCheck = quotaCheck }
         target?.isSuspended = call.replacesNullVersion && facts.hasVersions && facts.versioning == .off
         target?.replicaOrigin = call.replicaOrigin
         target?.replica = call.replica

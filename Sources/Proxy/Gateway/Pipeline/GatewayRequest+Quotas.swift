@@ -1,5 +1,6 @@
 import Access
 import HTTPServer
+import NIOCore
 import StorageWire
 
 /// Whether there is room for another object in what an account or a container may hold.
@@ -27,7 +28,7 @@ extension GatewayRequest {
             ArchivedVersions(loop, target, container).keep(then: then)
         }
         guard facts.quotas != nil else { return archive() }
-        quotaCheck.admit(length, to: facts) { [self] failure in
+        quotaCheck.value.admit(length, to: facts) { [self] failure in
             if let failure { then(error(for: failure)) } else { archive() }
         }
     }

@@ -45,8 +45,8 @@ class GatewayRequest: HTTPRequestHandler {
     final var denialBudget: MatchBudget?
 
     /// Made only for a write to a container with quotas.
-    final lazy var quotaCheck = QuotaCheck(
-        loop, commits: gateway.quotaCommits, ignoresAccount: identity?.isResellerAdmin ?? false)
+    final lazy var quotaCheck = QuotaCheck.bound(
+        to: loop, commits: gateway.quotaCommits, ignoresAccount: identity?.isResellerAdmin ?? false)
 
     /// Everything that depends on the request's API.
     final var call: APICall

@@ -21,7 +21,12 @@ final class QuotaCheck {
     private static let accountLifetime = TimeAmount.seconds(1)
     private static let pollInterval = TimeAmount.milliseconds(5)
 
-    init(_ loop: ProxyLoop, commits: QuotaCommits, ignoresAccount: Bool) {
+    /// In a box, because the `ObjectTarget` that carries it has to be `Sendable`.
+    static func bound(to loop: ProxyLoop, commits: QuotaCommits, ignoresAccount: Bool) -> NIOLoopBoundBox<QuotaCheck> {
+        NIOLoopBoundBox(QuotaCheck(loop, commits: commits, ignoresAccount: ignoresAccount), eventLoop: loop.eventLoop)
+    }
+
+    private init(_ loop: ProxyLoop, commits: QuotaCommits, ignoresAccount: Bool) {
         self.loop = loop
         self.commits = commits
         self.ignoresAccount = ignoresAccount
