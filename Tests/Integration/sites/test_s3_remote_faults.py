@@ -437,7 +437,7 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.here.client()("PUT", f"/{self.name}/manifest", b"", {"X-Object-Manifest": f"{self.name}/secret"})
         self.drain()
         self.assertEqual(current(self.copy), {"open": b"x"})
-        eventually(lambda: [report["failed"] for report in self.reports()] == [3], "the keys are counted")
+        eventually(lambda: [report["failed_keys"] for report in self.reports()] == [3], "the keys are counted")
         self.assertIn("a policy denies s3:GetObject", ringfort("doctor", "--data", self.here.data, check=False).stdout)
         self.bucket.delete_bucket_policy()
         eventually(lambda: len(current(self.copy)) == 4, "they are sent once the policy is gone")
