@@ -198,6 +198,13 @@ struct BackupArchiveTests {
         #expect(try archive.backups().isEmpty)
     }
 
+    @Test func aBackupThatOnlyItsSparesDescribeIsListed() throws {
+        try backUp("a", [0: 1])
+        let data = archive.name(ChunkHash(of: [UInt8](repeating: 1, count: Chunk.size))).hex
+        try store.delete(store.names.filter { !$0.hasPrefix("p/spare") && !$0.hasSuffix(data) })
+        #expect(try archive.backups() == ["a"])
+    }
+
     @Test func aBackupFromBeforeTheUpgradeHasNoSpareAndServesAsAParent() throws {
         let manifest = try earlierArchive.create("a", of: PatternDisk([0: 1]), since: nil, details: .null) { _ in }
         try earlierArchive.repairManifest(of: "a")

@@ -41,7 +41,9 @@ enum ListingHealth {
                         "objects-missing",
                         "No replica is left of at least \(report.removed) of the objects, versions and parts that "
                             + "\(report.bucket.path) lists\(names.isEmpty ? "" : ": " + names).",
-                        fix: "Run \(command("--all")), which names and unlists them. Then restore them from a backup.")
+                        fix:
+                            "Run \(command("--all")), which unlists those without a record. `ringfort verify` names the "
+                            + "others, which you can delete. Then restore them from a backup.")
                     findings.append(finding.about([report.bucket.path]))
                 }
             }

@@ -27,7 +27,7 @@ class S3ObjectCopy: ObjectCopy {
     private var isMissing = false
     /// An expiry deletes the object, so only a caller who may do that can restore one.
     private var mayExpire = false
-    /// Set while a manifest or a symlink is restored. If the copy is locked, it needs its own `SegmentCopies`.
+    /// Set while a manifest or a symlink is restored. If it or its source is locked, it needs its own `SegmentCopies`.
     private var restoredPointer: (key: ObjectTarget, source: SegmentRetention.Source)?
 
     override func run() {
@@ -160,9 +160,19 @@ class S3ObjectCopy: ObjectCopy {
 
     override func copy(_ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead, to target: ObjectTarget) {
         s3.copiesManifest = S3StoredVersion.keepsManifest(of: object, lock: target.lock, loop)
-        if s3.copiesManifest || object.link != nil, target.lock != nil, S3StoredVersion.isWanted(by: self) {
-            restoredPointer = (target, (read.target, object.segmentCopies))
+        let copies = object.segmentCopies
+        guard s3.copiesManifest || object.link?.hasFixedBytes == true, let lock = target.lock,
+            S3StoredVersion.isWanted(by: self), lock.retention != nil || copies != nil || !locks.isEmpty
+        else { return super.copy(object, reply, read, to: target) }
+        restoredPointer = (target, .init(place: read.target, copies: copies, isRequired: copies != nil))
+        // Before the write, which replaces the current version and cannot be undone under a lock.
+        SegmentRetention.reserveRoom(for: StoredType(object.contentType), in: target, loop) { [self] failure in
+            guard self.read != nil else { return }
+            if let failure { stop(error(for: failure)) } else { copyAdmitted(object, reply, read, to: target) }
         }
+    }
+
+    private func copyAdmitted(_ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead, to target: ObjectTarget) {
         super.copy(object, reply, read, to: target)
     }
 

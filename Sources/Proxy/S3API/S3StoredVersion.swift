@@ -19,10 +19,11 @@ enum S3StoredVersion {
     /// Whether the copy of a static large object names the same segments, which keeps its ETag.
     ///
     /// The parts of an upload belong to one version. So do the segments that an object lock has kept, and only a
-    /// copy that is locked itself gets its own.
+    /// copy in a bucket with object lock gets its own.
     static func keepsManifest(of object: ObjectHead, lock: LockConfiguration?, _ loop: ProxyLoop) -> Bool {
         guard object.isStaticManifest, object.upload == nil else { return false }
-        return lock?.retention == nil ? object.segmentCopies == nil : SegmentRetention.isAvailable(loop)
+        return lock?.retention == nil && object.segmentCopies == nil
+            || lock != nil && SegmentRetention.isAvailable(loop)
     }
 
     static func describe(

@@ -183,6 +183,23 @@ class LostListingTests(JoinTestCase):
             s3.delete_object(Bucket=doomed[0], Key=KEYS[0], VersionId=before[doomed[0]][0][1])
         eventually(lambda: counts() == dict.fromkeys(buckets, len(KEYS) - 1), "the account has the counts again")
 
+    def test_doctor_names_copies_whose_shared_body_is_lost(self):
+        s3 = self.s3(self.nodes[0])
+        s3.create_bucket(Bucket="copies")
+        s3.put_object(Bucket="copies", Key="source", Body=bytes(1 << 20))
+        holders = self.report("object", "where", "admin/copies/source")["primaries"]
+        (survivor,) = {f"d{number}" for number in range(1, 5)} - {one["device"]["device"] for one in holders}
+        for key in KEYS:
+            s3.copy_object(Bucket="copies", Key=key, CopySource="copies/source")
+        self.lose_disks(survivor)
+        self.settle()
+        self.command("bucket", "repair", "--all", check=False)
+        left = [key for key, *_ in self.listing(self.s3(self.nodes[0]), "copies")]
+        findings = json.loads(self.command("doctor", "--json", check=False).stdout)["findings"]
+        (missing,) = [one["message"] for one in findings if one["check"] == "objects-missing"]
+        self.assertIn(f"at least {len(left)} of", missing)
+        self.assertIn(left[0], missing)
+
     def test_a_repair_on_several_nodes_keeps_what_clients_write_and_delete_meanwhile(self):
         self.grow("two")
         self.settle()

@@ -426,13 +426,12 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         self.bucket.delete_object(Key="segment")
         self.url = f"s3://{source.name}"
         before = self.checkpoint()
-        # Only a copy that is locked itself can keep the segments.
-        for bucket, is_locked in ((source, True), (replica, False)):
+        # The replica's bucket has no default retention.
+        for bucket in (source, replica):
             bucket.put_object(Key="large", Body=b"new")
-            done = self.command("bucket", "rewind", bucket.name, "--to", before)
+            self.assertEqual(self.command("bucket", "rewind", bucket.name, "--to", before).stderr, b"")
             restored = bucket.get_object(Key="large")
-            self.assertEqual((restored["Body"].read(), restored["ETag"] == etag), (b"old", is_locked))
-            self.assertEqual(b"with another ETag" in done.stderr, not is_locked)
+            self.assertEqual((restored["Body"].read(), restored["ETag"]), (b"old", etag))
 
     def test_a_rewind_restores_no_expiry_where_deleting_is_denied(self):
         self.command("bucket", "set", self.name, "--versioning", "on")

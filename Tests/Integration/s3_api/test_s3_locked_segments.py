@@ -4,6 +4,7 @@
 import datetime
 import json
 import os
+from concurrent.futures import ThreadPoolExecutor
 
 from clusters.test_reaper import add_user
 from harness.operating import s3_client
@@ -132,17 +133,73 @@ class LockedSegmentTests(S3TestCase):
         found = self.bucket.head_object(Key="plain")
         self.assertEqual((found["Metadata"], found["ContentType"]), ({"color": "red"}, "a/b"))
 
-    def test_the_copies_obey_the_quota(self):
-        def set_quota(size):
-            self.client("POST", f"/{self.name}", b"", {"X-Container-Meta-Quota-Bytes": str(size)})
+    def test_a_failed_lock_keeps_no_wrong_symlink(self):
+        def point_to(key):
+            self.client("PUT", f"/{self.segments.name}/link", b"", {"X-Symlink-Target": f"{self.segments.name}/{key}"})
 
+        self.enable_lock()
+        for key in ("good", "other"):
+            self.segments.put_object(Key=key, Body=key.encode())
+        point_to("good")
+        self.manifest(self.big, "link")
+        point_to("other")
+        self.assertRaisesRegex(self.s3.exceptions.ClientError, "lacks a segment", self.hold)
+        point_to("good")
+        self.hold()
+        self.delete_segments()
+        self.assertEqual(self.read(), b"good")
+
+    def set_quota(self, size):
+        self.client("POST", f"/{self.name}", b"", {"X-Container-Meta-Quota-Bytes": str(size)})
+
+    def test_a_restored_symlink_keeps_its_target_or_changes_nothing(self):
+        self.enable_lock()
+        body = os.urandom(20_000)
+        self.segments.put_object(Key="1", Body=body)
+        self.link(self.big, "1")
+        self.hold()
+        before = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=1)
+        eventually(lambda: datetime.datetime.now(datetime.UTC) > before + datetime.timedelta(seconds=1), "it is later")
+        self.put("big", b"newer")
+        self.delete_segments()
+        rewind = [
+            "bucket",
+            "rewind",
+            self.name,
+            "--to",
+            before.strftime("%Y-%m-%dT%H:%M:%SZ"),
+            "--data",
+            self.store.data,
+        ]
+        self.set_quota(30_000)
+        self.assertEqual((ringfort(*rewind, check=False).returncode, self.read()), (1, b"newer"))
+        self.assertEqual(len(self.bucket.list_object_versions()["Versions"]), 2)
+        self.set_quota(50_000)
+        ringfort(*rewind)
+        self.assertEqual(self.read(), body)
+
+    def test_simultaneous_locks_share_the_quota(self):
+        def link(number):
+            headers = {"X-Symlink-Target": f"{self.segments.name}/1", "X-Symlink-Target-Etag": etag}
+            return self.store.client()("PUT", f"/{self.name}/{number}", b"", headers).status
+
+        self.enable_lock(Rule={"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}})
+        etag = self.segments.put_object(Key="1", Body=os.urandom(20_000))["ETag"].strip('"')
+        self.set_quota(50_000)
+        with ThreadPoolExecutor(10) as pool:
+            statuses = list(pool.map(link, range(10)))
+        self.assertEqual(set(statuses), {201, 413})
+        self.assertEqual(len(self.bucket.list_object_versions()["Versions"]), statuses.count(201))
+        self.assertLessEqual(int(self.client("HEAD", f"/{self.name}").headers["x-container-bytes-used"]), 50_000)
+
+    def test_the_copies_obey_the_quota(self):
         self.enable_lock()
         self.segments.put_object(Key="1", Body=os.urandom(20_000))
         self.manifest(self.big, "1")
-        set_quota(10_000)
+        self.set_quota(10_000)
         self.assertRaisesRegex(self.s3.exceptions.ClientError, "locked, but .* quota", self.hold)
         self.assertLess(int(self.client("HEAD", f"/{self.name}").headers["x-container-bytes-used"]), 10_000)
-        set_quota(30_000)
+        self.set_quota(30_000)
         self.hold()
         self.enable_lock(Rule={"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}})
         entries = json.dumps([{"path": f"/{self.segments.name}/1"}])

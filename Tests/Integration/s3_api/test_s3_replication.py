@@ -93,10 +93,12 @@ class ReplicationTests(S3TestCase):
 
     def test_waiting_copies_outlast_a_disabled_rule(self):
         self.replicate()
-        self.copies.put_bucket_versioning(VersioningConfiguration={"Status": "Suspended"})
+        denied = {"Effect": "Deny", "Principal": "*", "Action": "s3:PutObject"}
+        denied["Resource"] = f"arn:aws:s3:::{self.copies.name}/a-waiting"
+        self.copies.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": [denied]}))
         self.put("a-waiting")
         self.bucket.put_bucket_replication(ReplicationConfiguration=self.rule(Status="Disabled"))
-        self.copies.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        self.copies.delete_bucket_policy()
 
         def is_held_back():
             return "the rule is disabled" in ringfort("workers", "list", "--json", "--data", self.store.data).stdout

@@ -52,19 +52,20 @@ package struct BackupArchive: Sendable {
     }
 
     /// The ids of the backups that the repository lists.
-    package func backups() throws -> Set<String> {
-        try manifests.ids(countingLoneSpare: { id in
-            guard let manifest = try manifest(of: id) else { return false }
-            // The release that has left the spare has removed the index pages under their usual names.
-            return try Set(manifest.pages.compactMap(\.self)).allSatisfy {
-                try repository.size(of: chunks + name($0).hex) != nil
-            }
-        })
+    package func backups() throws -> Set<String> { try manifests.ids(countingLoneSpare: isSpareInUse) }
+
+    /// Whether `backups` would list it.
+    package func hasBackup(_ backup: String) throws -> Bool {
+        try repository.size(of: manifests.folder + backup) != nil || isSpareInUse(backup)
     }
 
-    /// Whether a manifest exists under the name that all releases know.
-    package func hasFirstManifest(of backup: String) throws -> Bool {
-        try repository.size(of: manifests.folder + backup) != nil
+    /// A release that deletes a backup and leaves its spares removes the index pages' usual names, and the data.
+    private func isSpareInUse(_ backup: String) throws -> Bool {
+        guard let manifest = try manifest(of: backup) else { return false }
+        let hasPages = try Set(manifest.pages.compactMap(\.self)).allSatisfy {
+            try repository.size(of: chunks + name($0).hex) != nil
+        }
+        return try hasPages || hasLastingChunks(of: manifest) { _ in }
     }
 
     /// Backs up `source`. Ranges that have not changed since the backup `parent` are not read, if the repository still

@@ -1,6 +1,6 @@
 import StorageWire
 
-/// Looks for listed objects of which no replica has a trace, as after the loss of all their disks.
+/// Looks for listed objects whose record or bytes no device has, as after the loss of all their disks.
 ///
 /// Objects are placed by hash, so the first rows of a listing are a fair sample.
 enum ListingSample {
@@ -17,9 +17,24 @@ enum ListingSample {
                 object: row.name)
             // Under eventual consistency only handoffs may have it.
             guard let target, !target.isEventual else { return done(.success(false)) }
-            isAbsent(target, from: 0, loop) { done(.success($0)) }
+            isAbsent(target, from: 0, loop) { isAbsent in
+                guard !isAbsent, row.bytes > loop.limits.inlineBody else { return done(.success(isAbsent)) }
+                lacksBody(target, loop) { done(.success($0)) }
+            }
         }
         return zip(page.rows, areMissing).filter(\.1).map(\.0.name)
+    }
+
+    /// A shared body is on other disks than the record of a copy. Opening it reads no bytes.
+    private static func lacksBody(_ target: ObjectTarget, _ loop: ProxyLoop, then: @escaping (Bool) -> Void) {
+        var read: ObjectRead?
+        read = ObjectRead(loop, target: target, wanted: .body) { outcome in
+            loop.afterOthers {
+                read.take()?.end()
+                if case .unavailable(let failure) = outcome { then(failure == SharedRead.missing) } else { then(false) }
+            }
+        }
+        read?.start()
     }
 
     private static func isAbsent(

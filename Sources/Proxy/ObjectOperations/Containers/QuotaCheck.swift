@@ -16,6 +16,8 @@ final class QuotaCheck {
     private var committed: [UInt8: Quota.Usage] = [:]
     /// The bytes that were left at the last call of `admit`.
     private var room: (container: PathHash, bytes: UInt64)?
+    /// Set once `reserveCopies` has succeeded.
+    private var copies: QuotaCommits.Ticket?
 
     /// An account's totals lag by much more, so it is no use to read them more often.
     private static let accountLifetime = TimeAmount.seconds(1)
@@ -46,6 +48,19 @@ final class QuotaCheck {
         guard var quotas = quotas(of: bucket) else { return then(nil) }
         (quotas.container.bytes, quotas.account.bytes, quotas.policy.bytes) = (nil, nil, nil)
         readUsage(of: bucket, quotas, onFailure: then) { [quotas] in then(quotas.refusal(of: 0, with: $0)?.failure) }
+    }
+
+    /// Keeps room for the `SegmentCopies` of one version until the request ends. They count as bytes, not as objects.
+    func reserveCopies(_ size: Int64, in bucket: ContainerFacts, then: @escaping (StorageFailure?) -> Void) {
+        guard copies == nil, var quotas = quotas(of: bucket) else { return then(nil) }
+        (quotas.container.count, quotas.account.count, quotas.policy.count) = (nil, nil, nil)
+        let ticket = commits.enter(bucket.hash, size: size)
+        let needed = UInt64(clamping: size) + UInt64(clamping: ticket.ahead.bytes)
+        readUsage(of: bucket, quotas, onFailure: then) { [self, quotas] usage in
+            if let refusal = quotas.refusal(of: needed, with: usage) { return then(refusal.failure) }
+            copies = ticket
+            then(nil)
+        }
     }
 
     /// Makes an upload fail with a `WriteRefusal` if its body does not fit.

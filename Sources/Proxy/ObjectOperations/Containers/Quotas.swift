@@ -21,7 +21,12 @@ struct Quota: Equatable, Sendable {
         return used > bytes ? nil : bytes - used
     }
 
-    static func total(_ parts: [Usage]) -> Usage { parts.reduce((0, 0)) { ($0.bytes + $1.bytes, $0.count + $1.count) } }
+    /// A manifest can stand for so many bytes that the sum overflows.
+    static func total(_ parts: [Usage]) -> Usage {
+        parts.reduce((0, 0)) { (min($0.bytes + min($1.bytes, maxBytes), maxBytes), $0.count + $1.count) }
+    }
+
+    private static let maxBytes = Int64.max / 4
 }
 
 /// The quotas that containers and accounts have in their metadata.

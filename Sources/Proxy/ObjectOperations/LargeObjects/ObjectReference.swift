@@ -114,10 +114,11 @@ extension ObjectName {
 
     /// The full name, with the hidden names of versions and parts spelled out.
     package var label: String {
-        if object.starts(with: UploadName.parts), let number = UploadName.number(ofPart: object) {
-            let upload = object.dropFirst(UploadName.parts.count).prefix { $0 != 0 }
-            return
-                "\(ObjectName(account, container, []).fullName) (part \(number) of upload \(Self.text(Array(upload))))"
+        if object.starts(with: UploadName.parts) {
+            let id = Self.text(Array(object.dropFirst(UploadName.parts.count).prefix { $0 != 0 }))
+            let number = SegmentCopies.isCopy(object) ? nil : UploadName.number(ofPart: object)
+            let role = number.map { "part \($0) of upload" } ?? "copy of a segment for lock"
+            return "\(ObjectName(account, container, []).fullName) (\(role) \(id))"
         }
         guard let (key, id) = VersionName.decode(object), !object.starts(with: [0, 0]) else { return fullName }
         return "\(ObjectName(account, container, key).fullName) (version \(Self.text(id.text)))"

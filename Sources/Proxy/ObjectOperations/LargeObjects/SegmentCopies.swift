@@ -19,6 +19,12 @@ struct SegmentCopies {
         return UploadName.parts(of: id) + ByteText.hex(BodyDigest.md5(Array(path)))
     }
 
+    /// Whether a name among the parts is that of a copy, which ends with a digest where a part has its number.
+    static func isCopy(_ name: [UInt8]) -> Bool {
+        let fields = name.dropFirst(UploadName.parts.count).split(separator: 0)
+        return fields.count == 2 && fields[1].count == 32
+    }
+
     /// Leads to a segment's copy where there is one. The reader still needs the right to read the original.
     ///
     /// - Parameter id: the holder's `StoredType.segmentCopies`.

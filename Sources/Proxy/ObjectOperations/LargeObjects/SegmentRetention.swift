@@ -19,8 +19,14 @@ final class SegmentRetention {
         case overQuota
     }
 
-    /// The version in another bucket of which this one is a replica, and the id of its copies.
-    typealias Source = (place: ObjectTarget, copies: [UInt8]?)
+    /// The version of which this one is a replica or a restored copy.
+    struct Source {
+        let place: ObjectTarget
+        /// The id of its copies.
+        let copies: [UInt8]?
+        /// Whether this version needs copies even without a lock, because the originals may be gone.
+        var isRequired = false
+    }
 
     /// An object that a reader of the version would open.
     private struct Step {
@@ -33,6 +39,8 @@ final class SegmentRetention {
         /// The number of manifests above it. Zero for the target of a locked symlink.
         var depth: Int
         var links = 0
+        /// Tells the symlinks that have led here.
+        var onMissing: (() -> Void)?
 
         func isMet(by object: ObjectHead) -> Bool {
             guard let link = object.link else { return accepts(object) }
@@ -72,9 +80,9 @@ final class SegmentRetention {
     /// The sweeper of an earlier release would delete the copies.
     static func isAvailable(_ loop: ProxyLoop) -> Bool { loop.cluster.formats >= .release12 }
 
-    static func isNeeded(for head: ObjectHead, _ loop: ProxyLoop) -> Bool {
+    static func isNeeded(for head: ObjectHead, source: Source? = nil, _ loop: ProxyLoop) -> Bool {
         StoredType(head.contentType).hasNamedSegments && isAvailable(loop)
-            && head.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds)
+            && (source?.isRequired == true || head.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds))
     }
 
     static func run(
@@ -84,13 +92,13 @@ final class SegmentRetention {
         guard round < loop.limits.maximumWriteRounds else { return then(.failure(.contended)) }
         StoredVersion.find(loop, key, versionID) { result in
             result.orFail(then) { found in
-                guard let version = found.version, isNeeded(for: version.head, loop) else {
+                guard let version = found.version, isNeeded(for: version.head, source: source, loop) else {
                     return then(.success(.complete))
                 }
                 if let id = version.head.segmentCopies {
                     return SegmentRetention(loop, key, version, id: id).resume(source: source, then: then)
                 }
-                assignID(to: version, of: key, loop) { failure in
+                assignID(to: version, of: key, source: source, loop) { failure in
                     if let failure { return then(.failure(failure)) }
                     run(loop, key, versionID, source: source, round: round + 1, then: then)
                 }
@@ -158,11 +166,14 @@ final class SegmentRetention {
     }
 
     private static func assignID(
-        to version: StoredVersion, of key: ObjectTarget, _ loop: ProxyLoop, then: @escaping (StorageFailure?) -> Void
+        to version: StoredVersion, of key: ObjectTarget, source: Source?, _ loop: ProxyLoop,
+        then: @escaping (StorageFailure?) -> Void
     ) {
         let id = ByteText.hex(BodyDigest.md5(Array("segments/\(loop.timestamps.next().rawValue)/".utf8) + key.object))
         func change(_ reply: ObjectReply) -> ObjectHead? {
-            guard var head = ObjectHead(live: reply, loop), isNeeded(for: head, loop) else { return nil }
+            guard var head = ObjectHead(live: reply, loop), isNeeded(for: head, source: source, loop) else {
+                return nil
+            }
             var type = StoredType(head.contentType)
             type.segmentCopies = type.segmentCopies ?? id
             head.contentType = type.bytes
@@ -179,19 +190,29 @@ final class SegmentRetention {
         StoredHead.read(loop, key.beside(UploadName.completed(key.object, id))) { [self] result in
             result.orFail(then) { marker in
                 if let marker, CompletedUpload.holder(in: marker.head) != nil { return then(.success(.complete)) }
-                // The usage includes what an earlier run has copied.
-                let size =
-                    marker == nil ? Self.copiedSize(of: StoredType(version.head.contentType), in: key.account) : 0
-                Self.findRefusal(of: size, in: key, loop) { [self] result in
-                    result.orFail(then) { refusal in
-                        if refusal == nil { begin(source: source, then: then) } else { then(.success(.overQuota)) }
+                guard marker != nil else { return begin(copied: 0, source: source, then: then) }
+                let bucket = TableTarget(cluster: loop.cluster, account: key.account, container: key.container)
+                let query = ListTable(
+                    table: bucket.address(0), limit: ListTable.maximumLimit, prefix: UploadName.parts(of: id))
+                TablePage.read(loop, bucket, query) { [self] result in
+                    result.orFail(then) { page in
+                        // So many copies show that the quota had room for the rest.
+                        let copied = page.next == nil ? page.rows.reduce(0) { $0 + $1.bytes } : .max
+                        begin(copied: copied, source: source, then: then)
                     }
                 }
             }
         }
     }
 
-    private func begin(source: Source?, then: @escaping StorageCallback<Outcome>) {
+    private func begin(copied: Int64, source: Source?, then: @escaping StorageCallback<Outcome>) {
+        Self.reserveRoom(for: StoredType(version.head.contentType), copied: copied, in: key, loop) { [self] failure in
+            guard let failure else { return announce(source: source, then: then) }
+            then(WriteRefusal(failure) == nil ? .failure(failure) : .success(.overQuota))
+        }
+    }
+
+    private func announce(source: Source?, then: @escaping StorageCallback<Outcome>) {
         CompletedUpload.announce(loop, key, id) { [self] failure in
             if let failure { return then(.failure(failure)) }
             let find = source.map { SegmentCopies.finder($0.copies, at: $0.place, loop, original: findOriginal) }
@@ -252,15 +273,24 @@ final class SegmentRetention {
                 read.end()
                 switch result {
                 case .success(let found) where step.isMet(by: found.object):
-                    // Readers use a copy at once, so what it refers to comes first.
-                    follow(found.object, at: found.read.target, step) { [self] failure in
-                        if let failure { return then(failure) }
-                        copy(found.object, at: found.read.target, step, then: then)
+                    var (next, isDangling) = (step, false)
+                    next.onMissing = {
+                        isDangling = true
+                        step.onMissing?()
+                    }
+                    // Readers use a copy at once, so what it refers to comes first. They would prefer the copy of a
+                    // wrong symlink to its repaired original.
+                    follow(found.object, at: found.read.target, next) { [self] failure in
+                        guard failure == nil, !isDangling else { return then(failure) }
+                        copy(
+                            found.object.unmodified(since: found.reply.timestamp), at: found.read.target, step,
+                            then: then)
                     }
                 case .failure(let error) where error.kind != .notFound:
                     then(StorageFailure(.unreachable, "a segment cannot be read"))
                 case .success, .failure:
                     outcome = .incomplete
+                    step.onMissing?()
                     then(nil)
                 }
             }
@@ -275,6 +305,7 @@ final class SegmentRetention {
         let stored = StoredType(object.contentType)
         var type = StoredType(visible: stored.visible, whole: stored.whole, link: stored.link)
         type.whole?.upload = nil
+        type.modified = stored.modified
         // The manifest has the ETag of what the link leads to.
         if step.depth > 0 { type.link?.etag = nil }
         if type.whole != nil || type.link?.target(from: key.account).account == key.account { type.segmentCopies = id }

@@ -303,7 +303,7 @@ final class ReplicaCopy {
         of version: VersionID, _ target: ObjectTarget, copies: [UInt8]?, then: @escaping () -> Void
     ) {
         let place = source.version(version)
-        SegmentRetention.run(loop, target, version, source: (place, copies)) { [self] result in
+        SegmentRetention.run(loop, target, version, source: .init(place: place, copies: copies)) { [self] result in
             if case .failure(let failure) = result { return fail(failure) }
             guard case .success(.incomplete) = result, copies == nil else { return then() }
             ObjectRemoval.find(loop, place) { [self] found in

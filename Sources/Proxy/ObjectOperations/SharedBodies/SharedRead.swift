@@ -12,6 +12,8 @@ final class SharedRead: BodyStream {
         case fragments(FragmentRead)
     }
 
+    static let missing = StorageFailure(.corrupt, "the shared body of a copy is missing")
+
     let body: SharedBody
     /// Whether a link was reported as deleted: the object has been replaced.
     private(set) var sawDeletion = false
@@ -58,7 +60,7 @@ final class SharedRead: BodyStream {
             case .unavailable(let failure): completion(failure)
             case .found, .notFound:
                 sawDeletion = true
-                completion(StorageFailure(.corrupt, "the shared body of a copy is missing"))
+                completion(Self.missing)
             }
         }
         current = (index, .replicas(read, nil))

@@ -36,7 +36,9 @@ final class ObjectPost: ObjectRequest {
                 return checkManifest(of: target.version(version), given, then: then)
             }
             guard prefix != object.dynamicManifest else { return then() }
-            if object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) { return fail(ObjectRemoval.locked) }
+            if object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) {
+                return fail(ObjectRemoval.locked)
+            }
             SegmentEncryption.check(manifest: prefix, in: facts, loop) { [self] failure in
                 if let failure { fail(failure) } else { then() }
             }

@@ -54,7 +54,7 @@ struct ServerBackupRecord: StoredValue {
                 let record = try records.get(id, decode: { try decode($0, as: RestorePointID(id)) })
             else { return false }
             let disks = try archive(record.projectID)
-            return try record.parts.contains { try disks.hasFirstManifest(of: $0.id.text) }
+            return try record.parts.contains { try disks.hasBackup($0.id.text) }
         }).filter(UUIDText.isOne)
     }
 
