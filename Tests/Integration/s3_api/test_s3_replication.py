@@ -10,6 +10,13 @@ from harness.waiting import eventually
 
 
 class ReplicationTests(S3TestCase):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.store.stop()
+        cls.store.arguments += ["--replicate-every", "1"]
+        cls.store.start()
+
     def setUp(self):
         super().setUp()
         self.copies = Bucket(self.s3, f"{self.name}-copies")
@@ -113,6 +120,8 @@ class ReplicationTests(S3TestCase):
             return {"Effect": "Deny", "Principal": principal, "Action": action, "Resource": resource} | more
 
         def restrict(bucket, *statements):
+            # A denial would stay the worker's last error.
+            self.addCleanup(bucket.delete_bucket_policy)
             bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": statements}))
 
         ringfort("user", "add", "--data", self.store.data, "admin:bob", "--key", "k", "--role", ".admin")
