@@ -164,7 +164,7 @@ class S3ObjectCopy: ObjectCopy {
         guard s3.copiesManifest || object.link?.hasFixedBytes == true, let lock = target.lock,
             S3StoredVersion.isWanted(by: self), lock.retention != nil || copies != nil || !locks.isEmpty
         else { return super.copy(object, reply, read, to: target) }
-        restoredPointer = (target, .init(place: read.target, copies: copies, isRequired: copies != nil))
+        restoredPointer = (target, .init(place: read.target, copies: copies))
         // Before the write, which replaces the current version and cannot be undone under a lock.
         SegmentRetention.reserveRoom(for: StoredType(object.contentType), in: target, loop) { [self] failure in
             guard self.read != nil else { return }
@@ -199,6 +199,12 @@ class S3ObjectCopy: ObjectCopy {
         let isPointer =
             S3StoredVersion.isWanted(by: self)
             && S3StoredVersion.restore(object, keepsManifest: keepsManifest, in: &metadata, now: now)
+        if let (key, source) = restoredPointer, source.copies != nil {
+            // Replication may come before the copies, and has to know that it needs them.
+            var type = StoredType(metadata.contentType)
+            type.segmentCopies = SegmentRetention.newID(for: key, loop)
+            metadata.contentType = type.bytes
+        }
         if S3StoredVersion.isWanted(by: self), !mayExpire { metadata.deleteAt = nil }
         // A pointer's own checksum is not that of the bytes that readers get.
         algorithm = isPointer ? nil : checksumAlgorithm(for: object)

@@ -175,8 +175,16 @@ class LockedSegmentTests(S3TestCase):
         self.assertEqual((ringfort(*rewind, check=False).returncode, self.read()), (1, b"newer"))
         self.assertEqual(len(self.bucket.list_object_versions()["Versions"]), 2)
         self.set_quota(50_000)
+        count = int(self.client("HEAD", f"/{self.name}").headers["x-container-object-count"])
+        self.client("POST", f"/{self.name}", b"", {"X-Container-Meta-Quota-Count": str(count + 1)})
+        replicas = Bucket(self.s3, "restored")
+        replicas.create_bucket(ObjectLockEnabledForBucket=True)
+        rule = {"Status": "Enabled", "Prefix": "", "Destination": {"Bucket": "arn:aws:s3:::restored"}}
+        self.bucket.put_bucket_replication(ReplicationConfiguration={"Role": "arn:aws:iam::1:role/r", "Rules": [rule]})
         ringfort(*rewind)
         self.assertEqual(self.read(), body)
+        eventually(lambda: replicas.list_objects_v2().get("Contents"), "the replica arrives", 120, pause=0.5)
+        self.assertEqual(replicas.get_object(Key="big")["Body"].read(), body)
 
     def test_simultaneous_locks_share_the_quota(self):
         def link(number):

@@ -18,13 +18,16 @@ extension BucketCluster {
         try settle()
         try wait(for: "the replicas to agree") { nodes.allSatisfy { $0.leftToDo == nil } }
         let rings = nodes[0].rings
-        let bucket = rings.hasher.hash(
-            account: Array(BucketOwner.account.utf8), container: Array(BucketCall.modelledBucket.utf8))
-        let own = rings.container.primaries(of: bucket).deviceIDs
+        func devices(of bucket: String) -> [UInt16] {
+            let hash = rings.hasher.hash(account: Array(BucketOwner.account.utf8), container: Array(bucket.utf8))
+            return rings.container.primaries(of: hash).deviceIDs
+        }
+        let own = devices(of: BucketCall.modelledBucket)
         let other = rings.container.primaries(of: world.pick(0..<rings.container.partitionCount)).deviceIDs
         let lost = Set((wasSharding && world.chance(0.7) ? other : own) + [world.pick(3..<9)])
         timeline.add("devices \(lost.sorted()) are lost; the bucket's own table is on \(own.sorted())")
         if lost.isSuperset(of: own) { settingsLost = world.now...world.now }
+        if lost.isSuperset(of: devices(of: BucketCall.mirrorBucket)) { hasLostMirrorKey = true }
         for node in nodes {
             node.end(losesPower: false)
             for device in node.devices where lost.contains(device) { node.replaceDisk(device) }

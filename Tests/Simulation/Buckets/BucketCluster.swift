@@ -55,6 +55,8 @@ final class BucketCluster {
     var mayShard = false
     /// When the bucket's own table was lost, with its settings.
     var settingsLost: ClosedRange<UInt64>?
+    /// The mirror's own table was lost, and no repair brings back its sync key.
+    var hasLostMirrorKey = false
     /// The servers that its nodes can reach, by how the paths of their requests begin.
     var outbound: [(prefix: String, serve: Server)] = []
     /// By their names. To be set before the start.

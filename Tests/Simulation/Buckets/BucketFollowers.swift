@@ -81,7 +81,8 @@ final class BucketFollowers {
     private func checkMirror(_ keys: [String]) throws {
         let calls = cluster.modelledCalls
         // Versioning ends the sync.
-        let isOn = cluster.hasKeptSettings && !calls.contains { $0.action == .versioning(isOn: true) }
+        let hasKeys = cluster.hasKeptSettings && !cluster.hasLostMirrorKey
+        let isOn = hasKeys && !calls.contains { $0.action == .versioning(isOn: true) }
         for key in keys {
             try cluster.retry {
                 let (here, there) = (try read(key, BucketCall.modelledBucket), try read(key, BucketCall.mirrorBucket))

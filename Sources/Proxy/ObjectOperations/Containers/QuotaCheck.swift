@@ -54,7 +54,7 @@ final class QuotaCheck {
     func reserveCopies(_ size: Int64, in bucket: ContainerFacts, then: @escaping (StorageFailure?) -> Void) {
         guard copies == nil, var quotas = quotas(of: bucket) else { return then(nil) }
         (quotas.container.count, quotas.account.count, quotas.policy.count) = (nil, nil, nil)
-        let ticket = commits.enter(bucket.hash, size: size)
+        let ticket = commits.enter(bucket.hash, size: size, count: 0)
         let needed = UInt64(clamping: size) + UInt64(clamping: ticket.ahead.bytes)
         readUsage(of: bucket, quotas, onFailure: then) { [self, quotas] usage in
             if let refusal = quotas.refusal(of: needed, with: usage) { return then(refusal.failure) }
@@ -68,7 +68,9 @@ final class QuotaCheck {
         guard let quotas = quotas(of: bucket) else { return }
         if let room, room.container == bucket.hash { upload.quotaRoom = Int64(clamping: room.bytes) }
         upload.addPreparation { [self, unowned upload] then in
-            if !quotas.container.isEmpty { upload.quotaTicket = commits.enter(bucket.hash, size: upload.size) }
+            if !quotas.container.isEmpty {
+                upload.quotaTicket = commits.enter(bucket.hash, size: upload.size, with: copies)
+            }
             confirm(upload, bucket, quotas, until: loop.eventLoop.now + loop.limits.writeTimeout, then: then)
         }
     }

@@ -22,10 +22,8 @@ final class SegmentRetention {
     /// The version of which this one is a replica or a restored copy.
     struct Source {
         let place: ObjectTarget
-        /// The id of its copies.
+        /// The id of its copies. With them, this version needs its own even without a lock: the originals may be gone.
         let copies: [UInt8]?
-        /// Whether this version needs copies even without a lock, because the originals may be gone.
-        var isRequired = false
     }
 
     /// An object that a reader of the version would open.
@@ -82,7 +80,7 @@ final class SegmentRetention {
 
     static func isNeeded(for head: ObjectHead, source: Source? = nil, _ loop: ProxyLoop) -> Bool {
         StoredType(head.contentType).hasNamedSegments && isAvailable(loop)
-            && (source?.isRequired == true || head.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds))
+            && (source?.copies != nil || head.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds))
     }
 
     static func run(
@@ -165,11 +163,15 @@ final class SegmentRetention {
         }
     }
 
+    static func newID(for key: ObjectTarget, _ loop: ProxyLoop) -> [UInt8] {
+        ByteText.hex(BodyDigest.md5(Array("segments/\(loop.timestamps.next().rawValue)/".utf8) + key.object))
+    }
+
     private static func assignID(
         to version: StoredVersion, of key: ObjectTarget, source: Source?, _ loop: ProxyLoop,
         then: @escaping (StorageFailure?) -> Void
     ) {
-        let id = ByteText.hex(BodyDigest.md5(Array("segments/\(loop.timestamps.next().rawValue)/".utf8) + key.object))
+        let id = newID(for: key, loop)
         func change(_ reply: ObjectReply) -> ObjectHead? {
             guard var head = ObjectHead(live: reply, loop), isNeeded(for: head, source: source, loop) else {
                 return nil

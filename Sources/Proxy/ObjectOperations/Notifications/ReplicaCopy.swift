@@ -290,6 +290,9 @@ final class ReplicaCopy {
 
     // MARK: The name
 
+    /// After that, a source that lacks a segment is copied as it is.
+    private static let maxSegmentWaitSeconds: Int64 = 3_600
+
     /// Has the object's name lead to the version, unless it leads to a newer one.
     private func lead(to version: VersionID, _ object: ObjectHead, _ target: ObjectTarget) {
         guard StoredType(object.contentType).hasNamedSegments else { return point(to: version, object, target) }
@@ -305,7 +308,12 @@ final class ReplicaCopy {
         let place = source.version(version)
         SegmentRetention.run(loop, target, version, source: .init(place: place, copies: copies)) { [self] result in
             if case .failure(let failure) = result { return fail(failure) }
-            guard case .success(.incomplete) = result, copies == nil else { return then() }
+            if case .success(.overQuota) = result { return completion(.away("its segments exceed a quota there")) }
+            guard case .success(.incomplete) = result else { return then() }
+            guard copies == nil else {
+                let isNew = loop.timestamps.trustedSeconds - version.timestamp.seconds < Self.maxSegmentWaitSeconds
+                return isNew ? completion(.away("its segments are still being copied")) : then()
+            }
             ObjectRemoval.find(loop, place) { [self] found in
                 if case .unavailable(let failure) = found { return fail(failure) }
                 guard case .found(_, let object) = found, let copies = object.segmentCopies else { return then() }
