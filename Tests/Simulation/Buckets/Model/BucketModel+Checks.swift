@@ -87,7 +87,9 @@ extension BucketModel {
         guard let condition = write.condition else { return [] }
         return calls(between: write, and: write).map { rival in
             guard rival.outcome == .done, rival.condition == condition else { return nil }
-            let isRestored = effective(on: write.key).contains { $0.isRestore && !write.precedes($0) }
+            let isRestored = effective(on: write.key).contains {
+                $0.isRestore && !(write.precedes($0) && rival.precedes($0))
+            }
             let isUndone = isRestored || checkHidden(write, rival) == nil || checkHidden(rival, write) == nil
             return isUndone ? nil : Violation(kind: .twoWinners, write: write, read: rival)
         }
