@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import secrets
+import subprocess
 import time
 import unittest.mock
 import urllib.parse
@@ -312,6 +313,9 @@ class UpgradeTests(JoinTestCase):
 
     @unittest.skipUnless(PREVIOUS, "RINGFORT_PREVIOUS names no earlier binary")
     def test_a_node_of_an_earlier_release_holds_providers_back(self):
+        version = subprocess.run([PREVIOUS, "--version"], capture_output=True, text=True, check=False).stdout
+        if version.startswith(("0.11.", "0.12.")):
+            self.skipTest("that release has providers")
         self.nodes = []
         first = self.node("first")
         self.nodes.append(first)
