@@ -4,6 +4,7 @@
 import http.server
 import json
 import threading
+import urllib.parse
 
 from cloud.test_cloud_postgresql import OnPostgreSQL
 from harness.broker import Broker
@@ -43,14 +44,24 @@ class HoldingBucket(http.server.BaseHTTPRequestHandler):
         self.server.objects[self.path] = body
         self.respond(200)
 
+    def listing(self, query):
+        prefix, after = query.get("prefix", ""), query.get("marker", query.get("start-after", ""))
+        stored = list(self.server.objects.items())
+        sizes = {urllib.parse.unquote(path).split("/", 2)[2]: len(body) for path, body in stored}
+        names = sorted(name for name in sizes if name.startswith(prefix) and name > after)
+        rows = "".join(f"<Contents><Key>{name}</Key><Size>{sizes[name]}</Size></Contents>" for name in names)
+        return f"<ListBucketResult>{rows}</ListBucketResult>".encode()
+
     def do_GET(self):
-        body = b"<ListBucketResult></ListBucketResult>" if "?" in self.path else self.server.objects.get(self.path)
+        query = dict(urllib.parse.parse_qsl(self.path.partition("?")[2]))
+        body = self.listing(query) if "?" in self.path else self.server.objects.get(self.path)
         self.respond(404 if body is None else 200, body or b"")
 
     def do_HEAD(self):
         self.do_GET()
 
     def do_DELETE(self):
+        self.server.objects.pop(self.path, None)
         self.respond(200)
 
     def log_message(self, *_):
