@@ -160,6 +160,10 @@ BUGS = [
         "ObjectServer/Updater/RestartRepair.swift",
         ".filter { known.insert($0).inserted }",
         ".filter { !PLANTED && known.insert($0).inserted }",
+        # The row that follows a fetch would mask it.
+        "ObjectServer/Replicator/ObjectFetcher+Overrule.swift",
+        "case .stored: if let object { list(",
+        "case .stored: if !PLANTED, let object { list(",
     ),
     (
         "devices answer those who go by a stale ring",
