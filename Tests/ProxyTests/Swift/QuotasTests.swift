@@ -1,3 +1,4 @@
+import NIOCore
 import Ring
 import StorageWire
 import Testing
@@ -63,5 +64,42 @@ import Testing
         withExtendedLifetime(first) {}
         first = nil
         #expect(second.ahead.count == 0)
+    }
+
+    @Test func aCommitThatHasEndedIsRememberedForAWhile() {
+        let commits = QuotaCommits()
+        let container = PathHasher(prefix: [], suffix: [1]).hash(account: [97], container: [99])
+        func recent(at seconds: Int64) -> Int64 {
+            commits.recent(in: container, now: .uptimeNanoseconds(0) + .seconds(seconds)).bytes
+        }
+        #expect(recent(at: 1) == 0)
+        _ = commits.enter(container, size: 5)
+        #expect([2, 11, 20, 21].map(recent) == [5, 5, 5, 0])
+    }
+
+    @Test(arguments: [(Int64(10), true), (11, false)])
+    func commitsCountThoughNoReplicaListsThemAll(_ size: Int64, _ fits: Bool) async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        let (commits, container) = (QuotaCommits(), cluster.container().hash)
+        for away in 0..<2 {
+            cluster.nodes[away].fault = .refuses(.unreachable)
+            #expect(await cluster.put("\(away)", Array(repeating: 1, count: 20)).isStored)
+            _ = commits.enter(container, size: 20)
+            _ = await cluster.commits {}
+            cluster.heal()
+        }
+        // Only this one has both rows.
+        cluster.nodes[2].fault = .refuses(.unreachable)
+        let head = head(["X-Container-Meta-Quota-Bytes": "50"])
+        let bucket = ContainerFacts(
+            of: container, head: head, account: nil, quotas: Quotas(container: head, account: nil, policy: "Gold"),
+            encryption: nil)
+        let failure = await cluster.run { (loop, done: @escaping (StorageFailure?) -> Void) in
+            let check = QuotaCheck.bound(to: loop, commits: commits, ignoresAccount: false)
+            check.value.reserveCopies(size, in: bucket, then: done)
+        }
+        #expect(failure == (fits ? nil : WriteRefusal.quota.failure))
+        try await cluster.stop()
     }
 }

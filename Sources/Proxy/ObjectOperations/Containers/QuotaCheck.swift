@@ -55,8 +55,10 @@ final class QuotaCheck {
         guard copies == nil, var quotas = quotas(of: bucket) else { return then(nil) }
         (quotas.container.count, quotas.account.count, quotas.policy.count) = (nil, nil, nil)
         let ticket = commits.enter(bucket.hash, size: size, count: 0)
-        let needed = UInt64(clamping: size) + UInt64(clamping: ticket.ahead.bytes)
-        readUsage(of: bucket, quotas, onFailure: then) { [self, quotas] usage in
+        let ahead = ticket.ahead
+        let needed = UInt64(clamping: size) + UInt64(clamping: ahead.bytes)
+        readUsage(of: bucket, quotas, toCommit: (UInt64(clamping: size), ahead), onFailure: then) {
+            [self, quotas] usage in
             if let refusal = quotas.refusal(of: needed, with: usage) { return then(refusal.failure) }
             copies = ticket
             then(nil)
@@ -99,7 +101,7 @@ final class QuotaCheck {
                 if current == ahead { wait() } else { confirm(upload, bucket, quotas, until: deadline, then: then) }
             }
         }
-        readUsage(of: bucket, quotas, onFailure: then) { [self] usage in
+        readUsage(of: bucket, quotas, toCommit: (size, ahead), onFailure: then) { [self] usage in
             if let refusal = quotas.refusal(of: size, with: usage) { return then(refusal.failure) }
             let expected = (usage.container.bytes + ahead.bytes, usage.container.count + ahead.count)
             guard !quotas.container.isExceeded(by: size, with: expected) else { return wait() }
@@ -111,17 +113,21 @@ final class QuotaCheck {
 
     // MARK: Usage
 
+    /// - Parameter commit: what is written without a further check if the usage leaves room.
     private func readUsage(
-        of bucket: ContainerFacts, _ quotas: Quotas, onFailure: @escaping (StorageFailure?) -> Void,
-        then: @escaping (Quotas.Usage) -> Void
+        of bucket: ContainerFacts, _ quotas: Quotas, toCommit commit: (size: UInt64, ahead: Quota.Usage)? = nil,
+        onFailure: @escaping (StorageFailure?) -> Void, then: @escaping (Quotas.Usage) -> Void
     ) {
-        func read(_ table: TableTarget, then: @escaping (TableState) -> Void) {
-            TableRead.run(loop, table, acceptsMinority: loop.cluster.acceptsMinority) { outcome in
+        func orFail(_ then: @escaping (TableState) -> Void) -> (TableRead.Outcome) -> Void {
+            { outcome in
                 switch outcome {
                 case .state(let state): then(state)
                 case .unavailable(let failure): onFailure(failure)
                 }
             }
+        }
+        func read(_ table: TableTarget, then: @escaping (TableState) -> Void) {
+            TableRead.run(loop, table, acceptsMinority: loop.cluster.acceptsMinority, completion: orFail(then))
         }
         func addAccount(to container: Quota.Usage) {
             let isFresh = account.map { loop.eventLoop.now - $0.readAt < Self.accountLifetime } ?? false
@@ -132,9 +138,26 @@ final class QuotaCheck {
             }
         }
         guard !quotas.container.isEmpty else { return addAccount(to: (0, 0)) }
-        read(TableTarget(cluster: loop.cluster, account: bucket.head.account, container: bucket.head.container)) {
-            addAccount(to: ($0.bytes, $0.count))
+        let table = TableTarget(cluster: loop.cluster, account: bucket.head.account, container: bucket.head.container)
+        read(table) { [self] state in
+            guard let commit, needsRecount(state, of: bucket, quotas.container, commit.size, ahead: commit.ahead) else {
+                return addAccount(to: (state.bytes, state.count))
+            }
+            let counted = orFail { addAccount(to: ($0.bytes, $0.count)) }
+            TableRecount.run(loop, table, state, waits: true, completion: counted)
         }
+    }
+
+    /// Where the replicas disagree, the sums are those of one, which may lack uploads whose tickets have ended.
+    /// A recount costs as much as a listing, so it is made only if these uploads decide whether there is room.
+    private func needsRecount(
+        _ state: TableState, of bucket: ContainerFacts, _ quota: Quota, _ size: UInt64, ahead: Quota.Usage
+    ) -> Bool {
+        // Asked every time, because that is what makes it forget.
+        let recent = commits.recent(in: bucket.hash, now: loop.eventLoop.now)
+        let listed: Quota.Usage = (state.bytes, state.count)
+        guard !state.areSumsAgreed, !quota.isExceeded(by: size, with: listed) else { return false }
+        return quota.isExceeded(by: size, with: Quota.total([listed, ahead, recent]))
     }
 
     private func usage(_ container: Quota.Usage, _ quotas: Quotas) -> Quotas.Usage {
