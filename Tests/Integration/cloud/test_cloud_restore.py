@@ -37,7 +37,9 @@ class RestoreTests(unittest.TestCase):
 
     def sql(self, service, *statements):
         if self.node.server:
-            self.node.server.sql("; ".join((f"SET search_path TO {service}", *statements)), self.node.database)
+            # Without the notification that the services send with each change, the node keeps what it has cached.
+            script = (f"SET search_path TO {service}", *statements, f"NOTIFY {service}")
+            self.node.server.sql("; ".join(script), self.node.database)
             return
         with contextlib.closing(sqlite3.connect(self.node.data / f"cloud/{service}.db", 60)) as database:
             database.executescript(";".join(("PRAGMA foreign_keys = ON", *statements)))
@@ -257,11 +259,11 @@ class RestoreTests(unittest.TestCase):
 
     def test_a_guest_without_a_server_runs_until_the_operator_removes_it(self):
         server = self.admin.boot(self.image)
-        self.sql("compute", "DELETE FROM server_action", "DELETE FROM server")
-        # What an interrupted command has left long ago.
+        # What an interrupted command has left long ago. It has to be old by the time that the guest has no server.
         request = self.node.data / f"remove-guest-{server}"
         request.touch()
         os.utime(request, (0, 0))
+        self.sql("compute", "DELETE FROM server_action", "DELETE FROM server")
         eventually(lambda: "guests-unknown" in self.findings(), "doctor lists the guest", DEADLINE_SECONDS)
         self.assert_no_guest_was_touched()
         ringfort("host", "remove-guest", server, "--data", self.node.data)
