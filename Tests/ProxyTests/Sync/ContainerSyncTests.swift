@@ -1,5 +1,6 @@
 import Daemon
 import NIOCore
+import NIOPosix
 import StorageWire
 import Synchronization
 import Testing
@@ -37,6 +38,53 @@ import Testing
         #expect((stack.max() ?? 0) - (stack.min() ?? 0) < 32 << 10)
         #expect(sync.control.status.lastError == "")
         try await cluster.stop()
+    }
+
+    @Test func anObjectThatExpiresBeforeItIsSentIsDeletedAtTheDestination() async throws {
+        let cluster = try await TestCluster()
+        let other = EmptyStore()
+        let server = try await ServerBootstrap(group: cluster.eventLoop)
+            .childChannelInitializer { $0.pipeline.addHandler(other) }.bind(host: "127.0.0.1", port: 0).get()
+        let port = try #require(server.localAddress?.port)
+        let fields = [("X-Container-Sync-To", "http://127.0.0.1:\(port)/v1/a/d"), ("X-Container-Sync-Key", "key")]
+        let metadata = fields.map { ObjectHead.Header(name: Array($0.0.utf8), value: Array($0.1.utf8)) }
+        #expect(await cluster.create(metadata: metadata).isStored)
+        _ = await cluster.commits {
+            let problem = await cluster.run { (loop, done: @escaping (String?) -> Void) in
+                ObjectUpload.store(loop, cluster.target("o"), [1], type: "a/b", deleteAt: 1, then: done)
+            }
+            #expect(problem == nil)
+        }
+        let sync = cluster.containerSync(cluster.container().primaries[0])
+        sync.use(try ProxySettings(["sync.hosts": "127.0.0.1"], proxies: 1))
+        sync.start()
+        try await sync.runPass().get()
+        sync.stop()
+        #expect(other.requests.withLock { $0 } == ["HEAD /v1/a/d/o", "DELETE /v1/a/d/o"])
+        #expect(sync.control.status.lastError == "")
+        try await server.close()
+        try await cluster.stop()
+    }
+}
+
+/// Responds with 404 to one request at a time, which must have no body.
+private final class EmptyStore: ChannelInboundHandler, Sendable {
+    typealias InboundIn = ByteBuffer
+
+    /// The method and the path of each.
+    let requests = Mutex<[String]>([])
+    private let received = Mutex("")
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        let text = String(buffer: unwrapInboundIn(data))
+        let head = received.withLock { received -> String? in
+            received += text
+            return received.hasSuffix("\r\n\r\n") ? exchange(&received, with: "") : nil
+        }
+        guard let head else { return }
+        requests.withLock { $0.append(head.split(separator: " ").prefix(2).joined(separator: " ")) }
+        let response = ByteBuffer(string: "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n")
+        context.writeAndFlush(NIOAny(response), promise: nil)
     }
 }
 

@@ -42,7 +42,7 @@ final class ObjectSync {
     ) {
         let sync = ObjectSync(loop, target, row, line, completion: completion)
         sync.denials = denials
-        if row.deleted { sync.remove() } else { sync.look() }
+        if row.deleted { sync.remove(at: row.timestamp) } else { sync.look() }
     }
 
     private func end(_ outcome: Outcome) {
@@ -81,8 +81,8 @@ final class ObjectSync {
         }
     }
 
-    private func remove() {
-        ask(line.request("DELETE", row.name, at: row.timestamp)) { [self] answer in
+    private func remove(at timestamp: Timestamp) {
+        ask(line.request("DELETE", row.name, at: timestamp)) { [self] answer in
             switch answer.status {
             // 409: something newer is there.
             case 200..<300, 404, 409: end(.done)
@@ -110,9 +110,11 @@ final class ObjectSync {
             case .notFound: end(.done)
             case .unavailable(let failure): end(.failed("\(failure.reason) \(failure.detail)"))
             case .found(let reply):
-                guard let object = ObjectHead(live: reply, loop), object.currentVersion == nil else {
+                guard let object = try? ObjectHead(decoding: reply.head), object.currentVersion == nil else {
                     return end(.done)
                 }
+                // The other store may still have what it has replaced. Like any deletion, this needs no right to read.
+                guard !object.isExpired(by: loop.timestamps) else { return remove(at: reply.timestamp) }
                 guard denials?.denies("GetObject", of: object) != true else {
                     return end(.failed("a bucket or user policy denies s3:GetObject"))
                 }
