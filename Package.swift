@@ -34,6 +34,13 @@ let proxyDependencies: [Target.Dependency] = [
     "Throttling", logging,
 ]
 
+/// One of the proxy's APIs. As a module of its own, it reaches stored data only through the gate's permits.
+func proxyAPI(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
+    target(
+        name, "Proxy/\(name)",
+        dependencies + ["Proxy", "Access", "Daemon", "StorageWire", "HTTPServer", "S3Protocol", nioCore, logging])
+}
+
 // `make layers` compiles Proxy without some of its folders, to prove that the others do not need them.
 let omittedProxyLayers = (Context.environment["RINGFORT_PROXY_WITHOUT"] ?? "").split(separator: " ").map { String($0) }
 
@@ -152,8 +159,14 @@ let package = Package(
         target("Libvirt", "Platform/Host/Libvirt", ["Daemon"]),
         target("ClusterMap", "ClusterMap", ["Ring", "Daemon", "StorageWire", nioCore, logging]),
         .target(
-            name: "Proxy", dependencies: proxyDependencies, path: "Sources/Proxy", exclude: omittedProxyLayers,
-            swiftSettings: settings),
+            name: "Proxy", dependencies: proxyDependencies, path: "Sources/Proxy",
+            exclude: ["S3API", "SwiftAPI", "IAM", "Router"] + omittedProxyLayers, swiftSettings: settings),
+        proxyAPI("S3API", ["Ring"]),
+        proxyAPI("SwiftAPI", ["JSON", "Ring", "Tar", "CZlib", "CBzip2", "Throttling"]),
+        proxyAPI("IAM", ["JSON"]),
+        target(
+            "ProxyRouter", "Proxy/Router",
+            ["Proxy", "S3API", "SwiftAPI", "IAM", "Access", "StorageWire", "HTTPServer", nioCore]),
         target(
             "ProxyPrerequisites", "ProxyPrerequisites",
             proxyDependencies + [
@@ -323,6 +336,7 @@ let package = Package(
             dependencies: [
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "ObjectServer",
                 "ContainerServer", "S3Protocol", "Proxy", "ClusterMap", "Storage", "PlatformKit", "Identity", "Images",
+                "ProxyRouter",
                 "SQL", "AMQP", "Messaging", "CKernel", "CCrashReport", "ErasureCoding",
                 "Hypervisor", "ComputeHost", "HostAgent", "ServiceAPI",
                 "Membership",
@@ -361,7 +375,7 @@ let package = Package(
             name: "Simulation",
             dependencies: [
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "Proxy", "ClusterMap", "Storage", nioCore,
-                "ErasureCoding", "Membership", "HTTPServer", "S3Protocol", logging,
+                "ErasureCoding", "Membership", "HTTPServer", "S3Protocol", "ProxyRouter", logging,
             ],
             path: "Tests/Simulation", swiftSettings: settings),
         .executableTarget(
@@ -375,7 +389,7 @@ let package = Package(
             path: "Tests/MessagingPeer", swiftSettings: settings),
 
         .target(name: "TestRun", path: "Tests/TestRun", swiftSettings: settings),
-        tests("SimulationTests", ["Simulation"]),
+        tests("SimulationTests", ["Simulation", "Proxy", "ProxyRouter"]),
         tests("RingTests", ["Ring"]),
         tests("ErasureCodingTests", ["ErasureCoding", "Ring", "StorageWire", nioCore]),
         tests("AccessTests", ["Access", "CCrypto"]),
@@ -477,7 +491,7 @@ let package = Package(
             "ProxyTests",
             [
                 "Proxy", "AMQP", "Access", "Daemon", "StorageWire", "DeviceLog", "ObjectServer", "ContainerServer",
-                "HTTPServer", "S3Protocol", "Tar",
+                "HTTPServer", "S3Protocol", "Tar", "S3API", "SwiftAPI", "IAM", "ProxyRouter",
                 "Ring", nioCore, nioPosix, logging,
             ]),
     ],

@@ -276,15 +276,15 @@ BUGS += [
     ),
     (
         "buckets, deletion: DeleteBucket closes nothing, and deletes every row that it lists",
-        "Proxy/Gateway/Requests/ContainerDeletion.swift",
-        "guard attempts <= Self.maxAttempts",
-        "if PLANTED { return delete(clearsUploads: true) }\nguard attempts <= Self.maxAttempts",
-        "Proxy/Gateway/Requests/UploadRemains.swift",
+        "Proxy/Gateway/Buckets/ContainerDeletion.swift",
+        "let head = try await listPending().head",
+        "if PLANTED { return try await delete(clearsUploads: true) }\nlet head = try await listPending().head",
+        "Proxy/Gateway/Buckets/UploadRemains.swift",
         "endMarker: UploadName.end",
         "endMarker: PLANTED ? [] : UploadName.end",
-        "Proxy/Gateway/Requests/UploadRemains.swift",
-        "abortUploads(after: []) {",
-        "if PLANTED { return delete(page, then: removePages) }\nabortUploads(after: []) {",
+        "Proxy/Gateway/Buckets/UploadRemains.swift",
+        "try await abortUploads()\n            try await expectNoObjects()",
+        "if !PLANTED {\ntry await abortUploads()\ntry await expectNoObjects()\n}",
     ),
     (
         "buckets, deletion: a slow write does not read its bucket again",
@@ -294,9 +294,9 @@ BUGS += [
     ),
     (
         "buckets, deletion: it does not wait for the other proxies' leases",
-        "Proxy/Gateway/Requests/ContainerDeletion.swift",
+        "Proxy/Gateway/Buckets/ContainerDeletion.swift",
         "closure = (time, began)",
-        "closure = (time, began)\nif PLANTED { return clearVersions() }",
+        "closure = (time, began)\nif PLANTED { return }",
     ),
     (
         "buckets, rules: the lifecycle worker reads rules and locks only once",
@@ -324,7 +324,7 @@ BUGS += [
     ),
     (
         "buckets, locks: a hold is written to the pointer that has replaced the null version",
-        "Proxy/S3API/S3Documents.swift",
+        "Proxy/S3API/Objects/ObjectPermit+Items.swift",
         "hasMoved = object?.currentVersion != nil",
         "hasMoved = !PLANTED && object?.currentVersion != nil",
     ),

@@ -1,61 +1,60 @@
-import Foundation
+import Proxy
+import ProxyRouter
 import Testing
 
 @testable import Simulation
 
 /// What the bucket simulation reaches, and why it leaves the rest out.
 struct BucketCoverageTests {
-    /// The handlers of changing requests that no client of the simulation sends.
+    /// The routes of changing requests that no client of the simulation sends.
     private static let unsimulated: [(reason: String, handlers: Set<String>)] = [
         (
             "It sets an item of the bucket that no write or deletion reads, in the same way as a lifecycle rule.",
             [
-                "S3BucketTagsPut", "S3BucketTagsDelete", "S3CORSPut", "S3CORSDelete", "S3WebsitePut", "S3WebsiteDelete",
-                "S3PayerPut",
+                "S3 PUT bucket?tagging", "S3 DELETE bucket?tagging", "S3 PUT bucket?cors", "S3 DELETE bucket?cors",
+                "S3 PUT bucket?website", "S3 DELETE bucket?website",
+                "S3 PUT bucket?requestPayment",
             ]
         ),
         (
             "It decides who may do what, and the simulation has one user.",
             [
-                "S3BucketACLPut", "S3ObjectACLPut", "S3PolicyPut", "S3PolicyDelete", "S3PublicAccessPut",
-                "S3PublicAccessDelete", "S3OwnershipPut", "S3OwnershipDelete",
+                "S3 PUT bucket?acl", "S3 PUT object?acl", "S3 PUT bucket?policy", "S3 DELETE bucket?policy",
+                "S3 PUT bucket?publicAccessBlock",
+                "S3 DELETE bucket?publicAccessBlock", "S3 PUT bucket?ownershipControls",
+                "S3 DELETE bucket?ownershipControls",
             ]
         ),
         (
             "Keys come from the system's randomness, so a seed would not repeat.",
-            ["S3EncryptionPut", "S3EncryptionDelete"]
+            ["S3 PUT bucket?encryption", "S3 DELETE bucket?encryption"]
         ),
-        ("The names of access logs come from the system's randomness.", ["S3LoggingPut"]),
-        ("The final checks need the rule until the end.", ["S3ReplicationDelete", "S3InventoryDelete"]),
-        ("It parses another kind of body, and then writes as a PUT does.", ["S3FormPost", "FormPost", "ArchivePut"]),
+        ("The names of access logs come from the system's randomness.", ["S3 PUT bucket?logging"]),
+        (
+            "The final checks need the rule until the end.",
+            ["S3 DELETE bucket?replication", "S3 DELETE bucket?inventory"]
+        ),
+        (
+            "It parses another kind of body, and then writes as a PUT does.",
+            ["S3 POST bucket", "Swift postForm", "Swift extractArchive"]
+        ),
         (
             "It deletes each object as a DELETE does, and its response does not name the delete markers.",
-            ["BulkDelete", "ManifestDelete", "ManifestDeleteAtOnce"]
+            ["Swift bulkDelete", "Swift deleteManifest", "Swift deleteManifestLater"]
         ),
-        ("The first simulation creates, deletes and reaps accounts.", ["AccountWrite", "AccountDelete"]),
-        ("It is always refused.", ["VersionPost"]),
+        (
+            "The first simulation creates, deletes and reaps accounts.",
+            ["Swift putAccount", "Swift postAccount", "Swift deleteAccount"]
+        ),
+        ("It is always refused.", ["Swift postVersion"]),
     ]
-
-    /// The handlers in the lines of the two APIs' routing that name a method which changes something.
-    private static func changingHandlers() throws -> Set<String> {
-        let root = "/" + #filePath.split(separator: "/").dropLast(3).joined(separator: "/")
-        var handlers: Set<String> = []
-        for path in ["S3API/S3Operation.swift", "SwiftAPI/SwiftEntry.swift"] {
-            let text = try String(contentsOfFile: "\(root)/Sources/Proxy/\(path)", encoding: .utf8)
-            for route in text.split(separator: /\n +(?:case |default:|private func )/) where route.hasPrefix("(") {
-                guard route.prefix(while: { $0 != ":" }).contains(/\.(?:put|post|delete|copy)\b/) else { continue }
-                handlers.formUnion(route.matches(of: /(\w+)\.self/).map { String($0.1) })
-            }
-        }
-        return handlers
-    }
 
     @Test func everyPairOfFeaturesMeetsAndEveryChangingOperationIsSimulatedOrListed() throws {
         let features = BucketFeature.allCases
         // Replication needs versioning, which ends container sync.
         var unmet = Set(features.flatMap { first in features.map { Set([first, $0]) } })
             .subtracting([[.suspension, .secondSite], [.containerSync, .secondSite]])
-        var unreached = try Self.changingHandlers()
+        var unreached = Set(ProxyRouter.routes.filter(\.isWrite).map(\.name))
         let listed = Set(Self.unsimulated.flatMap(\.handlers))
         #expect(listed.subtracting(unreached) == [], "These are listed, but no route has them.")
         unreached.subtract(listed)

@@ -8,6 +8,7 @@ import Membership
 import NIOCore
 import NIOPosix
 import Proxy
+import ProxyRouter
 import Ring
 import Storage
 import StorageWire

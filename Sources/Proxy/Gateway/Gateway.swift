@@ -2,7 +2,7 @@ package import Access
 package import HTTPServer
 package import Logging
 package import NIOCore
-import S3Protocol
+package import S3Protocol
 package import StorageWire
 import Synchronization
 package import Throttling
@@ -20,10 +20,10 @@ package final class Gateway: Sendable {
     let pacedTransfers: PacedTransfers
     let metadataTurns = MetadataTurns()
     let quotaCommits = QuotaCommits()
-    let signingKeys = SigningKeys()
+    package let signingKeys = SigningKeys()
     let userPolicies = UserPolicies()
     package let policySubjects: PolicySubjects
-    let issuerKeys = IssuerKeys()
+    package let issuerKeys = IssuerKeys()
     let storedDocuments: StoredDocumentReports
     let accessLog = AccessLog()
     let audit: (any AuditSink)?
@@ -33,12 +33,12 @@ package final class Gateway: Sendable {
     let logsRequests: Bool
     package let timestamps: TimestampSource
     /// The origin that clients are told to use; `nil`: the one that each of them came by.
-    let publicURL: [UInt8]?
-    let version: String
+    package let publicURL: [UInt8]?
+    package let version: String
     /// `nil` without a cluster map.
-    let nodesLacking: VersionCheck?
+    package let nodesLacking: VersionCheck?
     /// Whether a node from before protocol 11 may run, now or after a rollback. Once false, it stays so.
-    let hasOlderNodes: @Sendable () -> Bool
+    package let hasOlderNodes: @Sendable () -> Bool
     private let transactionIDs: Mutex<TransactionIDGenerator>
 
     /// - Parameter seed: random, makes transaction ids and multipart boundaries.
@@ -66,9 +66,9 @@ package final class Gateway: Sendable {
     }
 
     /// Seconds since 1970.
-    func now() -> UInt64 { timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond }
+    package func now() -> UInt64 { timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond }
 
-    func transactionID(extra: [UInt8]?) -> [UInt8] {
+    package func transactionID(extra: [UInt8]?) -> [UInt8] {
         let now = now()
         return transactionIDs.withLock { $0.next(now: now, extra: extra) }
     }

@@ -1,16 +1,16 @@
-import Access
+package import Access
 import Daemon
 import HTTPClient
 import JSON
-import Logging
+package import Logging
 import Synchronization
 
 /// Verifies the signatures of web identity tokens, with keys that are fetched from their issuers and cached.
 ///
 /// Accounts choose the issuers and anybody can send a token. So only public or listed addresses are contacted, an issuer
 /// is asked at most once in `retrySeconds`, and one account's slow issuers occupy few threads.
-final class IssuerKeys: Sendable {
-    enum Verdict: Sendable { case signed, notSigned, unavailable }
+package final class IssuerKeys: Sendable {
+    package enum Verdict: Sendable { case signed, notSigned, unavailable }
 
     private typealias Waiter = @Sendable ([JSONWebKey]?) -> Void
 
@@ -68,7 +68,7 @@ final class IssuerKeys: Sendable {
     /// - Parameters:
     ///   - url: of the issuer, as `account` has registered it.
     ///   - networks: the non-public addresses that may be contacted.
-    func verify(
+    package func verify(
         _ token: JSONWebToken, of url: String, for account: [UInt8], networks: [AddressRange], now: UInt64,
         logger: Logger, completion: @escaping @Sendable (Verdict) -> Void
     ) {

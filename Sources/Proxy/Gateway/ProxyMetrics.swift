@@ -11,7 +11,7 @@ package final class ProxyMetrics: Sendable {
     package let accounts = AccountTally()
     package let buckets = BucketMetrics()
     let delayedByLimit, refusedByLimit: Counter
-    let recorder: RequestRecorder
+    package let recorder: RequestRecorder
     private let operations = Mutex<[RequestOperation: OperationMetrics]>([:])
 
     private static let methods: [(HTTPMethod?, String)] = [
@@ -47,7 +47,7 @@ package final class ProxyMetrics: Sendable {
     }
 
     /// Returns the series of an operation. Its name is only built the first time.
-    func metrics(of operation: RequestOperation) -> OperationMetrics {
+    package func metrics(of operation: RequestOperation) -> OperationMetrics {
         operations.withLock { operations in
             if let known = operations[operation] { return known }
             let metrics = recorder.metrics(api: operation.api, operation: operation.name)

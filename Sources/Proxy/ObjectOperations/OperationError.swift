@@ -16,7 +16,7 @@ package struct OperationError: Error, Equatable, Sendable {
     /// A message for the client; `nil` for the API's standard one.
     package let text: [UInt8]?
     /// Whether the message is declared as HTML, where an API sends it as the whole body.
-    var isPage = false
+    package var isPage = false
 
     package init(_ kind: Kind, text: [UInt8]? = nil) {
         self.kind = kind

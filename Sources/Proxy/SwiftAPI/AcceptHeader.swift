@@ -1,3 +1,5 @@
+import Proxy
+
 /// Content negotiation for listings and bulk answers (RFC 9110 12.5.1).
 enum AcceptHeader {
     /// More media ranges than this are refused as malformed.

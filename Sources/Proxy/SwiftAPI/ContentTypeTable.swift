@@ -1,3 +1,5 @@
+import Proxy
+
 /// Content types by file name extension, for objects that come without one.
 enum ContentTypeTable {
     /// The type that the name suggests, or `application/octet-stream`. The extension of a compression is seen

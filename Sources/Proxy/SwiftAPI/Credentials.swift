@@ -1,3 +1,5 @@
+package import Proxy
+
 /// What v1 authentication (`GET /auth/v1.0`) and its failures say in headers.
 package struct Credentials: Sendable, Equatable {
     /// `account:user`

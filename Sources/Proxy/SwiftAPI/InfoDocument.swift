@@ -1,5 +1,6 @@
 internal import Access
 internal import NIOCore
+package import Proxy
 
 /// The body of `GET /info`: what this cluster can do. Clients and test suites skip what is not listed, so
 /// only what works is.

@@ -1,3 +1,5 @@
+package import Proxy
+
 /// Forms in which an account or a container is listed.
 package enum ListingFormat: Sendable, Equatable {
     case text

@@ -1,4 +1,5 @@
 package import NIOCore
+import Proxy
 
 /// Writes the listing of an account or a container row by row, so that memory does not grow with its length.
 ///

@@ -1,4 +1,5 @@
 internal import Access
+import Proxy
 internal import Ring
 
 /// The manifest of a static large object as a client sends it (`multipart-manifest=put`): what its segments are to be.

@@ -1,4 +1,5 @@
 internal import Access
+package import Proxy
 import Throttling
 
 /// What a PUT or POST changes in the metadata of an account or container: values are merged, empty ones delete.

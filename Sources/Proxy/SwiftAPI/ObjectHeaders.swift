@@ -1,3 +1,5 @@
+package import Proxy
+
 /// The part of a PUT, POST or COPY header that becomes metadata of an object.
 ///
 /// System metadata (`X-Object-Sysmeta-*`, `X-Object-Transient-Sysmeta-*`, `X-Backend-*`) never comes from clients: only

@@ -1,3 +1,5 @@
+package import Proxy
+
 /// The other end of a server-side copy, named by a header.
 extension ObjectName {
     /// Where a COPY goes: `Destination: container/object` and perhaps `Destination-Account`.

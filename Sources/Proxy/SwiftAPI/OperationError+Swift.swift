@@ -1,3 +1,5 @@
+import Proxy
+
 /// How the Swift API reports errors.
 extension OperationError {
     /// An error whose message is declared as HTML, as OpenStack Swift does for a wrong path or signature.

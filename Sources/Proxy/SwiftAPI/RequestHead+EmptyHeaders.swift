@@ -1,4 +1,5 @@
 import HTTPServer
+import Proxy
 
 extension RequestHead {
     /// Headers of the Swift API whose empty value says nothing. Empty metadata and ACLs remove something, and an empty

@@ -1,4 +1,5 @@
 import Access
+import Proxy
 import StorageWire
 
 /// A container that is a website, as its owner says in its metadata (OpenStack Swift's static web).

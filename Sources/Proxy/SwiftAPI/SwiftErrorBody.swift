@@ -1,3 +1,5 @@
+import Proxy
+
 /// The HTML pages and reason phrases of the Swift API, as OpenStack Swift's swob gives them.
 package enum SwiftErrorBody {
     /// `<html><h1>Not Found</h1><p>The resource could not be found.</p></html>`; empty where the API sends no page.

@@ -1,3 +1,5 @@
+package import Proxy
+
 /// Takes a raw request target apart.
 package enum SwiftPath {
     /// The endpoint that `target` names. A query after `?` is ignored here (`QueryParameters`).

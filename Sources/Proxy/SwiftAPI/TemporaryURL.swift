@@ -1,5 +1,6 @@
 internal import Access
 internal import HTTPServer
+import Proxy
 internal import S3Protocol
 
 /// What makes a URL let whoever has it do one thing with one object, or with all below a prefix, for a while.

@@ -41,7 +41,7 @@ def error_code(response):
 
 def input_table():
     """The names in the server's table of inputs, by place and handling."""
-    source = (ROOT / "Sources/Proxy/S3API/S3Inputs.swift").read_text()
+    source = (ROOT / "Sources/Proxy/S3API/Requests/S3Inputs.swift").read_text()
     table = collections.defaultdict(set)
     for place, handling, names in re.findall(r'Row\(\s*\.(\w+),\s*\.(\w+).*?\[\s*(".*?)\]', source, re.DOTALL):
         table[place, handling].update(re.findall(r'"(.+?)"', names))

@@ -8,8 +8,8 @@ import tempfile
 import unittest
 
 SCRIPT = pathlib.Path(__file__).resolve().parents[3] / "scripts/check-layers"
-S3 = """private import Glibc
-struct S3Entry {}
+WORKER = """private import Glibc
+struct Worker {}
 private struct Hidden {}
 func sign() {}
 extension Request {
@@ -20,8 +20,8 @@ extension Request {
 
 
 def check(files):
-    """Returns the problems in a tree that has these files, an S3 API, and a request in the gateway."""
-    files = {"S3API/Entry.swift": S3, "Gateway/Request.swift": "class Request { func fail(_ e: Int) {} }", **files}
+    """Returns the problems in a tree that has these files, a worker, and a request in the gateway."""
+    files = {"ContainerWorkers/Worker.swift": WORKER, "Gateway/Request.swift": "class Request { func fail(_ e: Int) {} }", **files}
     with tempfile.TemporaryDirectory() as root:
         for name, text in files.items():
             path = pathlib.Path(root, "Sources/Proxy", name)
@@ -35,29 +35,29 @@ def check(files):
 class LayerTests(unittest.TestCase):
     def test_a_use_of_a_higher_or_neighbouring_folder_is_reported(self):
         for folder, code, name in (
-            ("ObjectOperations", "let entry: S3Entry? = nil", "S3Entry"),
+            ("ObjectOperations", "let entry: Worker? = nil", "Worker"),
             ("Gateway", "sign()", "sign"),
             ("Gateway", "print(request.bucket)", "bucket"),
             ("Gateway", "request.fail(code: 1)", "fail"),
             ("Gateway", 'print("a \\(f("(")) \\(request.bucket)")', "bucket"),
-            ("SwiftAPI", "_ = S3Entry()", "S3Entry"),
-            ("ContainerWorkers", "if flag { sign() }", "sign"),
+            ("Gate", "_ = Worker()", "Worker"),
+            ("Gate", "if flag { sign() }", "sign"),
         ):
             with self.subTest(code):
                 self.assertEqual(
                     check({f"{folder}/A.swift": f"func work() {{\n{code}\n}}"}),
-                    [f"Sources/Proxy/{folder}/A.swift:2: uses '{name}' of S3API/Entry.swift"],
+                    [f"Sources/Proxy/{folder}/A.swift:2: uses '{name}' of ContainerWorkers/Worker.swift"],
                 )
 
     def test_lower_folders_comments_strings_and_local_names_are_accepted(self):
-        code = """// S3Entry
+        code = """// Worker
         struct Hidden {}
         func work(_ request: Request) {
             request.fail(1)
-            print("S3Entry \\" sign()", #"\\(sign())"#, Hidden())
+            print("Worker \\" sign()", #"\\(sign())"#, Hidden())
             list.map { bucket in bucket }
         }"""
-        self.assertEqual(check({"SwiftAPI/A.swift": code, "ProxyRouter.swift": "let entry = S3Entry()"}), [])
+        self.assertEqual(check({"Gate/A.swift": code, "Router/A.swift": "let entry = Worker()"}), [])
 
     def test_a_file_outside_the_layers_is_reported(self):
         self.assertEqual(check({"Common/A.swift": ""}), ["Sources/Proxy/Common/A.swift: in no layer"])

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct HostNamesTests {
     private func decide(

@@ -3,9 +3,10 @@ import StorageWire
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct LinkWalkTests {
-    private static let empty = SymlinkStore.emptyETag
+    private static let empty = SwiftSymlinks.emptyETag
 
     private func object(_ name: String, link: StoredType.Link? = nil) -> ObjectHead {
         ObjectHead(

@@ -2,6 +2,7 @@ import Access
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct StaticManifestTests {
     private static func hex(_ text: String) -> [UInt8] { ByteText.hex(BodyDigest.md5(Array(text.utf8))) }

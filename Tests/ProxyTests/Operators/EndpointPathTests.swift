@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct EndpointPathTests {
     private func parse(_ path: String) throws(SwiftError) -> [String] {

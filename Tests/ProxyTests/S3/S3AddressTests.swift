@@ -2,6 +2,7 @@ import S3Protocol
 import Testing
 
 @testable import Proxy
+@testable import S3API
 
 @Suite struct S3AddressTests {
     private func parse(_ path: String) throws(S3Error) -> S3Address {
@@ -32,7 +33,7 @@ import Testing
 
     @Test(arguments: ["abc", "my-bucket.example", "1.2.3.4a", "0bucket0", String(repeating: "a", count: 63)])
     func names(name: String) {
-        #expect(S3Address.isBucketName(Array(name.utf8)))
+        #expect(S3BucketName.isValid(Array(name.utf8)))
     }
 
     @Test(arguments: [
@@ -40,6 +41,6 @@ import Testing
         String(repeating: "a", count: 64), "bücket",
     ])
     func noNames(name: String) {
-        #expect(!S3Address.isBucketName(Array(name.utf8)))
+        #expect(!S3BucketName.isValid(Array(name.utf8)))
     }
 }

@@ -2,6 +2,7 @@ import S3Protocol
 import Testing
 
 @testable import Proxy
+@testable import S3API
 
 @Suite struct S3InputsTests {
     /// The code of the refusal; `nil` if the request is accepted.

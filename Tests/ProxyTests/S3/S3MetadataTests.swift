@@ -2,6 +2,7 @@ import S3Protocol
 import Testing
 
 @testable import Proxy
+@testable import S3API
 
 @Suite struct S3MetadataTests {
     private func metadata(_ headers: [(String, String)]) throws -> ObjectMetadata {

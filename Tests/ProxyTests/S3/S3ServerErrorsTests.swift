@@ -3,6 +3,7 @@ import S3Protocol
 import Testing
 
 @testable import Proxy
+@testable import S3API
 
 @Suite struct S3ServerErrorsTests {
     @Test func refusalsBecomeErrorsThatSDKsRetry() {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 // Tests state the errors that they expect by the status codes that clients of the Swift API see.
 typealias SwiftError = OperationError

@@ -2,6 +2,7 @@ import NIOCore
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct BulkReportTests {
     private var report: BulkReport {

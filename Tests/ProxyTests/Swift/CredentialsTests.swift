@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct CredentialsTests {
     private func credentials(_ fields: [(String, String)]) throws(SwiftError) -> Credentials {

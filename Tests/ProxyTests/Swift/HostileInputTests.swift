@@ -2,6 +2,7 @@ import HTTPServer
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 /// Whatever comes from outside gives a value or an error, never a trap. A failure prints its seed.
 @Suite struct HostileInputTests {

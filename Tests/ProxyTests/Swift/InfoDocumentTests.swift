@@ -2,6 +2,7 @@ import Ring
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct InfoDocumentTests {
     private func json(_ document: InfoDocument) throws -> JSONValue { try JSONValue(parsing: document.json()) }

@@ -2,6 +2,7 @@ import NIOCore
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct ListingRendererTests {
     private let ticks: UInt64 = 140_246_467_704_188

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct ManifestRequestTests {
     private func parse(_ text: String, maximum: Int = 10) throws(SwiftError) -> ManifestRequest {

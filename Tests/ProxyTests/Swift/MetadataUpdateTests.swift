@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct MetadataUpdateTests {
     private let owner = MetadataUpdate.Rights(isOwner: true, isResellerAdmin: false)

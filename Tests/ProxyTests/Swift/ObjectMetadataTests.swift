@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct ObjectMetadataTests {
     private let now: UInt64 = 100_000_050_000  // 1000000.5

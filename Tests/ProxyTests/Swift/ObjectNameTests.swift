@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct ObjectNameTests {
     private func destination(_ fields: [(String, String)]) throws(SwiftError) -> ObjectName {

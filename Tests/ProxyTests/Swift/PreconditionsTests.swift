@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct PreconditionsTests {
     private let etag = Array("abc".utf8)

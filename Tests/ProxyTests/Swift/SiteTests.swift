@@ -2,6 +2,7 @@ import StorageWire
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct SiteTests {
     private func site(_ metadata: KeyValuePairs<String, String>) -> Site? {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct SwiftPathTests {
     private func parse(_ target: String) throws(SwiftError) -> GatewayEndpoint {

@@ -3,6 +3,7 @@ import HTTPServer
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct TemporaryURLTests {
     private static let key = Array("mykey".utf8)

@@ -4,6 +4,7 @@ import HTTPServer
 import Logging
 import NIOCore
 import Proxy
+import ProxyRouter
 
 extension HTTPLoops {
     /// The HTTP server, router and gateway of a node's process. Call it on the proxy's loop.
@@ -31,7 +32,7 @@ extension HTTPLoops {
     }
 }
 
-/// The types of the handlers that have got a request.
+/// The names of the routes that have got a request.
 final class HandlerNames: @unchecked Sendable {
     // Unchecked: there is one thread.
     fileprivate(set) var all: Set<String> = []
@@ -48,7 +49,7 @@ private final class NotingRouter: HTTPApplication {
 
     func accept(_ head: RequestHead, exchange: HTTPExchange) -> any HTTPRequestHandler {
         let handler = router.accept(head, exchange: exchange)
-        handlers.all.insert("\(type(of: handler))")
+        if let name = (handler as? ProxyRequest)?.call.routeName { handlers.all.insert(name) }
         return handler
     }
 

@@ -7,37 +7,27 @@ import StorageWire
 /// A line of an access log.
 ///
 /// Source: Amazon S3 User Guide, "Amazon S3 server access log format".
-extension GatewayRequest {
-    /// Notes the request where the owner of its bucket wants that. To be called before the answer is over: then the connection may be gone.
-    ///
-    /// - Parameter bytes: of the answer's body.
-    func noteAccess(status: UInt16, bytes: Int64) {
-        guard let facts, let logging = facts.logging else { return }
-        let now = Int64(clamping: gateway.now())
-        let key = AccessLog.Key(
-            account: facts.head.account, bucket: facts.head.container, logging: logging,
-            day: logging.format == .eventTime ? now / 86_400 : nil)
-        gateway.accessLog.add(accessRecord(facts, status, bytes, now), to: key, now: loop.eventLoop.now)
-    }
-
-    private func accessRecord(_ facts: ContainerFacts, _ status: UInt16, _ bytes: Int64, _ now: Int64) -> [UInt8] {
-        let details = call.accessDetails
-        // Whoever reads the log must not get at what a signed URL opens.
-        let target = details.hidesQuery ? head.pathAndQuery.prefix { $0 != UInt8(ascii: "?") } : head.pathAndQuery
-        let elapsed = (loop.eventLoop.now - began).nanoseconds / 1_000_000
-        var object: [UInt8]?
-        if case .object(_, _, let name) = endpoint { object = PercentEncoding.encoded(name) }
+enum AccessRecord {
+    static func line(
+        of request: ProxyRequest, in bucket: ContainerFacts, status: UInt16, bytes: Int64, now: Int64
+    ) -> [UInt8] {
+        let (head, signature) = (request.head, request.requester.signature)
+        let details = request.call.accessDetails(of: request)
+        // Readers of the log must not get access through a presigned URL.
+        let target = details.hidesQuery ? request.path : Array(head.pathAndQuery)
+        let elapsed = (request.loop.eventLoop.now - request.began).nanoseconds / 1_000_000
+        let requestLine: [UInt8] = Array(head.methodBytes) + [32] + target + Array(" HTTP/1.\(head.minorVersion)".utf8)
+        func field(_ value: (some CustomStringConvertible)?) -> [UInt8]? { value.map { Array($0.description.utf8) } }
         let fields: [[UInt8]?] = [
-            facts.head.account, facts.head.container, Self.accessTime(now),
-            exchange.remoteAddress?.ipAddress.map { Array($0.utf8) }, call.principal ?? identity?.user,
-            transactionID, Array(accessOperation(details.subresource).utf8), object,
-            Self.quoted(head.methodBytes + [32] + target + Array(" HTTP/1.\(head.minorVersion)".utf8)),
-            Array("\(status)".utf8), details.errorCode.map { Array($0.utf8) },
-            bytes > 0 ? Array("\(bytes)".utf8) : nil,
-            objectSize.map { Array("\($0)".utf8) }, Array("\(elapsed)".utf8), nil,
-            head.value(of: "referer").map { Self.quoted($0) }, head.value(of: "user-agent").map { Self.quoted($0) },
-            versionID, nil, details.signatureVersion.map { Array($0.utf8) }, nil,
-            details.authenticationType.map { Array($0.utf8) }, head.host, nil, nil, nil,
+            bucket.head.account, bucket.head.container, accessTime(now),
+            field(request.exchange.remoteAddress?.ipAddress), request.requester.name, request.transactionID,
+            field(operation(of: request, details.subresource)),
+            request.endpoint.object.map { PercentEncoding.encoded($0) },
+            quoted(requestLine), field(status),
+            field(details.errorCode), field(bytes > 0 ? bytes : nil), field(request.objectSize), field(elapsed), nil,
+            head.value(of: "referer").map { quoted($0) }, head.value(of: "user-agent").map { quoted($0) },
+            request.versionID, nil, field(signature.map { $0.isVersion4 ? "SigV4" : "SigV2" }), nil,
+            field(signature.map { $0.isPresigned ? "QueryString" : "AuthHeader" }), head.host, nil, nil, nil,
         ]
         return Array(fields.map { $0.flatMap { $0.isEmpty ? nil : $0 } ?? [UInt8(ascii: "-")] }.joined(separator: [32]))
             + [UInt8(ascii: "\n")]
@@ -60,9 +50,10 @@ extension GatewayRequest {
     }
 
     /// `REST.GET.OBJECT`
-    private func accessOperation(_ part: String?) -> String {
+    private static func operation(of request: ProxyRequest, _ part: String?) -> String {
+        let head = request.head
         let method = String(decoding: head.methodBytes, as: UTF8.self)
-        let isObject = if case .object = endpoint { true } else { false }
+        let isObject = request.endpoint.object != nil
         if isObject, head.method == .put, part == nil, head.first("x-amz-copy-source") != nil {
             return "REST.COPY.OBJECT"
         }

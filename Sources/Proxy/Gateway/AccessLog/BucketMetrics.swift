@@ -37,13 +37,13 @@ package final class BucketMetrics: Sendable {
     ]
 
     /// Only a bucket that exists gets series, so made-up names take no room.
-    func count(_ request: GatewayRequest, status: UInt16, sentBytes: UInt64, capacity: Int) {
-        guard let account = request.account, let name = request.container, request.head.method != .options else {
-            return
-        }
+    func count(_ request: ProxyRequest, status: UInt16, sentBytes: UInt64, capacity: Int) {
+        guard let account = request.endpoint.account, let name = request.endpoint.container,
+            request.head.method != .options
+        else { return }
         let hash = request.loop.hash(account: account, container: name)
-        let exists = request.facts != nil || status < 300 && request.isGrantedAccess
-        let isRead = request.head.method == .get || request.head.method == .head
+        let exists = request.bucket != nil || status < 300 && request.grant?.isUnconditional == true
+        let isRead = request.isRead
         let (receivedBytes, began) = (request.exchange.receivedBytes, request.began)
         buckets.withLock { buckets in
             let known = buckets[hash]

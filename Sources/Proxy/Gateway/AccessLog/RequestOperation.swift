@@ -1,8 +1,8 @@
-import HTTPServer
+package import HTTPServer
 
 /// What a request asks for, as far as metrics and the access log distinguish. Making one allocates nothing.
-struct RequestOperation: Hashable {
-    enum Subject: UInt8 {
+package struct RequestOperation: Hashable {
+    package enum Subject: UInt8 {
         case swiftAccount, swiftContainer, swiftObject, swiftAuth, swiftInfo, swiftOther
         case s3Service, s3Bucket, s3Object
         case healthcheck, metrics, report
@@ -15,9 +15,16 @@ struct RequestOperation: Hashable {
     /// The query parameter that selects an S3 subresource.
     var subresource: StaticString?
 
-    static func == (left: Self, right: Self) -> Bool { left.key == right.key && left.method == right.method }
+    package init(subject: Subject, method: HTTPMethod, isVariant: Bool = false, subresource: StaticString? = nil) {
+        self.subject = subject
+        self.method = method
+        self.isVariant = isVariant
+        self.subresource = subresource
+    }
 
-    func hash(into hasher: inout Hasher) { hasher.combine(key) }
+    package static func == (left: Self, right: Self) -> Bool { left.key == right.key && left.method == right.method }
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(key) }
 
     /// Subresources are literals from one table, so their addresses identify them.
     private var key: UInt {

@@ -1,5 +1,5 @@
 import Glibc
-import NIOCore
+package import NIOCore
 
 /// Takes the body of a form apart (`multipart/form-data`, RFC 7578), however it is cut into pieces.
 ///
@@ -8,8 +8,8 @@ import NIOCore
 ///     while let event = parser.next() { ... }      // part, bytes..., partEnd; at last end, or a failure
 ///
 /// Keeps what was fed and not asked for yet, and beyond that a boundary's length at most, or the headers of a part.
-struct MultipartParser {
-    enum Event: Equatable {
+package struct MultipartParser {
+    package enum Event: Equatable {
         /// A part begins; these are its headers.
         case part([MetadataItem])
         /// Some of what is in it, never empty.
@@ -21,7 +21,7 @@ struct MultipartParser {
     }
 
     /// What is wrong with a form.
-    enum Problem: String {
+    package enum Problem: String {
         case start = "invalid starting boundary"
         case boundary = "invalid boundary"
         case headers = "invalid headers"
@@ -51,23 +51,23 @@ struct MultipartParser {
     private var headerBytes = 0
 
     /// - Returns: `nil` for a boundary that none can be.
-    init?(boundary: [UInt8]) {
+    package init?(boundary: [UInt8]) {
         guard !boundary.isEmpty, boundary.count <= Self.longestBoundary, boundary.allSatisfy({ $0 >= 32 }) else {
             return nil
         }
         delimiter = Array("\r\n--".utf8) + boundary
     }
 
-    mutating func feed(_ bytes: ByteBuffer) {
+    package mutating func feed(_ bytes: ByteBuffer) {
         guard state != .complete else { return }
         if input.readableBytes == 0 { input = bytes } else { input.writeImmutableBuffer(bytes) }
     }
 
     /// Nothing more is fed.
-    mutating func finish() { isInputWhole = true }
+    package mutating func finish() { isInputWhole = true }
 
     /// What comes next, or `nil` when more bytes are needed.
-    mutating func next() -> Event? {
+    package mutating func next() -> Event? {
         let event =
             switch state {
             case .start: readStart()

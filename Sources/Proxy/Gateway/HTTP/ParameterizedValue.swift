@@ -1,11 +1,11 @@
 /// The value of a header with parameters behind it, as browsers write it: `form-data; name="file"; filename="a \"b\".txt"`.
-struct ParameterizedValue {
-    private(set) var value: [UInt8]
+package struct ParameterizedValue {
+    package private(set) var value: [UInt8]
     /// Names are in lower case.
     private var parameters: [(name: [UInt8], value: [UInt8])] = []
 
     /// A quote ends a value only where a semicolon or nothing follows: some browsers escape those in the names of files, some don't.
-    init(_ text: [UInt8]) {
+    package init(_ text: [UInt8]) {
         let semicolon = UInt8(ascii: ";")
         let quote = UInt8(ascii: "\"")
         value = Array(text.prefix { $0 != semicolon }.trimmed)
@@ -22,7 +22,7 @@ struct ParameterizedValue {
         }
     }
 
-    subscript(name: StaticString) -> [UInt8]? { parameters.last { $0.name.equals(name) }?.value }
+    package subscript(name: StaticString) -> [UInt8]? { parameters.last { $0.name.equals(name) }?.value }
 }
 
 extension ArraySlice<UInt8> {

@@ -71,7 +71,7 @@ package struct Preconditions: Sendable {
     }
 
     /// The same as RFC 9110 13.2.2 has it, and the S3 API: a tag that is given counts, and the date beside it does not.
-    func evaluateInOrder(etag: [UInt8], timestamp: UInt64) -> Outcome {
+    package func evaluateInOrder(etag: [UInt8], timestamp: UInt64) -> Outcome {
         let tag = Self.unquoted(etag)
         let lastModified = SwiftTimestamp.ceilingSeconds(timestamp)
         if let ifMatch {
@@ -87,7 +87,7 @@ package struct Preconditions: Sendable {
     }
 
     /// Whether an object may be written: `etag` of what is there, `nil` for nothing.
-    func allowsWrite(over etag: [UInt8]?) -> Bool {
+    package func allowsWrite(over etag: [UInt8]?) -> Bool {
         let tag = etag.map { Self.unquoted($0) }
         if let ifMatch, !(tag.map { ifMatch.contains($0) } ?? false) { return false }
         if let ifNoneMatch, let tag, ifNoneMatch.contains(tag) { return false }
@@ -95,7 +95,7 @@ package struct Preconditions: Sendable {
     }
 
     /// Whether a write depends on what is there.
-    var hasTags: Bool { ifMatch != nil || ifNoneMatch != nil }
+    package var hasTags: Bool { ifMatch != nil || ifNoneMatch != nil }
 
     /// Whether a part may be sent: not to somebody who has the beginning of what was there before (RFC 9110 13.1.5).
     package func allowsRange(etag: [UInt8], timestamp: UInt64) -> Bool {
@@ -116,7 +116,7 @@ package struct Preconditions: Sendable {
         return true
     }
 
-    static func quoted(_ etag: [UInt8]) -> [UInt8] { [UInt8(ascii: "\"")] + etag + [UInt8(ascii: "\"")] }
+    package static func quoted(_ etag: [UInt8]) -> [UInt8] { [UInt8(ascii: "\"")] + etag + [UInt8(ascii: "\"")] }
 
     /// The tag without its quotes, as ETags are compared.
     package static func unquoted(_ etag: [UInt8]) -> [UInt8] {

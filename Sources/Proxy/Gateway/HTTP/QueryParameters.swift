@@ -1,4 +1,4 @@
-internal import HTTPServer
+package import HTTPServer
 internal import NIOCore
 
 /// The parameters of a query string, decoded once into one buffer. Empty ones cost no allocation.
@@ -24,7 +24,7 @@ package struct QueryParameters: Sendable {
     }
 
     /// Those of a request; most have none, which costs next to nothing.
-    init(_ head: RequestHead) throws(OperationError) {
+    package init(_ head: RequestHead) throws(OperationError) {
         let hasQuery = head.withPathAndQuery { $0.contains(UInt8(ascii: "?")) }
         try self.init(
             parsing: hasQuery ? head.pathAndQuery.drop { $0 != UInt8(ascii: "?") }.dropFirst() : ByteBufferView())
@@ -38,14 +38,14 @@ package struct QueryParameters: Sendable {
     }
 
     /// Those whose names begin so, in any case.
-    func all(from prefix: StaticString) -> [(name: [UInt8], value: [UInt8])] {
+    package func all(from prefix: StaticString) -> [(name: [UInt8], value: [UInt8])] {
         parameters.filter { bytes[$0.name].hasPrefixIgnoringCase(prefix) }.map {
             (Array(bytes[$0.name]), Array(bytes[$0.value]))
         }
     }
 
     /// Names that have no value.
-    var names: [ArraySlice<UInt8>] { parameters.filter { $0.value.isEmpty }.map { bytes[$0.name] } }
+    package var names: [ArraySlice<UInt8>] { parameters.filter { $0.value.isEmpty }.map { bytes[$0.name] } }
 
     /// The value of a parameter that must be UTF-8.
     package func text(of name: StaticString) throws(OperationError) -> ArraySlice<UInt8>? {

@@ -23,18 +23,12 @@ final class BodySender {
     private var hasStarted = false
     private var onEnd: ((Bool) -> Void)?
 
-    /// - Parameters:
-    ///   - inline: the whole object, when it is at hand; otherwise its ranges are opened.
-    ///   - onEnd: whether all was sent.
-    init(
-        _ pieces: [Piece], inline: ByteBuffer?, exchange: HTTPExchange, open: @escaping Open,
-        onEnd: @escaping (Bool) -> Void
-    ) {
+    /// - Parameter inline: the whole object, when it is at hand; otherwise its ranges are opened.
+    init(_ pieces: [Piece], inline: ByteBuffer?, exchange: HTTPExchange, open: @escaping Open) {
         self.pieces = pieces[...]
         self.inline = inline
         self.exchange = exchange
         self.open = open
-        self.onEnd = onEnd
     }
 
     /// Bytes of the object in `pieces`; nil when they are too many to count.
@@ -61,8 +55,11 @@ final class BodySender {
     /// Why `prepare` has failed.
     var failure: OperationError { .unreadable((stream as? PacedStream)?.source ?? stream) }
 
-    /// Goes after the head of the answer.
-    func start() {
+    /// Call it after the head of the response.
+    ///
+    /// - Parameter onEnd: is told whether all was sent.
+    func start(onEnd: @escaping (Bool) -> Void) {
+        self.onEnd = onEnd
         hasStarted = true
         next()
     }

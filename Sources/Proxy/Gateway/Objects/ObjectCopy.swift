@@ -1,349 +1,229 @@
-import S3Protocol
 import Access
 import Daemon
-import HTTPServer
 import NIOCore
+package import S3Protocol
 import StorageWire
 
-/// Copies an object from replicas to replicas, never through the client. The copy of a large object or a symbolic
-/// link has the bytes that it stands for. Each API's subclass names the two ends, calls `open` and responds.
-class ObjectCopy: ObjectRequest {
-    private(set) var read: ObjectRead?
-    private(set) var upload: ObjectUpload?
-    private var stream: (any BodyStream)?
-    /// Behind a symbolic link.
-    private var linked: LinkedRead?
-    /// Whether `note` has had all bytes, or need not have them.
-    private var isNoted = false
-    private(set) var source: (name: ObjectName, object: ObjectHead, timestamp: Timestamp)?
-    /// Without it, the copy is encrypted as its source and its bucket demand.
-    final var requestedEncryption: Encryption?
-    /// Of the copy, once that is known.
-    private(set) final var encryption: Encryption?
-
-    override func disconnected(_ reason: DisconnectReason) {
-        super.disconnected(reason)
-        finish()
-    }
-
-    func finish() {
-        stream?.cancel()
-        stream = nil
-        upload?.cancel()
-        upload = nil
-        linked?.end()
-        linked = nil
-        read?.end()
-        read = nil
-    }
-
-    func stop(_ error: OperationError) {
-        fail(error)
-        finish()
-    }
-
-    /// The places of the source, if the caller may read it.
-    func reachSource(_ source: ObjectName, then: @escaping (Result<ObjectTarget, OperationError>) -> Void) {
-        reach(source, .read, then: then)
-    }
-
-    func open(_ source: ObjectName, to destination: ObjectName) {
-        reachSource(source) { [self] result in
-            switch result {
-            case .failure(let error): fail(error)
-            case .success(let target):
-                guard let target = wantedVersion(of: target) else { return }
-                let read = ObjectRead(loop, target: target, wanted: .body, newest: true) { [self] outcome in
-                    switch outcome {
-                    case .unavailable(let failure):
-                        fail(failure)
-                        finish()
-                    case .notFound: stop(Preconditions(head).missingError)
-                    case .found(let reply): found(reply, source, destination)
-                    }
-                }
-                self.read = read
-                read.start()
-            }
-        }
-    }
-
-    private func found(_ reply: ObjectReply, _ name: ObjectName, _ destination: ObjectName) {
-        guard let object = live(reply), object.contentType != DeletionMark.contentType,
-            object.currentVersion == nil || !wantsUnversioned
-        else { return stop(OperationError(.notFound)) }
-        guard let read, object.currentVersion == nil, object.link == nil || wantsLink else {
-            return follow(object, to: destination)
-        }
-        copy(object, reply, read, name, to: destination)
-    }
-
-    private func follow(_ link: ObjectHead, to destination: ObjectName) {
-        guard let target = read?.target else { return }
-        let linked = LinkedRead(loop, wanted: .body, newest: true, walk: LinkWalk(stopsAtLinks: wantsLink)) {
-            [unowned self] in reach($0, .read, then: $1)
-        }
-        self.linked = linked
-        linked.follow(link, at: target) { [self] result in
-            switch result {
-            case .failure(let error): stop(error)
-            case .success(let found):
-                read?.end()
-                read = found.read
-                let object = found.object
-                let name = ObjectName(
-                    account: object.account, container: object.container, object: object.clientName)
-                copy(object, found.reply, found.read, name, to: destination)
-            }
-        }
-    }
-
-    private func copy(
-        _ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead, _ name: ObjectName,
-        to destination: ObjectName
-    ) {
-        source = (name, object, reply.timestamp)
-        if let link = object.link, !call.readOptions(of: self).keepsPointer {
-            return copy(link, of: object, to: destination)
-        }
-        reach(destination, .write) { [self] result in
-            guard self.read != nil else { return }
-            switch result {
-            case .failure(let error): stop(error)
-            case .success(let target): copy(object, reply, read, to: target)
-            }
-        }
-    }
-
-    /// Copies a symbolic link itself, which is only reached with `ReadOptions.wantsLink`.
-    func copy(_ link: StoredType.Link, of object: ObjectHead, to destination: ObjectName) {
-        stop(OperationError(.notImplemented))
-    }
-
-    /// Copies the bytes that a reader of the object would get.
-    func copy(_ object: ObjectHead, _ reply: ObjectReply, _ read: ObjectRead, to target: ObjectTarget) {
-        view(object, reply, read) { [self] result in
-            guard self.read != nil else { return }
-            switch result {
-            case .failure(let error): stop(error)
-            case .success(let view):
-                loop.findKey(of: object) { [self] key in
-                    guard self.read != nil else { return }
-                    guard let reply = unlocked(reply, of: object, read, with: key) else { return finish() }
-                    let keepsManifest = call.readOptions(of: self).wantsManifest
-                    let target = target.protecting(object, isPart: call.isAboutPart)
-                    copy(view, object, reply, target, keepsManifest: keepsManifest)
-                }
-            }
-        }
-    }
-
-    /// Goes on if quotas allow it: only now it is known how long the copy gets.
-    func admit(_ length: Int64, to target: ObjectTarget, then: @escaping () -> Void) {
-        let name = ObjectName(account: target.account, container: target.container, object: target.object)
-        reach(name, .write, length: length) { [self] result in
-            guard read != nil else { return }
-            if case .failure(let error) = result { stop(error) } else { then() }
-        }
-    }
-
-    /// The metadata of the copy.
-    func metadata(of object: ObjectHead, keepsManifest: Bool) throws(OperationError) -> ObjectMetadata {
-        ObjectMetadata(contentType: Array(StoredType(object.contentType).visible))
-    }
-
+/// Copies the bytes that a reader of an object would get, from replicas to replicas. Large bodies are shared instead.
+package final class ObjectCopy {
     /// The part of the source to copy; `nil` for all of it.
-    func range(of view: ObjectView) throws(OperationError) -> Range<UInt64>? { nil }
+    package var range: Range<UInt64>?
+    /// The name of the part of a multipart upload that the copy becomes.
+    package var part: [UInt8]?
+    /// Without it, the copy is encrypted as its source and its bucket demand.
+    package var requestedEncryption: Encryption?
+    package var condition: WriteCondition?
+    /// Of the checksum to compute and store.
+    package var algorithm: ChecksumAlgorithm?
 
-    /// Is shown the bytes of the copy, in order.
-    func note(_ bytes: ByteBuffer) {}
+    /// Of the copy, once that is known.
+    package private(set) var encryption: Encryption?
+    /// Of the copy, when it is complete.
+    package private(set) var checksum: ObjectChecksum?
 
-    /// Takes over what `note` would compute from a stored object with the same bytes. False if that does not tell.
-    func adopt(_ object: ObjectHead) -> Bool { true }
+    private let source: OpenObject
+    private let permit: ObjectPermit
+    private var writer: ObjectWriter?
+    private var stream: (any BodyStream)?
+    private var running: RunningChecksum?
 
-    /// The metadata with what is only known when all of them have gone by.
-    func amended(_ metadata: ObjectMetadata) -> ObjectMetadata { metadata }
-
-    /// `condition` does not hold.
-    func contradicted() { fail(OperationError(.preconditionFailed)) }
-
-    /// Where the copy goes, if not to the object that the request names.
-    func place(_ target: ObjectTarget) -> ObjectTarget { target }
-
-    /// What has to hold of the object that is there; `nil`: nothing.
-    var condition: ObjectUpload.Condition? { nil }
-
-    /// Whether the source is as the request wants it.
-    func allows(_ etag: [UInt8], _ timestamp: Timestamp) -> Bool {
-        Preconditions(head).evaluate(etag: etag, timestamp: timestamp.ticks) == .proceed
+    /// A segment has stronger encryption than the copy, which has to begin again. That happens twice at most.
+    private struct WeakerThanSegment: Error {
+        let segment: ObjectHead
     }
 
-    private func copy(
-        _ view: ObjectView, _ object: ObjectHead, _ reply: ObjectReply, _ target: ObjectTarget, keepsManifest: Bool
-    ) {
-        guard allows(view.etag, modified(object, reply)) else { return stop(OperationError(.preconditionFailed)) }
-        do throws(OperationError) {
-            let range = try range(of: view)
-            let size = range.map { UInt64($0.count) } ?? view.size
-            guard size ?? 0 <= gateway.constraints.maxFileSize else {
-                throw OperationError(.tooLarge, "Your request is too large.")
+    private var request: ProxyRequest { permit.request }
+    private var loop: ProxyLoop { permit.loop }
+    private static let tooLarge = OperationError(.tooLarge, "Your request is too large.")
+
+    /// - Parameter source: resolved and unlocked.
+    package init(_ source: OpenObject, to permit: ObjectPermit) {
+        self.source = source
+        self.permit = permit
+    }
+
+    /// The version that it makes, once that is known.
+    package var pendingVersion: VersionID? { writer?.pendingVersion }
+
+    package func run(_ metadata: ObjectMetadata) async throws -> StoredObject {
+        let size = range.map { UInt64($0.count) } ?? source.view.size ?? 0
+        guard size <= request.constraints.maxFileSize else { throw Self.tooLarge }
+        var metadata = metadata
+        if range != nil { metadata.removeChecksum() }
+        try await permit.reserve(Int64(clamping: size), isPart: part != nil)
+        var target = permit.target.protecting(source.head, isPart: part != nil)
+        while true {
+            do {
+                return try await attempt(metadata, to: target)
+            } catch let weaker as WeakerThanSegment {
+                target = target.protecting(weaker.segment, isPart: part != nil)
             }
-            var metadata = try metadata(of: object, keepsManifest: keepsManifest)
-            if range != nil { metadata.removeChecksum() }
-            admit(Int64(clamping: size ?? 0), to: target) { [self] in
-                let whole = Int64(0)..<(view.size.map { Int64(clamping: $0) } ?? Int64.max)
-                var place = place(target)
-                place.creation = .copy
-                place.encryption = requestedEncryption ?? target.encryption
-                encryption = place.encryption
-                let job = Job(
-                    view: view, reply: reply, range: range.map { Int64($0.lowerBound)..<Int64($0.upperBound) } ?? whole,
-                    metadata: metadata, place: place
-                ) { [self] segment in
-                    let stronger = target.protecting(segment, isPart: call.isAboutPart)
-                    guard requestedEncryption == nil, stronger.encryption != target.encryption else { return }
-                    stream.take()?.cancel()
-                    upload.take()?.cancel()
-                    isNoted = false
-                    copy(view, object, reply, stronger, keepsManifest: keepsManifest)
-                }
-                findSources(job, object) { [self] sources in
-                    loop.findKey(for: place.encryption, in: place.account) { [self] key in
-                        guard read != nil else { return }
-                        guard let sources, case .success(let key) = key,
-                            sources.suit(place.encryption, customerKey: customerKey, managedKey: key)
-                        else { return copyBytes(job, into: beginUpload(job)) }
-                        share(sources, job)
-                    }
-                }
-            }
-        } catch {
-            stop(error)
         }
     }
 
-    /// What is copied, and where to.
-    private struct Job {
-        let view: ObjectView
-        let reply: ObjectReply
-        let range: Range<Int64>
-        let metadata: ObjectMetadata
-        let place: ObjectTarget
-        /// Starts over if the segment has stronger encryption than the copy, which can happen twice at most.
-        let onEncryptedSegment: (ObjectHead) -> Void
+    private func attempt(_ metadata: ObjectMetadata, to target: ObjectTarget) async throws -> StoredObject {
+        defer { writer = nil }
+        var place = part.map(target.beside) ?? target
+        place.creation = .copy
+        place.encryption = requestedEncryption ?? target.encryption
+        encryption = place.encryption
+        checksum = nil
+        running = algorithm.map { RunningChecksum($0) }
+        let sources = await findSources(metadata, place)
+        let key = try await request.waitWhileConnected {
+            loop.findKey(for: place.encryption, in: place.account, then: $0)
+        }
+        guard let sources, case .success(let key) = key,
+            sources.suit(place.encryption, customerKey: source.options.customerKey, managedKey: key)
+        else { return try await copyBytes(into: makeWriter(metadata, place), target) }
+
+        let lock = sources.objects[0].item(S3Item.encryption)
+        let writer = makeWriter(metadata, place, lock: lock)
+        let etag = try await etag(of: sources, target)
+        let isShared: Bool = try await request.waitWhileConnected { then in
+            guard let upload = writer.upload else { return then(true) }
+            writer.onEnd = { then(true) }
+            upload.share(sources.bodies, etag: etag) { then(false) }
+        }
+        if isShared { return try await writer.outcome() }
+        // An early response may have named this writer's version, so it goes on unless it expects encrypted bytes.
+        guard lock != nil else { return try await copyBytes(into: writer, target) }
+        writer.upload?.cancel()
+        return try await copyBytes(into: makeWriter(metadata, place), target)
+    }
+
+    private var byteRange: Range<Int64> {
+        range.map { Int64($0.lowerBound)..<Int64($0.upperBound) }
+            ?? 0..<(source.view.size.map { Int64(clamping: $0) } ?? .max)
     }
 
     /// - Parameter lock: of bytes that are encrypted already.
-    private func beginUpload(_ job: Job, lock: [UInt8]? = nil) -> ObjectUpload {
-        var place = job.place
+    private func makeWriter(_ metadata: ObjectMetadata, _ place: ObjectTarget, lock: [UInt8]? = nil) -> ObjectWriter {
+        var place = place
         if lock != nil { place.encryption = nil }
-        let upload = ObjectUpload.make(
-            loop, place, job.metadata.recordingExpiry(at: place, loop), condition: condition,
-            expectedLength: job.view.size == nil ? -1 : Int64(job.range.count),
-            amend: { [self] metadata in
-                var metadata = amended(metadata)
-                if let lock { metadata.items.set(MetadataItem(name: S3Item.encryption, value: lock)) }
-                return metadata
-            },
-            completion: { [self] outcome, version in
-                versionID = version?.text
-                answer(outcome)
-            })
-        self.upload = upload
-        return upload
+        let writer = ObjectWriter(
+            permit, at: place, metadata, length: source.view.size == nil ? nil : Int64(byteRange.count),
+            condition: condition, filter: Amendment(copy: self, lock: lock))
+        self.writer = writer
+        return writer
     }
 
-    private func copyBytes(_ job: Job, into upload: ObjectUpload) {
-        if case .own = job.view.body, let body = job.reply.body {
-            let start = body.readerIndex + Int(job.range.lowerBound)
-            let bytes = body.getSlice(at: start, length: job.range.count) ?? ByteBuffer()
-            note(bytes)
-            upload.write(bytes)
-            return upload.finish()
+    /// Adds the checksum, and the lock of shared bytes.
+    private final class Amendment: BodyFilter {
+        private weak var copy: ObjectCopy?
+        private let lock: [UInt8]?
+
+        init(copy: ObjectCopy, lock: [UInt8]?) {
+            self.copy = copy
+            self.lock = lock
         }
-        upload.onPause = { [self] paused in
-            if paused { stream?.pause() } else { stream?.resume() }
+
+        func amend(_ metadata: ObjectMetadata) -> ObjectMetadata {
+            var metadata = metadata
+            if let copy, let checksum = copy.checksum { metadata.set(checksum, isPart: copy.part != nil) }
+            if let lock { metadata.items.set(MetadataItem(name: S3Item.encryption, value: lock)) }
+            return metadata
         }
-        pull(job, onChunk: upload.write, then: upload.finish)
+    }
+
+    private func copyBytes(into writer: ObjectWriter, _ target: ObjectTarget) async throws -> StoredObject {
+        if case .own = source.view.body, let body = source.reply.body {
+            let bytes = body.getSlice(at: body.readerIndex + Int(byteRange.lowerBound), length: byteRange.count)
+            bytes?.withUnsafeReadableBytes { running?.update($0) }
+            finishChecksum()
+            return try await writer.finish(with: bytes)
+        }
+        writer.upload?.onPause = { [weak self] in self?.setPaused($0) }
+        try await pull(target) { writer.upload?.write($0) }
+        return try await writer.finish()
     }
 
     // MARK: Sharing
 
-    private func findSources(_ job: Job, _ object: ObjectHead, then: @escaping (CopySources?) -> Void) {
-        guard let read, job.place.mayShareBodies, job.view.size != nil, job.range.count > loop.limits.inlineBody,
-            job.metadata.policy == nil, job.place.policy == StoredType(object.contentType).policy ?? read.storedPolicy
-        else { return then(nil) }
+    private func findSources(_ metadata: ObjectMetadata, _ place: ObjectTarget) async -> CopySources? {
+        let (object, view, range) = (source.head, source.view, byteRange)
+        guard place.mayShareBodies, view.size != nil, range.count > loop.limits.inlineBody, metadata.policy == nil,
+            place.policy == StoredType(object.contentType).policy ?? source.read.storedPolicy
+        else { return nil }
         // That is how an object from before compression was turned on gets compressed.
-        let isOntoItself = source?.name.container == job.place.container && source?.name.object == job.place.object
-        guard !(isOntoItself && job.place.compresses) else { return then(nil) }
-        switch job.view.body {
-        case .own where job.range.count == object.size && job.reply.body == nil:
-            then(CopySources(object, job.reply, read))
+        let isOntoItself = object.container == place.container && object.clientName == place.object
+        guard !(isOntoItself && place.compresses) else { return nil }
+        switch view.body {
+        case .own where range.count == object.size && source.reply.body == nil:
+            return CopySources(object, source.reply, source.read)
         case .segments(let segments):
-            guard let upload = job.view.upload else { return then(nil) }
-            CopySources.parts(loop, segments(), of: upload, beside: read.target, range: job.range, then: then)
-        case .own, .text: then(nil)
+            guard let upload = view.upload else { return nil }
+            return await request.wait {
+                CopySources.parts(loop, segments(), of: upload, beside: source.read.target, range: range, then: $0)
+            }
+        case .own, .text: return nil
         }
     }
 
-    private func share(_ sources: CopySources, _ job: Job) {
-        let lock = sources.objects[0].item(S3Item.encryption)
-        let upload = beginUpload(job, lock: lock)
-        func link(etag: [UInt8]) {
-            isNoted = true
-            upload.share(sources.bodies, etag: etag) { [self] in
-                if lock != nil { upload.cancel() }
-                copyBytes(job, into: lock == nil ? upload : beginUpload(job))
+    /// The copy's ETag and checksum are those of all its bytes. They are read for that, unless one object has both.
+    private func etag(of sources: CopySources, _ target: ObjectTarget) async throws -> [UInt8] {
+        if sources.objects.count == 1, let object = sources.objects.first {
+            let stored =
+                object.object.starts(with: UploadName.parts) ? object.contentType : object.item(S3Item.checksum)
+            let known = stored.flatMap { ObjectChecksum(stored: $0) }
+            if algorithm == nil || known?.algorithm == algorithm && known?.isFullObject == true {
+                (checksum, running) = (algorithm == nil ? nil : known, nil)
+                return object.etag
             }
         }
-        if sources.objects.count == 1, adopt(sources.objects[0]) { return link(etag: sources.objects[0].etag) }
-        // The copy's ETag and checksum are those of all its bytes, which have to be read for that.
-        let hash = BodyHash(loop) { [weak self] paused in
-            if paused { self?.stream?.pause() } else { self?.stream?.resume() }
-        }
-        pull(job, onChunk: hash.add) { [self] in hash.finish { [self] in if read != nil { link(etag: $0) } } }
+        let hash = BodyHash(loop) { [weak self] in self?.setPaused($0) }
+        try await pull(target, onChunk: hash.add)
+        return try await request.waitWhileConnected(hash.finish)
     }
 
-    private func pull(_ job: Job, onChunk: @escaping (ByteBuffer) -> Void, then: @escaping () -> Void) {
-        guard let read else { return }
-        let (view, reply, range) = (job.view, job.reply, job.range)
-        var sent: Int64 = 0
-        let source = stream(
-            view, reply, read, range,
-            onChunk: { [self] chunk in
-                sent += Int64(chunk.readableBytes)
-                guard sent <= Int64(gateway.constraints.maxFileSize) else {
-                    return stop(OperationError(.tooLarge, "Your request is too large."))
-                }
-                if !isNoted { note(chunk) }
+    // MARK: The source's bytes
+
+    /// Returns when all have been passed on, or the writer has failed.
+    private func pull(_ target: ObjectTarget, onChunk: @escaping (ByteBuffer) -> Void) async throws {
+        let (range, maxSize) = (byteRange, Int64(clamping: request.constraints.maxFileSize))
+        var size: Int64 = 0
+        defer { stream.take()?.cancel() }
+        let failure: (any Error)? = try await request.waitWhileConnected { [self] end in
+            guard writer?.hasEnded == false else { return end(nil) }
+            writer?.onEnd = { end(nil) }
+            let opened = source.stream(range) { [self] chunk in
+                size += Int64(chunk.readableBytes)
+                guard size <= maxSize else { return end(Self.tooLarge) }
+                chunk.withUnsafeReadableBytes { running?.update($0) }
                 onChunk(chunk)
-            },
-            onEnd: { [self] whole in
-                let ended = stream
-                stream = nil
-                guard whole, view.size == nil || sent == Int64(range.count) else {
-                    return stop(.unreadable(ended))
-                }
-                then()
-            })
-        stream = source
-        (source as? SegmentStream)?.onEncryptedSegment = job.onEncryptedSegment
-        source.open { [self] isThere in
-            guard isThere else { return stop(.unreadable(stream)) }
-            stream?.resume()
+            } onEnd: { [self] isWhole in
+                let isComplete = isWhole && (source.view.size == nil || size == Int64(range.count))
+                end(isComplete ? nil : OperationError.unreadable(stream))
+            }
+            stream = opened
+            (opened as? SegmentStream)?.onEncryptedSegment = { [self] segment in
+                let needed = target.protecting(segment, isPart: part != nil).encryption
+                guard requestedEncryption == nil, needed != target.encryption else { return }
+                // At once, so that none of the segment's bytes follow.
+                stream.take()?.cancel()
+                end(WeakerThanSegment(segment: segment))
+            }
+            opened.open { [self] isThere in
+                if isThere { stream?.resume() } else { end(OperationError.unreadable(stream)) }
+            }
         }
+        if let failure { throw failure }
+        finishChecksum()
     }
 
-    private func answer(_ outcome: ObjectUpload.Outcome) {
-        switch outcome {
-        case .conditionFailed, .refused: contradicted()
-        case .unavailable(let failure): fail(failure)
-        case .stored(let timestamp, let etag, _): created(timestamp, ByteText.hex(etag))
-        }
-        upload = nil
-        finish()
+    private func setPaused(_ isPaused: Bool) {
+        if isPaused { stream?.pause() } else { stream?.resume() }
     }
 
-    /// Responds once the copy is durable.
-    func created(_ timestamp: Timestamp, _ etag: [UInt8]) { respond(.created, headers()) }
+    private func finishChecksum() {
+        guard let algorithm, let running = running.take() else { return }
+        checksum = ObjectChecksum(Checksum(algorithm, running.finish()))
+    }
+}
+
+extension ObjectMetadata {
+    /// A part has its checksum in place of a content type, so that the listing shows it.
+    package mutating func set(_ checksum: ObjectChecksum, isPart: Bool) {
+        if isPart { self = ObjectMetadata(contentType: checksum.stored) } else { set(checksum) }
+    }
 }

@@ -12,3 +12,23 @@ package enum GatewayEndpoint: Equatable, Sendable {
     case container(account: [UInt8], container: [UInt8])
     case object(account: [UInt8], container: [UInt8], object: [UInt8])
 }
+
+extension GatewayEndpoint {
+    package var account: [UInt8]? {
+        switch self {
+        case .info, .healthcheck, .auth: nil
+        case .account(let account), .container(let account, _), .object(let account, _, _): account
+        }
+    }
+
+    package var container: [UInt8]? {
+        switch self {
+        case .info, .healthcheck, .auth, .account: nil
+        case .container(_, let container), .object(_, let container, _): container
+        }
+    }
+
+    package var object: [UInt8]? {
+        if case .object(_, _, let object) = self { object } else { nil }
+    }
+}

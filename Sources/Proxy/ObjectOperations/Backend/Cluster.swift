@@ -18,7 +18,7 @@ package final class Cluster: Sendable {
     package let policies: [StoragePolicy]
     package let nodes: any NodeDirectory
     /// Whether others may remember for a while what is changed here.
-    let hasOtherProxies: Bool
+    package let hasOtherProxies: Bool
     /// The formats that may be written.
     let formats: FormatLevel
 
@@ -42,12 +42,12 @@ package final class Cluster: Sendable {
 
     package var defaultPolicy: StoragePolicy { policies.first { $0.isDefault } ?? policies[0] }
 
-    func policyName(_ index: UInt8) -> String {
+    package func policyName(_ index: UInt8) -> String {
         policies.first { $0.index == index }?.name ?? defaultPolicy.name
     }
 
     /// What a minority of a container's replicas says will do when its storage policy is such. `nil`: there is no such policy.
-    var acceptsMinority: ((TableState) -> Bool)? {
+    package var acceptsMinority: ((TableState) -> Bool)? {
         guard policies.contains(where: \.isEventual) else { return nil }
         return { [self] state in state.head.map { isEventual($0.policy) } ?? false }
     }
@@ -55,12 +55,12 @@ package final class Cluster: Sendable {
     func isEventual(_ index: UInt8) -> Bool { policies.first { $0.index == index }?.isEventual ?? false }
 
     /// Whether a policy is there, and `policy remove` has not hidden it.
-    func takesObjects(_ index: UInt8) -> Bool {
+    package func takesObjects(_ index: UInt8) -> Bool {
         policies.contains { $0.index == index && !($0.isDeprecated && $0.name.hasPrefix("removing-")) }
     }
 
     /// The policy that a client named, in any case.
-    func policy(named name: [UInt8]) -> StoragePolicy? {
+    package func policy(named name: [UInt8]) -> StoragePolicy? {
         policies.first { policy in
             ([policy.name] + policy.aliases).contains { Array($0.utf8).equalsIgnoringCase(name) }
         }
@@ -72,12 +72,12 @@ package final class Cluster: Sendable {
     static let standardClass = Array("STANDARD".utf8)
 
     /// What the S3 API calls a policy: its name in capitals, with `_` for `-`. `nil`: that of the bucket.
-    func storageClass(_ index: UInt8?) -> [UInt8] {
+    package func storageClass(_ index: UInt8?) -> [UInt8] {
         index.map { Array(policyName($0).uppercased().replacing("-", with: "_").utf8) } ?? Self.standardClass
     }
 
     /// The policy that a storage class is; also by its aliases, so that `STANDARD_IA` may be one.
-    func policy(ofClass name: [UInt8]) -> StoragePolicy? {
+    package func policy(ofClass name: [UInt8]) -> StoragePolicy? {
         guard name != Self.standardClass else { return nil }
         return policy(named: name.map { $0 == UInt8(ascii: "_") ? UInt8(ascii: "-") : $0 })
     }

@@ -32,7 +32,9 @@ package final class ProxyLoop {
     var uploads: UploadWindows
     let smallDigests: SmallDigests
     /// Brings events of buckets to who wants them.
-    let courier: EventCourier
+    package let courier: EventCourier
+    /// Runs the handlers of requests.
+    let executor: LoopExecutor
     private var containerHashes = ContainerHashes()
     /// Hashes large bodies. The loops of one process should share it.
     package lazy var digestLanes = DigestLanes(workers)
@@ -53,6 +55,7 @@ package final class ProxyLoop {
         uploads = UploadWindows(limits)
         smallDigests = SmallDigests(eventLoop)
         courier = EventCourier(eventLoop)
+        executor = LoopExecutor(eventLoop)
     }
 
     /// Goes on with long work after other connections had their turn. What is merely executed or due runs before the event loop looks at them, and so does

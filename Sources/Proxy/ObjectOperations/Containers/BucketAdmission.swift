@@ -1,7 +1,7 @@
 import Daemon
 import NIOCore
 import S3Protocol
-import StorageWire
+package import StorageWire
 
 /// Lets a write take effect only in the bucket that admitted it, and not in a deleted or a recreated one.
 ///
@@ -82,7 +82,7 @@ extension ProxyLoop {
     private static let newLockSeconds: Int64 = 120
 
     /// Goes on when every proxy knows that a bucket has object lock. One that does not could overwrite a null version.
-    func afterLockIsKnown(of bucket: TableHead, then: @escaping (StorageFailure?) -> Void) {
+    package func afterLockIsKnown(of bucket: TableHead, then: @escaping (StorageFailure?) -> Void) {
         guard let enabled = bucket.metadata.first(where: { $0.name == S3Item.lock })?.timestamp,
             timestamps.trustedSeconds - enabled.seconds < Self.newLockSeconds
         else { return then(nil) }

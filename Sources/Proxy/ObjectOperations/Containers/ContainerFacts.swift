@@ -2,7 +2,7 @@ package import Access
 package import NIOCore
 package import Ring
 package import StorageWire
-import S3Protocol
+package import S3Protocol
 import Synchronization
 import Throttling
 
@@ -18,22 +18,22 @@ package final class ContainerFacts: Sendable {
     let quotas: Quotas?
     /// What the owner has set; `nil` for no limit.
     let trafficLimit: TrafficLimit?
-    let versioning: Versioning
+    package let versioning: Versioning
     /// Whether ETags of objects are in quotes, where the container or its account says so.
-    let quotesETags: Bool?
+    package let quotesETags: Bool?
     /// What the S3 API asks before it lets anybody do anything.
-    let policy: BucketPolicy?
+    package let policy: BucketPolicy?
     let publicAccess: PublicAccessBlock?
-    let lock: LockConfiguration?
-    var lifecycle: LifecycleRules? { lifecycleItem?.value }
-    var corsRules: CORSRules? { corsItem?.value }
-    var website: WebsiteConfiguration? { websiteItem?.value }
+    package let lock: LockConfiguration?
+    package var lifecycle: LifecycleRules? { lifecycleItem?.value }
+    package var corsRules: CORSRules? { corsItem?.value }
+    package var website: WebsiteConfiguration? { websiteItem?.value }
     /// How new objects are encrypted if nobody says so.
-    let encryption: Encryption?
+    package let encryption: Encryption?
     /// Where requests are written down, if anywhere.
-    let logging: LoggingConfiguration?
+    package let logging: LoggingConfiguration?
     /// Whether the audit log records the reads and writes of objects.
-    let auditsObjects: Bool
+    package let auditsObjects: Bool
     /// Who hears of what happens to objects; `nil`: nobody.
     var notifications: NotificationRules? { notificationsItem?.value }
     /// To which other buckets new objects are copied.
@@ -41,7 +41,7 @@ package final class ContainerFacts: Sendable {
     let peers: ReplicationPeers
     private let isSecondSite: Bool
     /// Whether versions may be there, if none are kept any more.
-    let hasVersions: Bool
+    package let hasVersions: Bool
     /// Whether others than the owner pay for what they ask.
     let isRequesterPays: Bool
     private let lifecycleItem: ParsedOnce<LifecycleRules>?
@@ -165,7 +165,7 @@ package final class ContainerFactsCache: Sendable {
     private let state = Mutex(State())
 
     /// How long another proxy's change may go unseen.
-    static let lifetime = TimeAmount.seconds(2)
+    package static let lifetime = TimeAmount.seconds(2)
     private static let maximumEntries = 10_000
 
     package init() {}

@@ -1,12 +1,12 @@
 import Daemon
 import NIOCore
-import StorageWire
+package import StorageWire
 
 /// Makes a table forget its removed custom metadata before that fills its head.
 ///
 /// It sets a floor on a majority, which ends all changes below that. A read of those replicas then has every
 /// acknowledged one, and is written back as complete up to the floor.
-enum MetadataCompaction {
+package enum MetadataCompaction {
     private static let maxReads = 5
 
     /// Call it before a client's change of metadata.
@@ -14,7 +14,7 @@ enum MetadataCompaction {
     /// - Parameters:
     ///   - state: what the table was a moment before.
     ///   - failed: called instead of `then`; the change must not be made.
-    static func runIfDue(
+    package static func runIfDue(
         _ loop: ProxyLoop, _ target: TableTarget, _ state: TableState, failed: @escaping (StorageFailure) -> Void,
         then: @escaping () -> Void
     ) {

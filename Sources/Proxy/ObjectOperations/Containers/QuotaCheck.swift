@@ -1,12 +1,12 @@
 import NIOCore
 import Ring
-import StorageWire
+package import StorageWire
 
 /// Applies quotas to the uploads of one request, which all go to one account. Bound to its event loop.
 ///
 /// An upload is checked three times: its announced length before the body, the bytes as they arrive, and its real
 /// size against fresh usage before the commit.
-final class QuotaCheck {
+package final class QuotaCheck {
     private let loop: ProxyLoop
     private let commits: QuotaCommits
     /// Whether only the container's quota binds the caller.
@@ -44,7 +44,7 @@ final class QuotaCheck {
     }
 
     /// Checks only the number of objects, for a multipart upload whose bytes count already.
-    func admitCompletion(in bucket: ContainerFacts, then: @escaping (StorageFailure?) -> Void) {
+    package func admitCompletion(in bucket: ContainerFacts, then: @escaping (StorageFailure?) -> Void) {
         guard var quotas = quotas(of: bucket) else { return then(nil) }
         (quotas.container.bytes, quotas.account.bytes, quotas.policy.bytes) = (nil, nil, nil)
         readUsage(of: bucket, quotas, onFailure: then) { [quotas] in then(quotas.refusal(of: 0, with: $0)?.failure) }

@@ -30,7 +30,7 @@ struct Quota: Equatable, Sendable {
 }
 
 /// The quotas that containers and accounts have in their metadata.
-struct Quotas: Equatable, Sendable {
+package struct Quotas: Equatable, Sendable {
     /// Of a container, the lower of its owner's and the operator's.
     var container = Quota()
     /// Of its account, which only resellers set.
@@ -39,12 +39,12 @@ struct Quotas: Equatable, Sendable {
     var policy = Quota()
     let policyIndex: UInt8
 
-    static let prefix: StaticString = "X-Account-Quota-"
+    package static let prefix: StaticString = "X-Account-Quota-"
     /// The operator's quotas of a container. No request can change them.
     static let imposedBytes: StaticString = "X-Container-Quota-Bytes"
     static let imposedCount: StaticString = "X-Container-Quota-Count"
     /// The older spelling.
-    static let legacy: StaticString = "X-Account-Meta-Quota-Bytes"
+    package static let legacy: StaticString = "X-Account-Meta-Quota-Bytes"
 
     /// - Parameters:
     ///   - policy: name of the container's storage policy.

@@ -1,10 +1,10 @@
 import NIOCore
-import StorageWire
+package import StorageWire
 
 /// Rows of a container or an account, for workers that go through all of them.
-struct TablePage: Sendable {
+package struct TablePage: Sendable {
     var state: TableState
-    var rows: [TableRow]
+    package var rows: [TableRow]
     /// The marker of the next page; `nil` when this is the last one.
     var next: [UInt8]?
 
@@ -19,7 +19,7 @@ struct TablePage: Sendable {
     }
 
     /// - Parameter query: without a delimiter.
-    static func read(
+    package static func read(
         _ loop: ProxyLoop, _ table: TableTarget, _ query: ListTable,
         completion: @escaping (Result<TablePage, StorageFailure>) -> Void
     ) {

@@ -1,10 +1,10 @@
-import S3Protocol
-import Access
+package import S3Protocol
+package import Access
 import NIOCore
 import StorageWire
 
 /// How the body of an object is to be encrypted, or was.
-enum Encryption: Equatable, Sendable {
+package enum Encryption: Equatable, Sendable {
     /// With a key of the store (SSE-S3).
     case store
     /// With one that has a name (SSE-KMS).
@@ -13,15 +13,20 @@ enum Encryption: Equatable, Sendable {
     case customer(CustomerKey?)
 }
 
-struct CustomerKey: Equatable, Sendable {
+package struct CustomerKey: Equatable, Sendable {
     /// 32 bytes.
     var key: [UInt8]
     /// Its MD5 as the client gave it, in base64.
-    var digest: [UInt8]
+    package var digest: [UInt8]
+
+    package init(key: [UInt8], digest: [UInt8]) {
+        self.key = key
+        self.digest = digest
+    }
 }
 
 /// Why an encrypted body can't be read.
-enum EncryptionProblem: Error, Equatable {
+package enum EncryptionProblem: Error, Equatable {
     /// Its owner has the key, and did not send it.
     case needsKey
     /// It is another key, or none is needed.
@@ -34,8 +39,8 @@ enum EncryptionProblem: Error, Equatable {
 /// What an object tells of its encryption: beside the method a key that is locked, or what makes one out of its owner's.
 ///
 ///     AES256 6c1f…             aws:kms 6c1f… 6d794b6579             customer SALT CHECK         managed 0001… NAME KEY_ID
-struct BodyLock {
-    let method: Encryption
+package struct BodyLock {
+    package let method: Encryption
     /// The locked key, or the salt.
     private let sealed: [UInt8]
     /// Tells a wrong key of its owner.
@@ -100,7 +105,7 @@ struct BodyLock {
     }
 
     /// What decrypts the body.
-    func open(
+    package func open(
         _ customer: CustomerKey?, _ keys: ObjectKeys?, managed: ManagedKeyCache.Response? = nil
     ) throws(EncryptionProblem) -> BodyCipher {
         let key: [UInt8]
@@ -133,7 +138,8 @@ struct BodyLock {
         }
         return switch method {
         case .store: text("AES256", sealed)
-        case .named(let name): keyID.map { text("managed", sealed, name, Array($0.utf8)) } ?? text("aws:kms", sealed, name)
+        case .named(let name):
+            keyID.map { text("managed", sealed, name, Array($0.utf8)) } ?? text("aws:kms", sealed, name)
         case .customer: text("customer", sealed, check)
         }
     }
@@ -172,7 +178,7 @@ extension BodyCipher {
 
 extension ObjectHead {
     /// `nil`: its bytes are as they were sent.
-    var bodyLock: BodyLock? { item(S3Item.encryption).flatMap { BodyLock(stored: $0) } }
+    package var bodyLock: BodyLock? { item(S3Item.encryption).flatMap { BodyLock(stored: $0) } }
 }
 
 extension ObjectRead {
@@ -203,10 +209,12 @@ extension Encryption {
 
     /// For a replica from another site. Its sender asks for SSE-S3 only because it knows no key here, so the SSE-KMS
     /// key of the bucket takes precedence.
-    func ofReplica(in bucket: ContainerFacts?) -> Encryption { self == .store ? bucket?.encryption ?? self : self }
+    package func ofReplica(in bucket: ContainerFacts?) -> Encryption {
+        self == .store ? bucket?.encryption ?? self : self
+    }
 
     /// - Parameter name: of a key; the store's own without it.
-    init(method: [UInt8], name: [UInt8]?) throws(S3Error) {
+    package init(method: [UInt8], name: [UInt8]?) throws(S3Error) {
         if method.equals("AES256"), name == nil {
             self = .store
         } else if method.equals("aws:kms"), name?.count ?? 0 <= Self.longestName {

@@ -1,11 +1,11 @@
-import Access
+package import Access
 import NIOCore
-import StorageWire
+package import StorageWire
 
 /// Looks up SSE-KMS keys. Completions run on the event loop, at once if the key is cached.
 extension ProxyLoop {
     /// The key manager's key for a new object, or `nil` if the method needs none.
-    func findKey(
+    package func findKey(
         for method: Encryption?, in account: [UInt8], then: @escaping (Result<ManagedKey?, EncryptionProblem>) -> Void
     ) {
         guard case .named(let name)? = method, name != Encryption.ownKeyName, let use = objectKeys?.managed?.use(),
@@ -21,7 +21,7 @@ extension ProxyLoop {
     }
 
     /// The stored `BodyLock` by which a manifest, which is not encrypted itself, says how its segments are.
-    func makeManifestLock(
+    package func makeManifestLock(
         for method: Encryption, in account: [UInt8], then: @escaping (Result<MetadataItem, EncryptionProblem>) -> Void
     ) {
         findKey(for: method, in: account) { [self] key in
@@ -56,7 +56,7 @@ extension EncryptionProblem {
     private static let failurePrefix = "the SSE-KMS key is "
 
     /// As the outcome of an upload.
-    var failure: StorageFailure {
+    package var failure: StorageFailure {
         guard case .refused(let refusal) = self else {
             return StorageFailure(.busy, "the encryption key is unavailable")
         }
@@ -74,7 +74,7 @@ extension EncryptionProblem {
 
 extension KeyRefusal {
     /// For clients of both APIs.
-    var message: String {
+    package var message: String {
         switch self {
         case .unknown: "The bucket's project has no such encryption key."
         case .unsuitable:

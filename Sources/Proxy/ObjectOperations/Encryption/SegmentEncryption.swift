@@ -1,17 +1,17 @@
-import StorageWire
+package import StorageWire
 
 /// Extends a bucket's default encryption to the segments of its Swift large objects.
 ///
 /// Clients upload segments before the manifest, so only a container's name can tell whose segments it holds.
 /// `B_segments` and `B+segments` inherit the default of `B`. A manifest is refused if other segments are less protected.
-enum SegmentEncryption {
+package enum SegmentEncryption {
     private static let suffixes: [StaticString] = ["_segments", "+segments"]
 
     /// The containers that inherit a bucket's default.
     static func containers(of bucket: [UInt8]) -> [[UInt8]] { suffixes.map { bucket + "\($0)".utf8 } }
 
     /// Whether a container is the bucket itself, or inherits its default.
-    static func hasDefault(of bucket: [UInt8], _ container: [UInt8]) -> Bool {
+    package static func hasDefault(of bucket: [UInt8], _ container: [UInt8]) -> Bool {
         container == bucket || self.bucket(of: container) == bucket
     }
 
@@ -35,14 +35,14 @@ enum SegmentEncryption {
     }
 
     /// Whether a static large object in a bucket with this default may have the segment.
-    static func allows(_ segment: ObjectHead, default demanded: Encryption?) -> Bool {
+    package static func allows(_ segment: ObjectHead, default demanded: Encryption?) -> Bool {
         segment.size == 0 || EncryptionStrength(segment.bodyLock?.method) >= EncryptionStrength(demanded)
     }
 
     /// Fails with a `WriteRefusal` unless future segments of a dynamic large object get the protection of its bucket.
     ///
     /// - Parameter manifest: the value of `X-Object-Manifest`.
-    static func check(
+    package static func check(
         manifest: [UInt8], in bucket: ContainerFacts, _ loop: ProxyLoop, then: @escaping (StorageFailure?) -> Void
     ) {
         let name = Array(PercentEncoding.decoded(manifest).prefix { $0 != UInt8(ascii: "/") })
@@ -50,7 +50,7 @@ enum SegmentEncryption {
     }
 
     /// The same for a static manifest from container sync, whose segments may arrive after it.
-    static func check(
+    package static func check(
         syncedManifest: [UInt8], in bucket: ContainerFacts, _ loop: ProxyLoop, then: @escaping (StorageFailure?) -> Void
     ) {
         let segments = StaticSegments(syncedManifest)

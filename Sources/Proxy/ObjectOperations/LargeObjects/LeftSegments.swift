@@ -4,7 +4,7 @@ import StorageWire
 ///
 /// Each deletion leaves an object in a container that the store keeps for itself. Its body is the manifest, and a header says whose that was. What is
 /// newer than it stays: the names may be used again. The large object goes after that, so that no segment is forgotten when something comes between.
-enum LeftSegments {
+package enum LeftSegments {
     /// No user has such an account.
     static let account = Array(".ringfort".utf8)
     static let container = Array("left-segments".utf8)
@@ -22,7 +22,7 @@ enum LeftSegments {
     static func account(in head: ObjectHead) -> [UInt8]? { head.headers.first { $0.name == owner }?.value }
 
     /// The objects that a manifest names; `nil` when it can't be read to its end.
-    static func objects(in manifest: [UInt8]) -> [SegmentObject]? {
+    package static func objects(in manifest: [UInt8]) -> [SegmentObject]? {
         let source = StaticSegments(manifest)
         var objects: [SegmentObject] = []
         while true {

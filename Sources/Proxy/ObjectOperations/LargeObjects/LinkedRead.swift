@@ -1,12 +1,12 @@
 import Access
 import NIOCore
-import StorageWire
+package import StorageWire
 
 extension StoredType.Link {
     /// The name of the target.
     ///
     /// - Parameter account: that the link is in.
-    func target(from account: [UInt8]) -> ObjectName {
+    package func target(from account: [UInt8]) -> ObjectName {
         let names = PercentEncoding.decoded(path).split(
             separator: UInt8(ascii: "/"), maxSplits: 1, omittingEmptySubsequences: false)
         return ObjectName(
@@ -17,18 +17,18 @@ extension StoredType.Link {
     /// `/v1/account/container/object`, percent-encoded.
     ///
     /// - Parameter account: that the link is in.
-    func location(from account: [UInt8]) -> [UInt8] {
+    package func location(from account: [UInt8]) -> [UInt8] {
         Array("/v1/".utf8) + (self.account ?? PercentEncoding.encoded(account)) + [UInt8(ascii: "/")] + path
     }
 }
 
 /// Decides where symbolic links lead, one object after the other. A value without I/O.
-struct LinkWalk {
+package struct LinkWalk {
     /// Links one after the other; same as in OpenStack Swift.
-    static let longest = 2
+    package static let longest = 2
 
     /// Where the last link led, for `Content-Location`.
-    private(set) var location: [UInt8]?
+    package private(set) var location: [UInt8]?
     /// The version that this is; `nil` where no versions are kept.
     private(set) var version: VersionID?
     private var hops = 0
@@ -43,7 +43,7 @@ struct LinkWalk {
     ///   - expected: the ETag that what it begins with has to have.
     ///   - stopsAtNames: whether only links to one very object are followed.
     ///   - stopsAtLinks: whether the first link is what is wanted.
-    init(expected: [UInt8]? = nil, stopsAtNames: Bool = false, stopsAtLinks: Bool = false) {
+    package init(expected: [UInt8]? = nil, stopsAtNames: Bool = false, stopsAtLinks: Bool = false) {
         self.expected = expected
         self.stopsAtNames = stopsAtNames
         self.stopsAtLinks = stopsAtLinks
@@ -85,9 +85,9 @@ struct LinkWalk {
 }
 
 /// Reads an object by its name, through symbolic links. Bound to its event loop.
-final class LinkedRead {
+package final class LinkedRead {
     /// Finds the places of an object, if whoever reads may see it.
-    typealias Finder = (ObjectName, @escaping (Result<ObjectTarget, OperationError>) -> Void) -> Void
+    package typealias Finder = (ObjectName, @escaping (Result<ObjectTarget, OperationError>) -> Void) -> Void
 
     /// Who may read an object may read the parts of its upload. Other segments are objects with rights of their own.
     static func finder(partsOf upload: [UInt8]?, at object: ObjectTarget, otherwise: @escaping Finder) -> Finder {
@@ -101,9 +101,9 @@ final class LinkedRead {
         }
     }
 
-    struct Found {
-        var object: ObjectHead
-        var reply: ObjectReply
+    package struct Found {
+        package var object: ObjectHead
+        package var reply: ObjectReply
         /// Gives the bytes.
         var read: ObjectRead
     }
@@ -112,7 +112,7 @@ final class LinkedRead {
     private let wanted: ReadObject.Wanted
     private let newest: Bool
     private var find: Finder
-    private(set) var walk: LinkWalk
+    package private(set) var walk: LinkWalk
     private var read: ObjectRead?
     /// What was read last.
     private var target: ObjectTarget?
@@ -126,7 +126,7 @@ final class LinkedRead {
 
     private static let maxMisses = 8
 
-    init(
+    package init(
         _ loop: ProxyLoop, wanted: ReadObject.Wanted, newest: Bool = false, walk: LinkWalk = LinkWalk(),
         find: @escaping Finder
     ) {
@@ -140,7 +140,7 @@ final class LinkedRead {
     /// Answers that are still to come would find nobody.
     deinit { read?.end() }
 
-    func start(_ name: ObjectName, completion: @escaping (Result<Found, OperationError>) -> Void) {
+    package func start(_ name: ObjectName, completion: @escaping (Result<Found, OperationError>) -> Void) {
         self.completion = completion
         open(name)
     }
@@ -155,7 +155,7 @@ final class LinkedRead {
     }
 
     /// Nothing is heard any more, and nothing more can be read.
-    func end() {
+    package func end() {
         completion = nil
         read?.end()
         read = nil

@@ -61,7 +61,7 @@ extension SegmentSource {
     func skip(to offset: Int64) -> Int64 { 0 }
 }
 
-enum SegmentStep: Equatable {
+package enum SegmentStep: Equatable {
     case segment(Segment)
     /// There are no more.
     case end

@@ -63,7 +63,7 @@ extension StoredType.Link {
     /// Also that of a dynamic symlink or large object, which may lead anywhere.
     private static let emptyETag = ByteText.hex(BodyDigest.md5([]))
 
-    var hasFixedBytes: Bool { etag != nil && etag != Self.emptyETag }
+    package var hasFixedBytes: Bool { etag != nil && etag != Self.emptyETag }
 
     /// Whether a static symlink may lead to this object.
     func accepts(_ object: ObjectHead) -> Bool {
@@ -75,5 +75,5 @@ extension StoredType.Link {
 
 extension ObjectHead {
     /// See `StoredType.segmentCopies`.
-    var segmentCopies: [UInt8]? { StoredType(contentType).segmentCopies }
+    package var segmentCopies: [UInt8]? { StoredType(contentType).segmentCopies }
 }

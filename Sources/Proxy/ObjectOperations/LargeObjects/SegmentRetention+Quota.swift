@@ -1,10 +1,10 @@
 import NIOCore
 import S3Protocol
-import StorageWire
+package import StorageWire
 
 extension SegmentRetention {
     /// Refuses a new large object or symlink if the bucket's default retention would need copies that do not fit.
-    static func limit(_ upload: ObjectUpload, of type: StoredType, to key: ObjectTarget, _ loop: ProxyLoop) {
+    package static func limit(_ upload: ObjectUpload, of type: StoredType, to key: ObjectTarget, _ loop: ProxyLoop) {
         guard key.lock?.retention != nil, key.quotaCheck != nil, type.hasNamedSegments, isAvailable(loop) else {
             return
         }
@@ -14,7 +14,7 @@ extension SegmentRetention {
     /// Fails with a `WriteRefusal` if the copies do not fit. A request keeps their room until it ends.
     ///
     /// - Parameter copied: the bytes that an earlier run has copied, which count as used already.
-    static func reserveRoom(
+    package static func reserveRoom(
         for type: StoredType, copied: Int64 = 0, in key: ObjectTarget, _ loop: ProxyLoop,
         then: @escaping (StorageFailure?) -> Void
     ) {

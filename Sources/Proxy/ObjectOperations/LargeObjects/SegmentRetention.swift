@@ -3,14 +3,14 @@ import Daemon
 import NIOCore
 import Ring
 import S3Protocol
-import StorageWire
+package import StorageWire
 
 /// Gives a locked static large object or symlink its `SegmentCopies`, so that deleting an original does not harm it.
 ///
 /// The version names the copies before they exist, so a second run continues the first. The sweeper's marker says when
 /// all are there. Keeps itself until it is done. Bound to its event loop.
-final class SegmentRetention {
-    enum Outcome {
+package final class SegmentRetention {
+    package enum Outcome {
         /// Also for a version that needs no copies.
         case complete
         /// Some segments had been deleted or replaced already. The others are copied.
@@ -20,10 +20,15 @@ final class SegmentRetention {
     }
 
     /// The version of which this one is a replica or a restored copy.
-    struct Source {
+    package struct Source {
         let place: ObjectTarget
         /// The id of its copies. With them, this version needs its own even without a lock: the originals may be gone.
         let copies: [UInt8]?
+
+        package init(place: ObjectTarget, copies: [UInt8]?) {
+            self.place = place
+            self.copies = copies
+        }
     }
 
     /// An object that a reader of the version would open.
@@ -76,14 +81,14 @@ final class SegmentRetention {
     }
 
     /// The sweeper of an earlier release would delete the copies.
-    static func isAvailable(_ loop: ProxyLoop) -> Bool { loop.cluster.formats >= .release12 }
+    package static func isAvailable(_ loop: ProxyLoop) -> Bool { loop.cluster.formats >= .release12 }
 
-    static func isNeeded(for head: ObjectHead, source: Source? = nil, _ loop: ProxyLoop) -> Bool {
+    package static func isNeeded(for head: ObjectHead, source: Source? = nil, _ loop: ProxyLoop) -> Bool {
         StoredType(head.contentType).hasNamedSegments && isAvailable(loop)
             && (source?.copies != nil || head.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds))
     }
 
-    static func run(
+    package static func run(
         _ loop: ProxyLoop, _ key: ObjectTarget, _ versionID: VersionID, source: Source? = nil, round: Int = 0,
         then: @escaping StorageCallback<Outcome>
     ) {
@@ -105,7 +110,7 @@ final class SegmentRetention {
     }
 
     /// For a new version, which the bucket's default retention may have locked.
-    static func runAfterWrite(
+    package static func runAfterWrite(
         _ loop: ProxyLoop, _ key: ObjectTarget, _ version: VersionID?, then: @escaping (StorageFailure?) -> Void
     ) {
         guard let version, key.lock?.retention != nil else { return then(nil) }
@@ -119,7 +124,7 @@ final class SegmentRetention {
     }
 
     /// - Parameter name: under which the version was found; the key itself for a `null` version.
-    static func run(
+    package static func run(
         _ loop: ProxyLoop, _ key: ObjectTarget, storedAs name: [UInt8], then: @escaping StorageCallback<Outcome>
     ) {
         findID(loop, key, storedAs: name) { result in
@@ -163,7 +168,7 @@ final class SegmentRetention {
         }
     }
 
-    static func newID(for key: ObjectTarget, _ loop: ProxyLoop) -> [UInt8] {
+    package static func newID(for key: ObjectTarget, _ loop: ProxyLoop) -> [UInt8] {
         ByteText.hex(BodyDigest.md5(Array("segments/\(loop.timestamps.next().rawValue)/".utf8) + key.object))
     }
 

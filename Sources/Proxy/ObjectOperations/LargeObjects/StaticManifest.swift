@@ -1,5 +1,5 @@
 import Access
-import Ring
+package import Ring
 
 /// The manifest of a static large object as it is stored: a JSON list, which is also what clients see of it with `multipart-manifest=get`.
 ///
@@ -12,7 +12,7 @@ package enum StaticManifest {
         /// In 10 µs ticks.
         package var modified: UInt64
         /// As it is kept with an object; empty for one without.
-        var checksum: [UInt8] = []
+        package var checksum: [UInt8] = []
 
         package init(_ segment: Segment, contentType: [UInt8] = [], modified: UInt64 = 0) {
             self.segment = segment
@@ -153,7 +153,7 @@ package enum StaticManifest {
     }
 
     /// The names in `/container/object`, whatever slashes precede them; `nil` when there are not two.
-    static func split(path: [UInt8]) -> (container: [UInt8], object: [UInt8])? {
+    package static func split(path: [UInt8]) -> (container: [UInt8], object: [UInt8])? {
         let slash = UInt8(ascii: "/")
         let names = path.drop { $0 == slash }.split(separator: slash, maxSplits: 1, omittingEmptySubsequences: false)
         guard names.count == 2, !names[0].isEmpty, names[1].contains(where: { $0 != slash }) else { return nil }
@@ -163,17 +163,17 @@ package enum StaticManifest {
 
 extension JSONValue {
     /// A string of bytes that are UTF-8.
-    static func text(_ bytes: [UInt8]) -> JSONValue { .string(String(decoding: bytes, as: UTF8.self)) }
+    package static func text(_ bytes: [UInt8]) -> JSONValue { .string(String(decoding: bytes, as: UTF8.self)) }
 }
 
 /// The segments that a stored manifest lists, read one by one.
-final class StaticSegments: SegmentSource {
+package final class StaticSegments: SegmentSource {
     var onMore: (() -> Void)?
     private var elements: JSONElements?
 
-    init(_ manifest: [UInt8]) { elements = JSONElements(of: manifest) }
+    package init(_ manifest: [UInt8]) { elements = JSONElements(of: manifest) }
 
-    func next() -> SegmentStep {
+    package func next() -> SegmentStep {
         do {
             guard elements != nil else { return .failed("the manifest is not a list") }
             guard let element = try elements?.next() else { return .end }

@@ -1,5 +1,5 @@
 import Access
-import StorageWire
+package import StorageWire
 
 /// The content type of an object as it is stored: what clients see, and behind it what listings have to tell of an object whose bytes are elsewhere.
 ///
@@ -88,17 +88,17 @@ package struct StoredType: Equatable, Sendable {
     /// In containers that keep versions.
     package var version: Version?
     /// Of an upload in parts: the account that began it, where that is not the one that it is in.
-    var uploader: [UInt8]?
+    package var uploader: [UInt8]?
     /// The storage policy that its bytes are in, where they have left that of its container (`ObjectMove`).
-    var policy: UInt8?
+    package var policy: UInt8?
     /// The S3 storage class that it was written with, where no storage policy has that name.
-    var storageClass: NominalStorageClass?
+    package var storageClass: NominalStorageClass?
     /// The upload whose only part has its bytes: it has none of its own then, though its head says how many there are.
     var body: [UInt8]?
     /// What the S3 API calls the time of its last change, where it was written since: with other tags, or as a version.
-    var modified: Timestamp?
+    package var modified: Timestamp?
     /// Of the checksum that it has besides its ETag.
-    var checksum: ChecksumKind?
+    package var checksum: ChecksumKind?
     /// See `PendingVersion`.
     var isPending = false
     /// Of a version: when it became current, if that does not follow from its id. See `VersionStack`.
@@ -106,10 +106,10 @@ package struct StoredType: Equatable, Sendable {
     /// When a client wrote its bytes, if a move has dated them later. The id of a `NullVersion` follows from that.
     var written: Timestamp?
     /// Of a static large object or symlink that has been locked: the id of its `SegmentCopies`.
-    var segmentCopies: [UInt8]?
+    package var segmentCopies: [UInt8]?
 
     /// What parameters begin with that are not the client's.
-    static let reserved: StaticString = "swift_"
+    package static let reserved: StaticString = "swift_"
 
     package init(visible: ArraySlice<UInt8>, whole: Whole? = nil, link: Link? = nil, version: Version? = nil) {
         self.visible = visible
@@ -209,7 +209,7 @@ package struct StoredType: Equatable, Sendable {
     package func size(of own: Int64) -> Int64 { version?.size ?? whole?.size ?? own }
 
     /// The ETag that listings show instead of that of the object's own bytes.
-    var listedETag: [UInt8]? { whole?.etag ?? version?.largeETag ?? version?.etag ?? link?.largeETag ?? link?.etag }
+    package var listedETag: [UInt8]? { whole?.etag ?? version?.largeETag ?? version?.etag ?? link?.largeETag ?? link?.etag }
 
     /// Whether a reader gets what a manifest stands for.
     package var isLarge: Bool { whole != nil || version?.largeETag != nil }
@@ -227,15 +227,15 @@ package struct StoredType: Equatable, Sendable {
 
 extension ObjectHead {
     /// The upload whose parts it is made of.
-    var upload: [UInt8]? { StoredType(contentType).whole?.upload }
+    package var upload: [UInt8]? { StoredType(contentType).whole?.upload }
 
     /// The time of its last change to the S3 API, if it was written at that time.
-    func modified(_ written: Timestamp) -> Timestamp {
+    package func modified(_ written: Timestamp) -> Timestamp {
         contentType.contains(UInt8(ascii: ";")) ? StoredType(contentType).modified ?? written : written
     }
 
     /// The same, for being written again without counting as changed.
-    func unmodified(since written: Timestamp) -> ObjectHead {
+    package func unmodified(since written: Timestamp) -> ObjectHead {
         guard contentType != DeletionMark.contentType else { return self }
         var (head, type) = (self, StoredType(contentType))
         type.modified = type.modified ?? written

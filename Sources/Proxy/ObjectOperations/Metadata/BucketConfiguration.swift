@@ -1,15 +1,15 @@
 import Access
-import S3Protocol
+package import S3Protocol
 import StorageWire
 
 /// The configuration that is stored with a bucket. Requests of both APIs and the background workers obey it.
 extension TableHead {
     /// What the owner of the bucket lets others do; `policy` is how the objects are stored.
-    var bucketPolicy: BucketPolicy? {
+    package var bucketPolicy: BucketPolicy? {
         item(S3Item.policy).flatMap { try? BucketPolicy(stored: $0, bucket: container) }
     }
 
-    var publicAccess: PublicAccessBlock? { item(S3Item.publicAccess).map { PublicAccessBlock(stored: $0) } }
+    package var publicAccess: PublicAccessBlock? { item(S3Item.publicAccess).map { PublicAccessBlock(stored: $0) } }
 
     /// The bucket's rules for pages of other sites.
     var corsRules: CORSRules? {
@@ -22,49 +22,49 @@ extension TableHead {
     }
 
     /// When objects of the bucket go by themselves.
-    var lifecycle: LifecycleRules? {
+    package var lifecycle: LifecycleRules? {
         var rules = item(S3Item.lifecycle).flatMap { try? XMLElement.parse($0) }.map { LifecycleRules(stored: $0) }
         if item(S3Item.smallObjectsStay) != nil { rules?.smallestMoved = 128 << 10 }
         return rules
     }
 
     /// `nil`: nothing is locked in the bucket.
-    var lock: LockConfiguration? { item(S3Item.lock).map { LockConfiguration(stored: $0) } }
+    package var lock: LockConfiguration? { item(S3Item.lock).map { LockConfiguration(stored: $0) } }
 
     /// How new objects are encrypted if nobody says so.
-    var encryption: Encryption? {
+    package var encryption: Encryption? {
         guard let words = item(S3Item.encryption)?.split(separator: 32).map({ Array($0) }), let method = words.first
         else { return nil }
         return try? Encryption(method: method, name: words.count > 1 ? ByteText.bytes(hex: words[1]) : nil)
     }
 
     /// Whether the bucket takes no new object that is encrypted so.
-    func blocks(_ encryption: Encryption?) -> Bool {
+    package func blocks(_ encryption: Encryption?) -> Bool {
         guard case .customer? = encryption else { return false }
         return item(S3Item.blockedEncryption)?.equals("SSE-C") ?? false
     }
 
-    var logging: LoggingConfiguration? { item(S3Item.logging).flatMap { LoggingConfiguration(stored: $0) } }
+    package var logging: LoggingConfiguration? { item(S3Item.logging).flatMap { LoggingConfiguration(stored: $0) } }
 
     /// Who hears of what happens to objects of the bucket.
-    var notifications: NotificationRules? {
+    package var notifications: NotificationRules? {
         item(S3Item.notifications).flatMap { try? XMLElement.parse($0) }.flatMap { try? NotificationRules($0) }
     }
 
     /// To which other buckets new objects are copied.
-    var replication: ReplicationRules? {
+    package var replication: ReplicationRules? {
         item(S3Item.replication).flatMap { try? XMLElement.parse($0) }.map { ReplicationRules(stored: $0) }
     }
 
     /// The lists of its objects that the owner of the bucket wants.
-    var inventories: [InventoryConfiguration] {
+    package var inventories: [InventoryConfiguration] {
         item(S3Item.inventory).map { InventoryConfiguration.all(stored: $0) } ?? []
     }
 
-    var ownership: ObjectOwnership? { item(S3Item.ownership).flatMap { ObjectOwnership($0) } }
+    package var ownership: ObjectOwnership? { item(S3Item.ownership).flatMap { ObjectOwnership($0) } }
 
     /// The list of a bucket or an object, as far as the bucket lets it count.
-    func counting(_ list: AccessControlList) -> AccessControlList {
+    package func counting(_ list: AccessControlList) -> AccessControlList {
         if ownership == .bucketOwnerEnforced { return .owned(by: account) }
         return publicAccess?.ignoresACLs ?? false ? list.withoutPublicGrants : list
     }
@@ -72,7 +72,7 @@ extension TableHead {
     /// Whether this bucket takes lists of another: that is its owner's too, or its policy says so.
     ///
     /// Source: Amazon S3 User Guide, "Granting permissions for Amazon S3 Inventory".
-    func takes(_ inventory: InventoryConfiguration, ofBucket bucket: [UInt8], account: [UInt8]) -> Bool {
+    package func takes(_ inventory: InventoryConfiguration, ofBucket bucket: [UInt8], account: [UInt8]) -> Bool {
         let place = inventory.place(ofBucket: bucket)
         return self.account == account
             || verdict(on: "s3.amazonaws.com", put: place, for: bucket, of: account) == .allowed
@@ -81,7 +81,7 @@ extension TableHead {
     /// Whether this bucket takes the log of another: by its policy, or by its access control list.
     ///
     /// Source: Amazon S3 User Guide, "Permissions for log delivery".
-    func takesLog(_ logging: LoggingConfiguration, ofBucket bucket: [UInt8], account source: [UInt8]) -> Bool {
+    package func takesLog(_ logging: LoggingConfiguration, ofBucket bucket: [UInt8], account source: [UInt8]) -> Bool {
         let list = item(S3Item.accessControlList).map { counting(AccessControlList(stored: $0)) }
         let isGranted = list?.grants.contains { grant in
             grant.grantee == .logDelivery && (grant.permission == .write || grant.permission == .fullControl)
@@ -121,20 +121,20 @@ extension TableHead {
 }
 
 /// Whether access lists count in a bucket (`OwnershipControls`). Objects belong to the owner of the bucket, whoever wrote them.
-enum ObjectOwnership: String {
+package enum ObjectOwnership: String {
     case bucketOwnerEnforced = "BucketOwnerEnforced"
     case bucketOwnerPreferred = "BucketOwnerPreferred"
     case objectWriter = "ObjectWriter"
 
-    init?(_ text: [UInt8]) { self.init(rawValue: String(decoding: text, as: UTF8.self)) }
+    package init?(_ text: [UInt8]) { self.init(rawValue: String(decoding: text, as: UTF8.self)) }
 }
 
 extension InventoryConfiguration {
     /// Bytes of a name behind `place`, at most.
-    static let longestName = 48
+    package static let longestName = 48
 
     /// What the names of all files of this inventory begin with: `lists/photos/daily/`.
-    func place(ofBucket source: [UInt8]) -> [UInt8] {
+    package func place(ofBucket source: [UInt8]) -> [UInt8] {
         let slash = [UInt8(ascii: "/")]
         let prefix = targetPrefix
         let start = prefix.isEmpty || prefix.last == slash[0] ? prefix : prefix + slash

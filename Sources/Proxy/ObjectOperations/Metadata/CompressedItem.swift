@@ -4,18 +4,18 @@ import StorageWire
 /// The stored form of a bucket configuration that is too long for one metadata item, such as 1,000 lifecycle rules.
 ///
 /// Format: Documentation/formats/bucket-configuration.md. Shorter documents are stored as they are.
-enum CompressedItem {
+package enum CompressedItem {
     /// The bytes of an item as it is stored. Its length has 16 bits.
-    static let maxStoredLength = 60_000
+    package static let maxStoredLength = 60_000
     /// The bytes of a document before compression.
-    static let maxLength = 1 << 20
+    package static let maxLength = 1 << 20
 
     /// No text begins with a zero byte. The second byte is the version.
     private static let marker: [UInt8] = [0, 1]
     private static let headerLength = 6
 
     /// Returns the value to store; `nil` if it is too long even when compressed.
-    static func stored(_ value: [UInt8]) -> [UInt8]? {
+    package static func stored(_ value: [UInt8]) -> [UInt8]? {
         guard value.count > maxStoredLength else { return value }
         guard value.count <= maxLength else { return nil }
         var output = [UInt8](repeating: 0, count: maxStoredLength - headerLength)

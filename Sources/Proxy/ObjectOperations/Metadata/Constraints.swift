@@ -1,7 +1,7 @@
 /// The limits of the Swift API, published under `swift` in `/info`. Defaults are OpenStack Swift's.
 package struct Constraints: Sendable, Equatable {
     /// Entries in one page of an S3 listing.
-    static let maxS3Listing = 1000
+    package static let maxS3Listing = 1000
 
     /// Largest object in bytes: 5 GiB + 2.
     package var maxFileSize: UInt64 = 5_368_709_122

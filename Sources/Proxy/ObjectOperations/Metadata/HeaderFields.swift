@@ -39,7 +39,7 @@ extension [MetadataItem] {
     /// Whether all of them could have come as headers of a request, which those in a form or an archive have not.
     ///
     /// - Throws: 400 if not.
-    func checkFields() throws(OperationError) {
+    package func checkFields() throws(OperationError) {
         for item in self {
             let isName = item.name.withUnsafeBytes { ResponseHeaders.isName($0) }
             guard isName, item.value.allSatisfy({ $0 >= 32 && $0 != 127 || $0 == 9 }) else {

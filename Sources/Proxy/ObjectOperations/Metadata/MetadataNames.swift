@@ -1,11 +1,11 @@
 /// The kinds of things that carry metadata, with the names of their headers.
-enum MetadataTarget {
+package enum MetadataTarget {
     case account
     case container
     case object
 
     /// Prefix of user metadata.
-    var prefix: StaticString {
+    package var prefix: StaticString {
         switch self {
         case .account: "x-account-meta-"
         case .container: "x-container-meta-"
@@ -14,7 +14,7 @@ enum MetadataTarget {
     }
 
     /// Prefix of headers that delete user metadata; objects have none.
-    var removalPrefix: StaticString? {
+    package var removalPrefix: StaticString? {
         switch self {
         case .account: "x-remove-account-meta-"
         case .container: "x-remove-container-meta-"
@@ -25,8 +25,8 @@ enum MetadataTarget {
 
 /// Metadata names as they are stored and sent: each letter after something that is no letter is upper case, as Python's
 /// `title()` makes it.
-enum MetadataName {
-    static func canonical(_ name: some Collection<UInt8>) -> [UInt8] {
+package enum MetadataName {
+    package static func canonical(_ name: some Collection<UInt8>) -> [UInt8] {
         var canonical = [UInt8]()
         canonical.reserveCapacity(name.count)
         var follows = false
@@ -39,19 +39,19 @@ enum MetadataName {
 }
 
 /// Checks user metadata against the limits while it is gathered, with OpenStack Swift's sentences.
-struct MetadataLimits {
+package struct MetadataLimits {
     private let target: MetadataTarget
     private let constraints: Constraints
     private var count = 0
     private var size = 0
 
-    init(_ target: MetadataTarget, _ constraints: Constraints) {
+    package init(_ target: MetadataTarget, _ constraints: Constraints) {
         self.target = target
         self.constraints = constraints
     }
 
     /// Every header, metadata or not.
-    func check(header name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) throws(OperationError) {
+    package func check(header name: UnsafeRawBufferPointer, value: UnsafeRawBufferPointer) throws(OperationError) {
         guard value.count <= constraints.maxHeaderSize else {
             let shown = MetadataName.canonical(name.prefix(constraints.maxMetaNameLength))
             throw OperationError(.invalid, text: Array("Header value too long: ".utf8) + shown)
@@ -60,7 +60,7 @@ struct MetadataLimits {
 
     /// One metadata item.
     /// - Parameter name: canonical, without the prefix.
-    mutating func add(name: some Collection<UInt8>, value: some Collection<UInt8>) throws(OperationError) {
+    package mutating func add(name: some Collection<UInt8>, value: some Collection<UInt8>) throws(OperationError) {
         guard !name.isEmpty else { throw OperationError(.invalid, "Metadata name cannot be empty") }
         if target != .object, !name.isUTF8 || !value.isUTF8 || value.contains(0) {
             throw OperationError(.invalid, "Metadata must be valid UTF-8")
@@ -86,12 +86,12 @@ struct MetadataLimits {
 
 extension [MetadataItem] {
     /// The index of the item of this canonical name.
-    func index(of name: some Collection<UInt8>) -> Int? {
+    package func index(of name: some Collection<UInt8>) -> Int? {
         firstIndex { $0.name.elementsEqual(name) }
     }
 
     /// Sets an item, replacing one of the same canonical name.
-    mutating func set(_ item: MetadataItem) {
+    package mutating func set(_ item: MetadataItem) {
         if let index = index(of: item.name) {
             self[index].value = item.value
         } else {
@@ -100,7 +100,7 @@ extension [MetadataItem] {
     }
 
     /// Adds a field of a header: fields of one name are one list (RFC 9110 5.3).
-    mutating func merge(_ item: MetadataItem) {
+    package mutating func merge(_ item: MetadataItem) {
         if let index = index(of: item.name) {
             self[index].value += [UInt8(ascii: ",")] + item.value
         } else {

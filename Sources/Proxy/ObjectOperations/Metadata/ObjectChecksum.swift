@@ -1,15 +1,15 @@
-import S3Protocol
-import StorageWire
+package import S3Protocol
+package import StorageWire
 
 /// The checksum that an object has besides its ETag: of its bytes, or of the checksums of its parts.
-struct ObjectChecksum: Equatable {
-    var algorithm: ChecksumAlgorithm
+package struct ObjectChecksum: Equatable {
+    package var algorithm: ChecksumAlgorithm
     /// As it stands in headers and documents.
-    var text: [UInt8]
+    package var text: [UInt8]
     /// Of the bytes; otherwise of the checksums of the parts.
-    var isFullObject = true
+    package var isFullObject = true
 
-    init(_ checksum: Checksum) {
+    package init(_ checksum: Checksum) {
         algorithm = checksum.algorithm
         text = checksum.base64
     }
@@ -17,7 +17,7 @@ struct ObjectChecksum: Equatable {
     /// Of an object that was sent in parts; `nil` when not all of them have the same kind.
     ///
     /// - Parameter kind: what the client has asked for when it began.
-    init?(of parts: [TableRow], _ kind: ChecksumKind?) {
+    package init?(of parts: [TableRow], _ kind: ChecksumKind?) {
         let checksums = parts.compactMap { part in part.checksum.flatMap { Checksum($0.algorithm, base64: $0.text) } }
         guard checksums.count == parts.count, let algorithm = checksums.first?.algorithm,
             kind == nil || kind?.algorithm == algorithm
@@ -36,10 +36,10 @@ struct ObjectChecksum: Equatable {
         }
     }
 
-    var kind: ChecksumKind { ChecksumKind(algorithm, isFullObject: isFullObject) }
+    package var kind: ChecksumKind { ChecksumKind(algorithm, isFullObject: isFullObject) }
 
     /// `CRC32 q83vEg== FULL_OBJECT`, as it is kept with an object.
-    var stored: [UInt8] {
+    package var stored: [UInt8] {
         var stored: [UInt8] = []
         stored.reserveCapacity(text.count + 24)
         stored.append(contentsOf: algorithm.rawValue.utf8)
@@ -50,7 +50,7 @@ struct ObjectChecksum: Equatable {
     }
 
     /// `nil` for anything else.
-    init?(stored: [UInt8]) {
+    package init?(stored: [UInt8]) {
         guard let name = stored.firstIndex(of: 32), let end = stored.lastIndex(of: 32), name < end,
             let algorithm = ChecksumAlgorithm(name: stored[..<name])
         else { return nil }
@@ -61,12 +61,12 @@ struct ObjectChecksum: Equatable {
 }
 
 extension ObjectMetadata {
-    var checksum: ObjectChecksum? {
+    package var checksum: ObjectChecksum? {
         items.first { $0.name == S3Item.checksum }.flatMap { ObjectChecksum(stored: $0.value) }
     }
 
     /// Gives the object a checksum, whose kind listings tell.
-    mutating func set(_ checksum: ObjectChecksum) {
+    package mutating func set(_ checksum: ObjectChecksum) {
         items.set(MetadataItem(name: S3Item.checksum, value: checksum.stored))
         guard contentType.contains(UInt8(ascii: ";")) else { return checksum.kind.append(to: &contentType) }
         var type = StoredType(contentType)
@@ -75,7 +75,7 @@ extension ObjectMetadata {
     }
 
     /// For an object whose readers get other bytes than those that its checksum is of.
-    mutating func removeChecksum() {
+    package mutating func removeChecksum() {
         items.removeAll { $0.name == S3Item.checksum }
         var type = StoredType(contentType)
         type.checksum = nil
@@ -84,9 +84,9 @@ extension ObjectMetadata {
 }
 
 /// Which checksum an object has, or gets when it is sent in parts (`x-amz-checksum-algorithm`, `x-amz-checksum-type`).
-struct ChecksumKind: Equatable {
-    var algorithm: ChecksumAlgorithm
-    var isFullObject: Bool
+package struct ChecksumKind: Equatable {
+    package var algorithm: ChecksumAlgorithm
+    package var isFullObject: Bool
 
     init(_ algorithm: ChecksumAlgorithm, isFullObject: Bool) {
         self.algorithm = algorithm
@@ -94,14 +94,14 @@ struct ChecksumKind: Equatable {
     }
 
     /// What the API calls the two ways to make it.
-    var type: StaticString { isFullObject ? "FULL_OBJECT" : "COMPOSITE" }
+    package var type: StaticString { isFullObject ? "FULL_OBJECT" : "COMPOSITE" }
 
     /// What clients get that don't say.
-    static func isFullObject(_ algorithm: ChecksumAlgorithm) -> Bool { algorithm == .crc64nvme }
+    package static func isFullObject(_ algorithm: ChecksumAlgorithm) -> Bool { algorithm == .crc64nvme }
 
-    var stored: [UInt8] { Array("\(algorithm.rawValue) \(type)".utf8) }
+    package var stored: [UInt8] { Array("\(algorithm.rawValue) \(type)".utf8) }
 
-    init?(stored: [UInt8]) {
+    package init?(stored: [UInt8]) {
         let parts = stored.split(separator: 32)
         guard parts.count == 2, let algorithm = ChecksumAlgorithm(name: parts[0]) else { return nil }
         self.algorithm = algorithm
@@ -126,5 +126,5 @@ struct ChecksumKind: Equatable {
 
 extension ObjectHead {
     /// Of an upload in parts: what it was begun with.
-    var checksumKind: ChecksumKind? { item(S3Item.checksum).flatMap { ChecksumKind(stored: $0) } }
+    package var checksumKind: ChecksumKind? { item(S3Item.checksum).flatMap { ChecksumKind(stored: $0) } }
 }

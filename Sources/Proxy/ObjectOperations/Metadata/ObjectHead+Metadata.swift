@@ -1,20 +1,20 @@
 import Access
-import S3Protocol
-import StorageWire
+package import S3Protocol
+package import StorageWire
 
 /// What the stored metadata says about an object.
 extension ObjectHead {
     func isExpired(by timestamps: TimestampSource) -> Bool { deleteAt > 0 && deleteAt <= timestamps.trustedSeconds }
 
     /// The metadata as the rules of the API take it.
-    var metadata: ObjectMetadata {
+    package var metadata: ObjectMetadata {
         ObjectMetadata(
             contentType: contentType, items: headers.map { MetadataItem(name: $0.name, value: $0.value) },
             deleteAt: deleteAt > 0 ? UInt64(deleteAt) : nil)
     }
 
     /// The same object with other metadata.
-    func with(_ metadata: ObjectMetadata) -> ObjectHead {
+    package func with(_ metadata: ObjectMetadata) -> ObjectHead {
         var head = self
         head.contentType = metadata.contentType
         head.deleteAt = Int64(clamping: metadata.deleteAt ?? 0)
@@ -29,13 +29,13 @@ extension ObjectHead {
         ).with(metadata)
     }
 
-    var isStaticManifest: Bool { header(ObjectMetadata.staticLargeObject) != nil }
+    package var isStaticManifest: Bool { header(ObjectMetadata.staticLargeObject) != nil }
 
     /// Value of `X-Object-Manifest`.
-    var dynamicManifest: [UInt8]? { header(ObjectMetadata.manifest) }
+    package var dynamicManifest: [UInt8]? { header(ObjectMetadata.manifest) }
 
     /// Whether there is more to show than its own bytes.
-    var isPlain: Bool {
+    package var isPlain: Bool {
         !headers.contains {
             $0.name == ObjectMetadata.staticLargeObject || $0.name == ObjectMetadata.manifest
                 || $0.name == ObjectMetadata.linkTarget || $0.name == ObjectMetadata.versionID
@@ -43,26 +43,26 @@ extension ObjectHead {
     }
 
     /// Where it leads when it is a symbolic link.
-    var link: StoredType.Link? { header(ObjectMetadata.linkTarget) == nil ? nil : StoredType(contentType).link }
+    package var link: StoredType.Link? { header(ObjectMetadata.linkTarget) == nil ? nil : StoredType(contentType).link }
 
     private func header(_ name: [UInt8]) -> [UInt8]? { headers.first { $0.name == name }?.value }
 
     /// What readers get as the ETag, without quotes.
-    var visibleETag: [UInt8] {
+    package var visibleETag: [UInt8] {
         let type = StoredType(contentType)
         return type.whole?.etag ?? type.version?.largeETag ?? type.version?.etag ?? ByteText.hex(etag)
     }
 
     /// `nil` when they can't be read.
-    var tagSet: TagSet? { try? TagSet(query: item(S3Item.tags) ?? []) }
+    package var tagSet: TagSet? { try? TagSet(query: item(S3Item.tags) ?? []) }
 
-    var retention: Retention? { item(S3Item.retention).flatMap { Retention(stored: $0) } }
+    package var retention: Retention? { item(S3Item.retention).flatMap { Retention(stored: $0) } }
     var isHeld: Bool { item(S3Item.legalHold)?.equals("ON") ?? false }
 
     /// - Parameters:
     ///   - bypassing: whether whoever deletes it may end what governance wants.
     ///   - now: seconds since 1970.
-    func isLocked(bypassing: Bool, now: Int64) -> Bool {
+    package func isLocked(bypassing: Bool, now: Int64) -> Bool {
         isHeld || retention.map { !$0.allows(nil, bypassesGovernance: bypassing, now: now) } ?? false
     }
 }
@@ -83,12 +83,12 @@ extension TableRow {
     }
 
     /// Of a part.
-    var checksum: ObjectChecksum? {
+    package var checksum: ObjectChecksum? {
         (try? ObjectRowValue(decoding: value)).flatMap { ObjectChecksum(stored: $0.contentType) }
     }
 
     /// Of the object's own bytes, as text.
-    var etag: [UInt8] { ByteText.hex((try? ObjectRowValue(decoding: value))?.etag ?? []) }
+    package var etag: [UInt8] { ByteText.hex((try? ObjectRowValue(decoding: value))?.etag ?? []) }
 
     /// The time of the last change of an object, to the S3 API.
     var modified: Timestamp {

@@ -6,7 +6,7 @@ package struct ObjectMetadata: Sendable, Equatable {
     /// Second of the epoch from which the object is gone (`X-Delete-At`).
     package var deleteAt: UInt64?
     /// Of a new object: the storage policy that its bytes go to, where its client has named one (`ClassedUpload`).
-    var policy: UInt8?
+    package var policy: UInt8?
 
     package init(contentType: [UInt8], items: [MetadataItem] = [], deleteAt: UInt64? = nil) {
         self.contentType = contentType
@@ -14,16 +14,16 @@ package struct ObjectMetadata: Sendable, Equatable {
         self.deleteAt = deleteAt
     }
 
-    var isDynamicManifest: Bool { items.contains { $0.name == Self.manifest } }
+    package var isDynamicManifest: Bool { items.contains { $0.name == Self.manifest } }
 
-    static let staticLargeObject = Array("X-Static-Large-Object".utf8)
-    static let manifest = Array("X-Object-Manifest".utf8)
-    static let linkTarget = Array("X-Symlink-Target".utf8)
-    static let linkAccount = Array("X-Symlink-Target-Account".utf8)
-    static let linkETag = Array("X-Symlink-Target-Etag".utf8)
-    static let linkBytes = Array("X-Symlink-Target-Bytes".utf8)
+    package static let staticLargeObject = Array("X-Static-Large-Object".utf8)
+    package static let manifest = Array("X-Object-Manifest".utf8)
+    package static let linkTarget = Array("X-Symlink-Target".utf8)
+    package static let linkAccount = Array("X-Symlink-Target-Account".utf8)
+    package static let linkETag = Array("X-Symlink-Target-Etag".utf8)
+    package static let linkBytes = Array("X-Symlink-Target-Bytes".utf8)
     /// Which version an object's name leads to.
-    static let versionID = Array("X-Object-Version-Id".utf8)
+    package static let versionID = Array("X-Object-Version-Id".utf8)
     /// They say what the object is, which only a PUT changes.
-    static let lasting = [staticLargeObject, linkTarget, linkAccount, linkETag, linkBytes, versionID]
+    package static let lasting = [staticLargeObject, linkTarget, linkAccount, linkETag, linkBytes, versionID]
 }

@@ -1,74 +1,74 @@
-import StorageWire
+package import StorageWire
 
 /// What only the S3 API tells of buckets and objects. It lies among their other metadata, under names that no client can give: those begin with a capital letter.
-enum S3Item {
-    static let accessControlList = Array("s3-acl".utf8)
-    static let tags = Array("s3-tags".utf8)
-    static let checksum = Array("s3-checksum".utf8)
-    static let cors = Array("s3-cors".utf8)
-    static let policy = Array("s3-policy".utf8)
+package enum S3Item {
+    package static let accessControlList = Array("s3-acl".utf8)
+    package static let tags = Array("s3-tags".utf8)
+    package static let checksum = Array("s3-checksum".utf8)
+    package static let cors = Array("s3-cors".utf8)
+    package static let policy = Array("s3-policy".utf8)
     /// Of a bucket: that its policy binds its owner also where it is about the policy itself.
-    static let policyBindsOwner = Array("s3-policy-binds-owner".utf8)
-    static let publicAccess = Array("s3-public-access".utf8)
-    static let ownership = Array("s3-ownership".utf8)
-    static let lifecycle = Array("s3-lifecycle".utf8)
+    package static let policyBindsOwner = Array("s3-policy-binds-owner".utf8)
+    package static let publicAccess = Array("s3-public-access".utf8)
+    package static let ownership = Array("s3-ownership".utf8)
+    package static let lifecycle = Array("s3-lifecycle".utf8)
     /// Of a bucket: that its lifecycle rules move no small objects.
-    static let smallObjectsStay = Array("s3-small-objects-stay".utf8)
-    static let lock = Array("s3-lock".utf8)
-    static let retention = Array("s3-retention".utf8)
+    package static let smallObjectsStay = Array("s3-small-objects-stay".utf8)
+    package static let lock = Array("s3-lock".utf8)
+    package static let retention = Array("s3-retention".utf8)
     /// Of an object: its lock. Of a bucket: how new objects are encrypted.
-    static let encryption = Array("s3-encryption".utf8)
+    package static let encryption = Array("s3-encryption".utf8)
     /// Of a bucket: `BucketKeyEnabled`. It saves calls to a key service, and here there are none.
-    static let bucketKey = Array("s3-bucket-key".utf8)
+    package static let bucketKey = Array("s3-bucket-key".utf8)
     /// Of a bucket: `SSE-C` where it takes no objects that are encrypted with keys of clients, or `NONE`.
-    static let blockedEncryption = Array("s3-blocked-encryption".utf8)
-    static let legalHold = Array("s3-legal-hold".utf8)
-    static let logging = Array("s3-logging".utf8)
+    package static let blockedEncryption = Array("s3-blocked-encryption".utf8)
+    package static let legalHold = Array("s3-legal-hold".utf8)
+    package static let logging = Array("s3-logging".utf8)
     /// Of a bucket: the region that it was made for, if one was named.
-    static let region = Array("s3-region".utf8)
-    static let defaultRegion: StaticString = "us-east-1"
-    static let website = Array("s3-website".utf8)
-    static let notifications = Array("s3-notifications".utf8)
-    static let inventory = Array("s3-inventory".utf8)
+    package static let region = Array("s3-region".utf8)
+    package static let defaultRegion: StaticString = "us-east-1"
+    package static let website = Array("s3-website".utf8)
+    package static let notifications = Array("s3-notifications".utf8)
+    package static let inventory = Array("s3-inventory".utf8)
     /// Of a bucket: where its objects are copied to. Of an object: what has come of that.
-    static let replication = Array("s3-replication".utf8)
+    package static let replication = Array("s3-replication".utf8)
     /// Of a bucket: since when its rules have named each bucket at a remote.
-    static let replicationStarts = Array("s3-replication-starts".utf8)
+    package static let replicationStarts = Array("s3-replication-starts".utf8)
     /// Of a version that another site has replicated here: which version it is a copy of.
-    static let replicaOrigin = Array("s3-replica-origin".utf8)
+    package static let replicaOrigin = Array("s3-replica-origin".utf8)
     /// Of a bucket: see `ReplicationPeers`.
     static let replicationPeers = Array("s3-replication-peers".utf8)
     /// Of a version: see `ChangeTimes`.
-    static let changeTimes = Array("s3-changes".utf8)
+    package static let changeTimes = Array("s3-changes".utf8)
     /// Of a version: see `ObjectHead.recordedPointer`.
-    static let pointer = Array("s3-pointer".utf8)
+    package static let pointer = Array("s3-pointer".utf8)
     /// Of a replica: the id of the delete marker above it that its sender has removed.
     static let removedMarker = Array("s3-removed-marker".utf8)
     /// Of a version: see `ObjectHead.keyExpiry`.
-    static let expiry = Array("s3-expiry".utf8)
+    package static let expiry = Array("s3-expiry".utf8)
     /// Of a bucket: who pays for requests, where that is not its owner.
-    static let payer = Array("s3-payer".utf8)
+    package static let payer = Array("s3-payer".utf8)
     /// When which inventory was written last.
-    static let inventoryDays = Array("s3-inventory-days".utf8)
+    package static let inventoryDays = Array("s3-inventory-days".utf8)
     /// Of an object: where the website of its bucket sends browsers that want it.
-    static let redirect = Array("s3-redirect".utf8)
+    package static let redirect = Array("s3-redirect".utf8)
     /// Of an object, where that is not the owner of the bucket.
-    static let owner = Array("s3-owner".utf8)
+    package static let owner = Array("s3-owner".utf8)
     /// Of an upload in parts: the user who has begun it.
-    static let initiator = Array("s3-initiator".utf8)
+    package static let initiator = Array("s3-initiator".utf8)
 
-    static func isOne(_ name: [UInt8]) -> Bool { name.first == UInt8(ascii: "s") }
+    package static func isOne(_ name: [UInt8]) -> Bool { name.first == UInt8(ascii: "s") }
 }
 
 extension TableHead {
-    func item(_ name: [UInt8]) -> [UInt8]? { storedItem(name).flatMap { CompressedItem.value(ofStored: $0) } }
+    package func item(_ name: [UInt8]) -> [UInt8]? { storedItem(name).flatMap { CompressedItem.value(ofStored: $0) } }
 }
 
 extension ObjectHead {
-    func item(_ name: [UInt8]) -> [UInt8]? { headers.first { $0.name == name }?.value }
+    package func item(_ name: [UInt8]) -> [UInt8]? { headers.first { $0.name == name }?.value }
 
     /// The same with another item; `nil` takes it away.
-    func with(_ name: [UInt8], _ value: [UInt8]?) -> ObjectHead {
+    package func with(_ name: [UInt8], _ value: [UInt8]?) -> ObjectHead {
         var head = self
         head.headers.removeAll { $0.name == name }
         if let value { head.headers.append(Header(name: name, value: value)) }

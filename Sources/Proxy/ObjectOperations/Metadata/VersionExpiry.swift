@@ -1,5 +1,5 @@
 import Daemon
-import StorageWire
+package import StorageWire
 
 // `X-Delete-At` ends a key and leaves its versions, without a delete marker. Each version therefore records the expiry
 // that its key had, which only a rewind reads.
@@ -16,13 +16,13 @@ extension ObjectMetadata {
 
 extension ObjectHead {
     /// When the key was to expire while this version was current, in seconds since 1970. A replica's key does not.
-    var keyExpiry: UInt64? {
+    package var keyExpiry: UInt64? {
         if deleteAt > 0 { return UInt64(deleteAt) }
         return replicationStatus == .replica ? nil : item(S3Item.expiry)?.decimal
     }
 
     /// The same version after its key has got another expiry, or has lost it.
-    func with(keyExpiry: UInt64?, _ loop: ProxyLoop) -> ObjectHead {
+    package func with(keyExpiry: UInt64?, _ loop: ProxyLoop) -> ObjectHead {
         loop.cluster.formats >= .release12 ? with(S3Item.expiry, keyExpiry.map { Array(String($0).utf8) }) : self
     }
 }

@@ -1,16 +1,16 @@
-import StorageWire
+package import StorageWire
 
 /// What is noted of an upload that has become an object: a client that did not hear of it may ask again, and the parts are found when the object is gone (`UploadSweeper`).
-enum CompletedUpload {
+package enum CompletedUpload {
     /// The object that it has become.
-    struct Object {
+    package struct Object {
         /// Without quotes.
-        var etag: [UInt8]
-        var checksum: ObjectChecksum?
+        package var etag: [UInt8]
+        package var checksum: ObjectChecksum?
         /// `VersionID` as text, where versions are kept.
-        var version: [UInt8]?
+        package var version: [UInt8]?
         /// Digest of the numbers and ETags of its parts; `nil` where that was not recorded.
-        var choice: [UInt8]?
+        package var choice: [UInt8]?
     }
 
     private static let etag = Array("Etag".utf8)
@@ -28,7 +28,7 @@ enum CompletedUpload {
     ///   - whole: ETag of the object, without quotes.
     ///   - version: of the object, as text.
     ///   - isLeft: whether the object is about to have other parts.
-    static func write(
+    package static func write(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8], etag whole: [UInt8], _ checksum: ObjectChecksum?,
         version: [UInt8]? = nil, choice: [UInt8]? = nil, isLeft: Bool = false,
         then: @escaping (StorageFailure?) -> Void
@@ -66,7 +66,7 @@ enum CompletedUpload {
     }
 
     /// The object that an upload has become; `nil` when it has not, or when the object is gone.
-    static func find(
+    package static func find(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8],
         then: @escaping (Result<Object?, StorageFailure>) -> Void
     ) {

@@ -1,11 +1,11 @@
 import NIOCore
-import StorageWire
+package import StorageWire
 
 /// Ends an upload in parts that nobody is to complete any more, and removes what was sent.
 ///
 /// The upload goes first: whoever sends a part from then on hears that there is none, and whoever completes it too. Bound to its event loop.
-final class UploadAbort {
-    enum Outcome {
+package final class UploadAbort {
+    package enum Outcome {
         case done
         /// There is none, or it has become an object.
         case missing
@@ -34,7 +34,7 @@ final class UploadAbort {
     }
 
     /// - Parameter now: seconds since 1970.
-    static func run(
+    package static func run(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8], now: UInt64, completion: @escaping (Outcome) -> Void
     ) {
         // The closures keep it until its end.
@@ -126,7 +126,7 @@ final class UploadAbort {
     }
 
     /// Deletes objects that only the store has names for.
-    static func remove(
+    package static func remove(
         _ names: [[UInt8]], beside target: ObjectTarget, _ loop: ProxyLoop, then: @escaping (StorageFailure?) -> Void
     ) {
         var failure: StorageFailure?

@@ -1,11 +1,11 @@
 import NIOCore
 import S3Protocol
-import StorageWire
+package import StorageWire
 
 /// Keeps an upload from being aborted while it is completed: clients abort one when they have waited in vain, though the completion may still be at work.
 /// And from being completed of other parts, however long ago the first one began: it may have made its object, and each completion deletes the parts that it does not use.
-enum UploadCompletion {
-    enum Outcome {
+package enum UploadCompletion {
+    package enum Outcome {
         case begun
         case missing
         /// Somebody has begun to complete it of other parts.
@@ -20,7 +20,7 @@ enum UploadCompletion {
     /// And which version they make, all who complete it of these parts.
     static let versionItem = Array("s3-completed-as".utf8)
     /// None of them is for the object.
-    static let items = [choiceItem, attemptItem, versionItem]
+    package static let items = [choiceItem, attemptItem, versionItem]
     /// Seconds after which whoever began it was cut off, and it may be aborted.
     private static let patience: UInt64 = 60
 
@@ -81,7 +81,7 @@ extension UploadCompletion {
     /// One request that completes an upload. Those of the same parts take turns; where one is not waited for, the next one makes the same version.
     ///
     /// Bound to its event loop.
-    final class Attempt {
+    package final class Attempt {
         /// Seconds that one is waited for. It may have been cut off, and its client is trying again.
         private static let turn: UInt64 = 5
         private static let pause = TimeAmount.milliseconds(50)
@@ -103,7 +103,7 @@ extension UploadCompletion {
         ///   - choice: the same for all who complete it of the same parts.
         ///   - name: of no other attempt.
         ///   - condition: what must hold of the object that is replaced, unless that has come from this upload.
-        init(
+        package init(
             _ loop: ProxyLoop, _ target: ObjectTarget, _ id: [UInt8], _ head: ObjectHead, choice: [UInt8],
             name: [UInt8], condition: ObjectUpload.Condition? = nil
         ) {
@@ -120,7 +120,7 @@ extension UploadCompletion {
         private var place: ObjectTarget { target.beside(UploadName.upload(target.object, id)) }
 
         /// Whether the condition holds for now. To be asked first: who has not begun keeps nobody from aborting the upload.
-        func probe(then: @escaping (Result<Bool, StorageFailure>) -> Void) {
+        package func probe(then: @escaping (Result<Bool, StorageFailure>) -> Void) {
             guard let condition else { return then(.success(true)) }
             func isOwn(_ found: ObjectRemoval.Found) {
                 switch found {
@@ -142,7 +142,7 @@ extension UploadCompletion {
         }
 
         /// Notes with the upload that it is being completed, once it is this one's turn.
-        func begin(looks: Int = 0, then: @escaping (Outcome) -> Void) {
+        package func begin(looks: Int = 0, then: @escaping (Outcome) -> Void) {
             version = target.newVersionID(at: loop.timestamps.next())
             note(by: name, looks: looks, then: then) { [name] upload in
                 upload.item(attemptItem) == name || upload.item(choiceItem) == nil
@@ -189,7 +189,7 @@ extension UploadCompletion {
         }
 
         /// What takes the manifest, for one that has begun.
-        func make(
+        package func make(
             _ metadata: ObjectMetadata, length: Int, completion: @escaping (ObjectUpload.Outcome, VersionID?) -> Void
         ) -> ObjectUpload {
             var target = target
@@ -208,7 +208,7 @@ extension UploadCompletion {
         }
 
         /// For one that is sure to have made no object: the upload may be aborted again, and the version goes, unless another attempt may be at work.
-        func withdraw(then: @escaping () -> Void) {
+        package func withdraw(then: @escaping () -> Void) {
             // There two may both believe that they are alone.
             guard !target.isEventual else { return then() }
             let plain = items.reduce(head) { $0.with($1, nil) }

@@ -1,4 +1,4 @@
-import StorageWire
+package import StorageWire
 
 /// The names of what belongs to uploads in parts, beside the other objects of their container: no client can give a name with a zero byte, and all of them come
 /// before those of versions (`VersionName`).
@@ -8,17 +8,17 @@ import StorageWire
 ///     ␀␀p 6f1b… ␀ 00001 . 3w5e…         the same as a client has sent it, once
 ///     ␀␀p 6f1b… ␀ 00001 ␀ 2             the same where it is kept in another storage policy than its container's
 ///     ␀␀p 6f1b… ␀ 00001 ␀ 2 . 3w5e…     the same as a client has sent it there
-enum UploadName {
+package enum UploadName {
     /// Above all of them, below those of versions.
     static let end: [UInt8] = [0, 1]
     /// What the names of uploads begin with, of parts, and of uploads that have become objects.
-    static let uploads: [UInt8] = [0, 0, UInt8(ascii: "u")]
-    static let parts: [UInt8] = [0, 0, UInt8(ascii: "p")]
+    package static let uploads: [UInt8] = [0, 0, UInt8(ascii: "u")]
+    package static let parts: [UInt8] = [0, 0, UInt8(ascii: "p")]
     static let completed: [UInt8] = [0, 0, UInt8(ascii: "c")]
     /// Characters of an upload's id.
     private static let idLength = 32
 
-    static func upload(_ key: [UInt8], _ id: [UInt8]) -> [UInt8] { uploads + key + [0] + id }
+    package static func upload(_ key: [UInt8], _ id: [UInt8]) -> [UInt8] { uploads + key + [0] + id }
 
     static func completed(_ key: [UInt8], _ id: [UInt8]) -> [UInt8] { completed + key + [0] + id }
 
@@ -33,7 +33,7 @@ enum UploadName {
     }
 
     /// Each time that a client sends a part it has another name: one that comes late can't replace bytes of the finished object.
-    static func part(_ number: Int, of id: [UInt8], in policy: UInt8?, attempt: Timestamp) -> [UInt8] {
+    package static func part(_ number: Int, of id: [UInt8], in policy: UInt8?, attempt: Timestamp) -> [UInt8] {
         part(number, of: id, in: policy) + Array(".\(String(attempt.rawValue, radix: 36))".utf8)
     }
 
@@ -42,7 +42,7 @@ enum UploadName {
     private static let numberPlace = parts.count + idLength + 1
 
     /// The number of a part.
-    static func number(ofPart name: [UInt8]) -> Int? {
+    package static func number(ofPart name: [UInt8]) -> Int? {
         name.dropFirst(numberPlace).prefix(numberLength).decimal.map { Int($0) }
     }
 
@@ -54,14 +54,14 @@ enum UploadName {
     }
 
     /// Key and id in the name of an upload, or of one that has become an object.
-    static func decode(_ name: [UInt8]) -> (key: [UInt8], id: [UInt8])? {
+    package static func decode(_ name: [UInt8]) -> (key: [UInt8], id: [UInt8])? {
         let end = name.count - idLength - 1
         guard end > 3, name[end] == 0 else { return nil }
         return (Array(name[3..<end]), Array(name[(end + 1)...]))
     }
 
     /// Whether a client may have got this id from us.
-    static func isID(_ text: [UInt8]) -> Bool {
+    package static func isID(_ text: [UInt8]) -> Bool {
         text.count == idLength && text.allSatisfy { ASCII.hexValue($0) != nil }
     }
 }

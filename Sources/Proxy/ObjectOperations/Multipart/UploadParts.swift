@@ -1,12 +1,18 @@
 import NIOCore
-import StorageWire
+package import StorageWire
 
 /// All that was sent for an upload: of one part there may be any number of attempts. Bound to its event loop.
-struct UploadParts {
+package struct UploadParts {
     let loop: ProxyLoop
     /// Any object of their container.
     let target: ObjectTarget
     let id: [UInt8]
+
+    package init(loop: ProxyLoop, target: ObjectTarget, id: [UInt8]) {
+        self.loop = loop
+        self.target = target
+        self.id = id
+    }
 
     /// One attempt of each part, in the order of their numbers.
     ///
@@ -14,7 +20,7 @@ struct UploadParts {
     ///   - number: only the parts after this one are wanted.
     ///   - limit: only the first parts are wanted; `nil` for all.
     ///   - isBetter: whether the first attempt is wanted rather than the second.
-    func list(
+    package func list(
         after number: Int = 0, limit: Int? = nil, by isBetter: @escaping (TableRow, TableRow) -> Bool,
         then: @escaping (Result<[TableRow], StorageFailure>) -> Void
     ) {
@@ -40,8 +46,9 @@ struct UploadParts {
     }
 
     /// Deletes them, but for those that `stays` wants.
-    func remove(except stays: @escaping (TableRow) -> Bool = { _ in false }, then: @escaping (StorageFailure?) -> Void)
-    {
+    package func remove(
+        except stays: @escaping (TableRow) -> Bool = { _ in false }, then: @escaping (StorageFailure?) -> Void
+    ) {
         walk(
             page: { rows, next in
                 UploadAbort.remove(rows.filter { !stays($0) }.map(\.name), beside: target, loop, then: next)

@@ -8,8 +8,8 @@ import Synchronization
 /// Brings events to the webhooks and message brokers that operators have set. Bound to its event loop.
 ///
 /// Whoever does not answer is left alone for a while: what he has not heard of waits beside the objects of its bucket, for `NotificationWorker`.
-final class EventCourier {
-    enum Outcome: Equatable {
+package final class EventCourier {
+    package enum Outcome: Equatable {
         case taken
         /// This one he does not want, whatever he thinks of others.
         case refused(String)
@@ -19,7 +19,7 @@ final class EventCourier {
         case denied(RuleDenial)
 
         /// What went wrong, for people.
-        var problem: String? {
+        package var problem: String? {
             switch self {
             case .taken: nil
             case .refused(let reason), .away(let reason): reason
@@ -81,7 +81,7 @@ final class EventCourier {
         }
     }
 
-    func send(_ record: [UInt8], to target: NotificationTargets.Target, then: @escaping (Outcome) -> Void) {
+    package func send(_ record: [UInt8], to target: NotificationTargets.Target, then: @escaping (Outcome) -> Void) {
         if lines.count >= Self.maximumLines { lines = lines.filter { $0.value.busy > 0 } }
         let line = lines[target] ?? Line()
         lines[target] = line

@@ -6,7 +6,7 @@ import S3Protocol
 import StorageWire
 
 /// Who hears of what is done to the objects of a bucket, and who does it.
-final class EventSource: Sendable {
+package final class EventSource: Sendable {
     /// Who does it, as records say it.
     struct Origin: Sendable {
         var principal: [UInt8]
@@ -134,7 +134,7 @@ final class EventSource: Sendable {
     }
 
     /// What is sent when a bucket's rules are set, so that their owner sees at once whether somebody listens.
-    static func test(bucket: [UInt8], requestID: [UInt8], at ticks: UInt64) -> [UInt8] {
+    package static func test(bucket: [UInt8], requestID: [UInt8], at ticks: UInt64) -> [UInt8] {
         let members: [(String, [UInt8])] = [
             ("Service", Array("Amazon S3".utf8)), ("Event", Array("s3:TestEvent".utf8)), ("Time", time(ticks)),
             ("Bucket", bucket), ("RequestId", requestID), ("HostId", requestID),

@@ -1,8 +1,8 @@
 import AMQP
 
 /// Where events of buckets can be sent, by the names that their owners give in ARNs.
-struct NotificationTargets: Sendable {
-    struct Target: Hashable, Sendable {
+package struct NotificationTargets: Sendable {
+    package struct Target: Hashable, Sendable {
         var name: [UInt8]
         var way: Way
     }
@@ -93,5 +93,5 @@ struct NotificationTargets: Sendable {
         return Webhook(url: page.place, path: page.path)
     }
 
-    subscript(name: [UInt8]) -> Target? { targets[name] }
+    package subscript(name: [UInt8]) -> Target? { targets[name] }
 }

@@ -30,7 +30,7 @@ package final class BodyDigest: RunningMD5, @unchecked Sendable {
     }
 
     /// 32 bytes, if it was made `withSHA256`.
-    var sha256: [UInt8]? {
+    package var sha256: [UInt8]? {
         sha256State.map { state in
             [UInt8](count: 32) { sha256_end(state, $0.baseAddress?.assumingMemoryBound(to: UInt8.self)) }
         }
@@ -62,7 +62,7 @@ package final class BodyDigest: RunningMD5, @unchecked Sendable {
         return digest.finish()
     }
 
-    static func md5(_ bytes: [UInt8]) -> [UInt8] {
+    package static func md5(_ bytes: [UInt8]) -> [UInt8] {
         let digest = BodyDigest()
         bytes.withUnsafeBytes { md5_add(&digest.state, $0.baseAddress, $0.count) }
         return digest.finish()

@@ -241,7 +241,7 @@ extension StoredType {
     }
 
     /// No client can say so: it has a parameter that is not his.
-    var isMove: Bool { policy != nil && visible.elementsEqual(Self.moveType) }
+    package var isMove: Bool { policy != nil && visible.elementsEqual(Self.moveType) }
 }
 
 extension ObjectHead {

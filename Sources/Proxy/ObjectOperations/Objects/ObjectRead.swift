@@ -26,7 +26,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
     }
 
     private let loop: ProxyLoop
-    let target: ObjectTarget
+    package let target: ObjectTarget
     /// The replicas.
     private let devices: [UInt16]
     private let wanted: ReadObject.Wanted
@@ -460,7 +460,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
 
 extension StorageFailure {
     /// Of an `ObjectTarget` without devices: this node has yet to hear of the policy, or an older map was restored.
-    static let unknownPolicy = StorageFailure(.noDevice, "the storage policy of the data is not in the cluster map")
+    package static let unknownPolicy = StorageFailure(.noDevice, "the storage policy of the data is not in the cluster map")
 }
 
 extension ObjectReply {

@@ -1,9 +1,9 @@
 import S3Protocol
-import StorageWire
+package import StorageWire
 
 /// Deletes an object as clients do, who want to know whether it was there, and in the way that its container wants it.
-enum ObjectRemoval {
-    enum Outcome {
+package enum ObjectRemoval {
+    package enum Outcome {
         /// `version`: of the mark that says so, in a container that keeps versions.
         case removed(Timestamp, version: VersionID? = nil)
         case missing(version: VersionID? = nil)
@@ -17,8 +17,9 @@ enum ObjectRemoval {
     /// - Parameters:
     ///   - deleteAt: what an object that is there has to have as the time of its end.
     ///   - expected: where versions are archived, the last change of the only object that may be deleted.
-    static func run(
-        _ loop: ProxyLoop, _ target: ObjectTarget, ifDeleteAt deleteAt: Int64? = nil, ifChanged expected: Timestamp? = nil,
+    package static func run(
+        _ loop: ProxyLoop, _ target: ObjectTarget, ifDeleteAt deleteAt: Int64? = nil,
+        ifChanged expected: Timestamp? = nil,
         completion: @escaping (Outcome) -> Void
     ) {
         let target = target.forDeletion
@@ -57,7 +58,9 @@ enum ObjectRemoval {
     }
 
     /// Deletes what lies under a name without being one of the versions of its container, for good.
-    static func runUnversioned(_ loop: ProxyLoop, _ target: ObjectTarget, completion: @escaping (Outcome) -> Void) {
+    package static func runUnversioned(
+        _ loop: ProxyLoop, _ target: ObjectTarget, completion: @escaping (Outcome) -> Void
+    ) {
         findsVersions(loop, target) { result in
             switch result {
             case .failure(let failure): completion(.unavailable(failure))
@@ -70,7 +73,8 @@ enum ObjectRemoval {
     }
 
     /// Whether a key may have versions. Another node can make one before this one has heard of versioning.
-    static func findsVersions(_ loop: ProxyLoop, _ target: ObjectTarget, then: @escaping StorageCallback<Bool>) {
+    package static func findsVersions(_ loop: ProxyLoop, _ target: ObjectTarget, then: @escaping StorageCallback<Bool>)
+    {
         guard !target.hasVersions else { return then(.success(true)) }
         find(loop, target) { found in
             switch found {
@@ -83,7 +87,7 @@ enum ObjectRemoval {
         }
     }
 
-    static let locked = OperationError(.forbidden, "The version is locked.")
+    package static let locked = OperationError(.forbidden, "The version is locked.")
 
     static func isLocked(_ object: ObjectHead, _ target: ObjectTarget, _ bypassing: Bool, _ loop: ProxyLoop) -> Bool {
         let now = loop.timestamps.trustedSeconds
@@ -96,7 +100,7 @@ enum ObjectRemoval {
     ///
     /// - Parameter written: when its body was stored. If that was before the bucket's creation, the bucket has been
     ///   lost and created again without its settings, and the lock counts.
-    static func checkLock(
+    package static func checkLock(
         of object: ObjectHead, written: Timestamp, _ target: ObjectTarget, _ bypassing: Bool, _ loop: ProxyLoop,
         then: @escaping StorageCallback<Bool>
     ) {
@@ -112,7 +116,7 @@ enum ObjectRemoval {
     }
 
     /// Has written down that an object is deleted, before it is: who tries again after a failure finds nothing to delete, and nobody would hear of it.
-    static func announce(
+    package static func announce(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ found: Found, version: VersionID? = nil, at time: Timestamp? = nil,
         then: @escaping (StorageFailure?) -> Void
     ) {
@@ -124,7 +128,7 @@ enum ObjectRemoval {
     }
 
     /// What is there of an object.
-    enum Found {
+    package enum Found {
         /// Deleted at that time, or expired since, if it ever was.
         case missing(Timestamp)
         case found(ObjectReply, ObjectHead)
@@ -135,7 +139,7 @@ enum ObjectRemoval {
         }
 
         /// Of whatever was there last.
-        var timestamp: Timestamp {
+        package var timestamp: Timestamp {
             switch self {
             case .missing(let timestamp): timestamp
             case .found(let reply, _): reply.timestamp
@@ -144,7 +148,7 @@ enum ObjectRemoval {
         }
     }
 
-    static func find(_ loop: ProxyLoop, _ target: ObjectTarget, then: @escaping (Found) -> Void) {
+    package static func find(_ loop: ProxyLoop, _ target: ObjectTarget, then: @escaping (Found) -> Void) {
         let keeper = Keeper()
         let read = ObjectRead(loop, target: target, wanted: .head) { outcome in
             keeper.read?.end()
@@ -187,7 +191,7 @@ enum ObjectRemoval {
     /// Deletes one version, for good, and the name that leads to it.
     ///
     /// - Parameter completion: also hears which version is the current one then; `nil` when none is.
-    static func run(
+    package static func run(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ id: VersionID, completion: @escaping (Outcome, VersionID?) -> Void
     ) {
         VersionRemoval.run(loop, target, .version(id), reason: .client(isBypassing: false, promotes: false)) {
@@ -200,8 +204,8 @@ enum ObjectRemoval {
 }
 
 /// An object without bytes that says, among the versions of another one, that this was deleted then.
-enum DeletionMark {
-    static let contentType = Array("application/x-deleted;swift_versions_deleted=1".utf8)
+package enum DeletionMark {
+    package static let contentType = Array("application/x-deleted;swift_versions_deleted=1".utf8)
 
     /// When the object or pointer was written that the marker is to replace, in decimal; 0 if the key had none.
     static let replacedItem = Array("s3-replaces".utf8)
@@ -211,7 +215,9 @@ enum DeletionMark {
         completion: @escaping (StorageFailure?) -> Void
     ) {
         var metadata = ObjectMetadata(contentType: contentType)
-        if let replaced { metadata.items.append(MetadataItem(name: replacedItem, value: Array("\(replaced.rawValue)".utf8))) }
+        if let replaced {
+            metadata.items.append(MetadataItem(name: replacedItem, value: Array("\(replaced.rawValue)".utf8)))
+        }
         if let origin = target.replicaOrigin { ReplicaOrigin.mark(&metadata, origin) }
         EmptyObject.write(loop, target, metadata, then: completion)
     }

@@ -1,6 +1,6 @@
-import NIOCore
+package import NIOCore
 package import Ring
-import S3Protocol
+package import S3Protocol
 package import StorageWire
 
 /// An object's name and the places that it belongs to.
@@ -15,9 +15,9 @@ package struct ObjectTarget {
     /// The bucket that has admitted a write to it; see `BucketAdmission`.
     var bucket: ContainerFacts?
     /// Set if a client's upload to it is bound by the quotas of `bucket`.
-    var quotaCheck: NIOLoopBoundBox<QuotaCheck>?
+    package var quotaCheck: NIOLoopBoundBox<QuotaCheck>?
     /// Whether a write brings back one of its versions as it was stored.
-    var isRestore = false
+    package var isRestore = false
     /// Of its container, but for parts that have left it (`UploadName.policy`).
     package let policy: UInt8
     private let containerPolicy: UInt8
@@ -38,25 +38,25 @@ package struct ObjectTarget {
     /// Whether the container may have versions, also if it keeps no new ones.
     var hasVersions = false
     /// Whether writes and deletions replace its `NullVersion`: those of the S3 API, where versions are not kept any more.
-    var isSuspended = false
+    package var isSuspended = false
     /// How its body is to be encrypted; `nil`: not at all.
-    var encryption: Encryption?
+    package var encryption: Encryption?
     /// What an `ObjectTransfer` to it has to be protected with at least; `nil`: the body stays as it is stored.
     var transferEncryption: Encryption?
     /// That versions can be locked, if the container wants that.
-    var lock: LockConfiguration?
+    package var lock: LockConfiguration?
     /// Whether it is written, or repaired by a read, also on a full device.
-    var reserveAccess = ReserveAccess.none
+    package var reserveAccess = ReserveAccess.none
     /// Who hears of what becomes of it; `nil`: nobody.
-    var events: EventSource?
+    package var events: EventSource?
     /// Set if another site's replication writes it; see `ReplicaOrigin`.
-    var replicaOrigin: [UInt8]?
+    package var replicaOrigin: [UInt8]?
     /// Set if that site also says which version it is.
-    var replica: IncomingReplica?
+    package var replica: IncomingReplica?
     /// See `newVersionID`.
     var isSecondSite = false
     /// What it is called when the object is made.
-    var creation = NotificationRules.Event.put
+    package var creation = NotificationRules.Event.put
 
     /// Handoffs that are asked at most.
     private static let mostHandoffs = 16
@@ -90,7 +90,7 @@ package struct ObjectTarget {
     }
 
     /// An object of the same container of which no versions are kept.
-    func beside(_ name: [UInt8]) -> ObjectTarget {
+    package func beside(_ name: [UInt8]) -> ObjectTarget {
         var target = ObjectTarget(self, object: name)
         target.versioning = .off
         return target
@@ -202,7 +202,7 @@ extension ObjectTarget {
     var mayBeVersion: Bool { versioning == .kept || VersionName.decode(object) != nil }
 
     /// The same object for a delete. Its markers, pointers and events are written also on a full device.
-    var forDeletion: ObjectTarget {
+    package var forDeletion: ObjectTarget {
         var target = self
         target.reserveAccess = .essential
         return target

@@ -45,7 +45,7 @@ package final class ObjectUpload {
     /// When its container was known to keep no versions, if that matters.
     var unversionedSince: NIODeadline?
     /// The version that it makes, where its container keeps versions.
-    var version: VersionID?
+    package var version: VersionID?
     /// What has to be done when the body is whole, before any replica keeps it.
     var preparation: Preparation?
     /// The upload is refused as soon as its body is longer; see `QuotaCheck`.
@@ -182,6 +182,9 @@ package final class ObjectUpload {
         guard let head = seal(etag, size) else { return end(.refused) }
         putSmall(head: head, body: cipher?.applied(to: body, at: 0) ?? body, etag: etag)
     }
+
+    /// Whether it is too late to `cancel`.
+    var hasEnded: Bool { completion == nil }
 
     /// The client went away: nothing becomes visible, what was staged is given back.
     package func cancel() {

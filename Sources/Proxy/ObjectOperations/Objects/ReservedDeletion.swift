@@ -1,11 +1,11 @@
-import StorageWire
+package import StorageWire
 
 /// Deletes a key's current object while the key is reserved, so that it is the one that was looked at. In a bucket with
 /// versions, the key gets a delete marker.
 ///
 /// Keeps itself until it is done. Bound to its event loop.
-final class ReservedDeletion {
-    typealias Condition = (ObjectHead, ObjectReply) -> Bool
+package final class ReservedDeletion {
+    package typealias Condition = (ObjectHead, ObjectReply) -> Bool
 
     private let loop: ProxyLoop
     private let target: ObjectTarget
@@ -27,7 +27,7 @@ final class ReservedDeletion {
     }
 
     /// - Parameter condition: what must hold of the object. With one, a key without an object gets no marker.
-    static func run(
+    package static func run(
         _ loop: ProxyLoop, _ target: ObjectTarget, if condition: Condition? = nil,
         completion: @escaping (ObjectRemoval.Outcome) -> Void
     ) {

@@ -1,7 +1,7 @@
-import StorageWire
+package import StorageWire
 
 /// Why a bucket's rules have ended an upload before its commit. The raw value is the message for the client.
-enum WriteRefusal: String {
+package enum WriteRefusal: String {
     case quota = "Upload exceeds quota."
     case policyQuota = "Upload exceeds policy quota."
     case unencryptedSegments = "The container of the segments needs default encryption, as this container has."
@@ -10,7 +10,7 @@ enum WriteRefusal: String {
     var failure: StorageFailure { StorageFailure(.refused, rawValue) }
 
     /// `nil` if the upload has failed for another reason.
-    init?(_ failure: StorageFailure) {
+    package init?(_ failure: StorageFailure) {
         guard failure.reason == .refused else { return nil }
         self.init(rawValue: failure.detail)
     }

@@ -3,7 +3,7 @@ import S3Protocol
 import Synchronization
 
 /// Someone whom policies can name, with the policies that are attached to them.
-struct PolicySubject: Sendable {
+package struct PolicySubject: Sendable {
     /// `nil` for an anonymous request.
     var caller: PolicyCaller?
     /// `nil` unless the caller is one of the store's own users.
@@ -14,7 +14,7 @@ struct PolicySubject: Sendable {
     /// One of the user's policies cannot be read. It may deny anything.
     var hasUnreadablePolicy = false
 
-    var hasPolicies: Bool { policies != nil || hasUnreadablePolicy }
+    package var hasPolicies: Bool { policies != nil || hasUnreadablePolicy }
 
     /// Returns the values of a condition key that describes the principal, as the S3 API has them.
     func conditionValues(_ key: String) -> [[UInt8]]? {
@@ -54,7 +54,7 @@ package final class PolicySubjects: Sendable {
     package init(_ directory: UserDirectory) { self.directory = directory }
 
     /// The holder of a token, or an anonymous client.
-    func subject(of identity: Identity?, now: UInt64) -> PolicySubject {
+    package func subject(of identity: Identity?, now: UInt64) -> PolicySubject {
         guard let identity else { return PolicySubject() }
         var subject = cached(\.users, identity.user, now: now) { users in
             users[identity.user].map { Self.subject($0, of: users) } ?? PolicySubject()

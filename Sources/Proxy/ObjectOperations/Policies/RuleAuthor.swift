@@ -1,18 +1,18 @@
-import Access
+package import Access
 import JSON
 import S3Protocol
-import StorageWire
+package import StorageWire
 
 /// The kinds of bucket configuration by which the store later reads, writes or deletes objects.
-enum RuleKind: String {
+package enum RuleKind: String {
     case replication, inventory, lifecycle, logging
 
     /// The bucket's item that holds the authors; see `Documentation/formats/bucket-configuration.md`.
-    var authorsItem: [UInt8] { Array("s3-\(rawValue)-authors".utf8) }
+    package var authorsItem: [UInt8] { Array("s3-\(rawValue)-authors".utf8) }
 }
 
 /// The caller who made a bucket's rule, as policies saw them then. The rule's worker acts as that caller.
-struct RuleAuthor: Equatable {
+package struct RuleAuthor: Equatable {
     /// `nil` for an anonymous request.
     var identity: Identity?
     /// Whether the user's own policies had a `Deny`. Deleting the user must not lift it.
@@ -22,7 +22,7 @@ struct RuleAuthor: Equatable {
     /// The values of `connectionKeys`. `nil` if the caller could have removed the policies that look at them.
     var connection: [String: [UInt8]]?
 
-    static let connectionKeys = ["aws:sourceip", "aws:securetransport", "s3:tlsversion"]
+    package static let connectionKeys = ["aws:sourceip", "aws:securetransport", "s3:tlsversion"]
     /// With more names than this, the user counts as a member of every group that is denied something.
     static let maxPrincipals = 100
 
@@ -54,7 +54,7 @@ struct RuleAuthor: Equatable {
 }
 
 extension RuleAuthor {
-    init(_ signer: Signer?, hadDenials: Bool, connection: [String: [UInt8]]?) {
+    package init(_ signer: Signer?, hadDenials: Bool, connection: [String: [UInt8]]?) {
         let identity = signer.map { signer in
             Self.identity(
                 user: signer.identity.user, name: signer.identity.userName, project: signer.identity.accountOfGroups,
@@ -107,12 +107,16 @@ extension RuleAuthor {
 }
 
 /// The authors of a bucket's configurations of one kind.
-struct RuleAuthors: Equatable {
+package struct RuleAuthors: Equatable {
     /// By the id of the configuration. It is empty for a kind of which a bucket has only one.
-    var byID: [[UInt8]: RuleAuthor] = [:]
+    package var byID: [[UInt8]: RuleAuthor] = [:]
+
+    package init(byID: [[UInt8]: RuleAuthor] = [:]) {
+        self.byID = byID
+    }
 
     /// An author of several configurations is stored once.
-    var stored: [UInt8] {
+    package var stored: [UInt8] {
         var groups: [(author: RuleAuthor, ids: [JSONValue])] = []
         for (id, author) in byID.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             let index = groups.firstIndex { $0.author == author } ?? groups.endIndex
@@ -124,7 +128,7 @@ struct RuleAuthors: Equatable {
 }
 
 extension RuleAuthors {
-    init(_ kind: RuleKind, of bucket: TableHead) {
+    package init(_ kind: RuleKind, of bucket: TableHead) {
         self.init()
         guard let text = bucket.item(kind.authorsItem), let groups = (try? JSONValue(parsing: text))?.array else {
             return

@@ -1,12 +1,12 @@
 import Access
 import HTTPClient
 import NIOCore
-import Ring
-import S3Protocol
+package import Ring
+package import S3Protocol
 import StorageWire
 
 /// Sends signed, path-style S3 requests to one bucket at a remote. Bound to its event loop.
-final class RemoteBucket {
+package final class RemoteBucket {
     struct Request {
         var method: String
         /// Empty for the bucket itself.
@@ -52,7 +52,7 @@ final class RemoteBucket {
     private static let refusalLifetime = TimeAmount.minutes(10)
     private static let checkTimeout = Duration.seconds(15)
 
-    init(
+    package init(
         _ loop: ProxyLoop, _ destination: RemoteDestination, for account: [UInt8], in remotes: [String: Remote]
     ) throws(ReplicationFailure) {
         // One message for both, so that an account cannot find out which remotes others have.
@@ -88,7 +88,7 @@ final class RemoteBucket {
     /// Succeeds if the bucket exists, accepts the credentials, keeps versions and is not `source` itself.
     ///
     /// Yields its id if it is a peer; see `ReplicationPeers`.
-    func check(from source: PathHash, then: @escaping ReplicationCallback<String?>) {
+    package func check(from source: PathHash, then: @escaping ReplicationCallback<String?>) {
         fetch(Request(method: "GET", query: [("versioning", [])], timeout: Self.checkTimeout)) { [self] result in
             result.orFail(then) { document, response in
                 let own = ReplicaOrigin.id(of: source)

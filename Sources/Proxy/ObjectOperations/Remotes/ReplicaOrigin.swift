@@ -1,19 +1,19 @@
 import Access
-import Ring
+package import Ring
 import StorageWire
 
 /// Names the source of a version that was replicated to another site: `BUCKET-ID/VERSION-ID`.
 ///
 /// Replication sends it as a header and as user metadata. Ringfort keeps the header, and does not replicate such a
 /// version further. Other stores keep the metadata. Either way the sender recognizes its own copies.
-enum ReplicaOrigin {
+package enum ReplicaOrigin {
     static let header = "x-ringfort-origin"
     static let metadataHeader = "x-amz-meta-ringfort-origin"
     private static let storedMetadata = Array("X-Object-Meta-Ringfort-Origin".utf8)
     private static let maxLength = 128
 
     /// - Parameter bucket: its hash, which differs between clusters.
-    static func id(of bucket: PathHash) -> String {
+    package static func id(of bucket: PathHash) -> String {
         String(decoding: ByteText.hex(Array(BodyDigest.md5(Array(bucket.hex.utf8)).prefix(8))), as: UTF8.self)
     }
 
@@ -22,7 +22,7 @@ enum ReplicaOrigin {
     }
 
     /// Whether it comes with a `ReplicaDescription`.
-    static func keepsID(_ origin: [UInt8]) -> Bool {
+    package static func keepsID(_ origin: [UInt8]) -> Bool {
         origin.reversed().starts(with: ReplicaDescription.suffix.utf8.reversed())
     }
 
@@ -33,7 +33,7 @@ enum ReplicaOrigin {
         return (String(decoding: parts[0], as: UTF8.self), version)
     }
 
-    static func isValid(_ origin: [UInt8]) -> Bool {
+    package static func isValid(_ origin: [UInt8]) -> Bool {
         (1...maxLength).contains(origin.count) && origin.allSatisfy { 33..<127 ~= $0 }
     }
 

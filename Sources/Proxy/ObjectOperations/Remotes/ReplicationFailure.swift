@@ -15,7 +15,7 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
 
     let kind: Kind
     /// Without the remote's address, which only operators need to know.
-    let summary: String
+    package let summary: String
     var detail = ""
     /// The remote's error code, if it sent one.
     var code = ""
@@ -89,7 +89,7 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
 }
 
 /// Receives the result of a step of replication.
-typealias ReplicationCallback<Value> = (Result<Value, ReplicationFailure>) -> Void
+package typealias ReplicationCallback<Value> = (Result<Value, ReplicationFailure>) -> Void
 
 extension Result {
     /// Continues with the value, or passes the failure on to `completion`.

@@ -1,13 +1,13 @@
-import S3Protocol
-import StorageWire
+package import S3Protocol
+package import StorageWire
 
 /// Since when a bucket's rules have named each remote destination. Older versions are its "existing objects".
 ///
 ///     offsite/photos=29462847362847 archive/photos=29462851937465
-struct ReplicationStarts: Equatable {
+package struct ReplicationStarts: Equatable {
     private var times: [String: Timestamp] = [:]
 
-    init(of bucket: TableHead) {
+    package init(of bucket: TableHead) {
         let named = Set((bucket.replication?.remoteDestinations ?? []).map(\.description))
         for word in bucket.item(S3Item.replicationStarts)?.split(separator: 32) ?? [] {
             let pair = word.split(separator: UInt8(ascii: "="))
@@ -17,15 +17,17 @@ struct ReplicationStarts: Equatable {
         }
     }
 
-    subscript(destination: RemoteDestination) -> Timestamp? { times[destination.description] }
+    package subscript(destination: RemoteDestination) -> Timestamp? { times[destination.description] }
 
     /// Keeps the times of destinations that stay, so that a change of the rules drops nothing from their backlogs.
-    func updated(to destinations: [RemoteDestination], now: Timestamp) -> ReplicationStarts {
+    package func updated(to destinations: [RemoteDestination], now: Timestamp) -> ReplicationStarts {
         var starts = self
         starts.times = [:]
         for destination in destinations { starts.times[destination.description] = self[destination] ?? now }
         return starts
     }
 
-    var stored: [UInt8] { Array(times.map { "\($0.key)=\($0.value.rawValue)" }.sorted().joined(separator: " ").utf8) }
+    package var stored: [UInt8] {
+        Array(times.map { "\($0.key)=\($0.value.rawValue)" }.sorted().joined(separator: " ").utf8)
+    }
 }

@@ -1,8 +1,8 @@
 import Ring
-import StorageWire
+package import StorageWire
 
 /// Follows a peer's change to a version that may be here: new attributes, or its deletion. Safe to repeat.
-struct ReplicaChange {
+package struct ReplicaChange {
     private let loop: ProxyLoop
     private let key: ObjectTarget
     private let replica: IncomingReplica
@@ -11,7 +11,7 @@ struct ReplicaChange {
 
     /// Whatever changes here is queued, also for the sender. That settles changes that crossed on the way, and it
     /// ends there, because the second time nothing changes.
-    init(_ loop: ProxyLoop, _ target: ObjectTarget, _ replica: IncomingReplica) {
+    package init(_ loop: ProxyLoop, _ target: ObjectTarget, _ replica: IncomingReplica) {
         var key = target
         key.replicaOrigin = nil
         key.reserveAccess = max(key.reserveAccess, .limited)
@@ -25,7 +25,7 @@ struct ReplicaChange {
     /// Also completes a write of the version that was interrupted before it reached the key's pointer.
     ///
     /// - Parameter metadata: what S3's own headers say.
-    func merge(_ metadata: ObjectMetadata, then: @escaping StorageCallback<(ReplicaState, ObjectHead?)>) {
+    package func merge(_ metadata: ObjectMetadata, then: @escaping StorageCallback<(ReplicaState, ObjectHead?)>) {
         let theirs = description.applied(to: ObjectHead(key, etag: [], size: 0, metadata: metadata))
         StoredVersion.find(loop, key, description.id) { result in
             result.orFail(then) { found in
@@ -98,7 +98,7 @@ struct ReplicaChange {
 
     /// Deletes the version if both sites share their deletes, and never if it is locked. One that stays ceases to be
     /// current. A delete marker has no data, so it goes, unless the sender has purged the versions below it too.
-    func delete(then: @escaping StorageCallback<ReplicaState>) {
+    package func delete(then: @escaping StorageCallback<ReplicaState>) {
         let isShared = replica.sharesDeletes && !description.flags.contains(.keep)
         StoredVersion.find(loop, key, description.id) { result in
             result.orFail(then) { found in

@@ -1,9 +1,9 @@
 import Access
-import S3Protocol
-import StorageWire
+package import S3Protocol
+package import StorageWire
 
 /// What one Ringfort tells another about a version beyond S3's headers; see `Documentation/formats/replica.md`.
-struct ReplicaDescription: Equatable, Sendable {
+package struct ReplicaDescription: Equatable, Sendable {
     enum Flag: String, CaseIterable {
         /// The sender's own version is a replica.
         case replica
@@ -13,16 +13,16 @@ struct ReplicaDescription: Equatable, Sendable {
     }
 
     /// The id of the sending bucket, or `import`.
-    var sender: String
-    var id: VersionID
+    package var sender: String
+    package var id: VersionID
     var modified: Timestamp?
-    var retention: Retention?
-    var legalHold: [UInt8]?
+    package var retention: Retention?
+    package var legalHold: [UInt8]?
     /// See `ObjectHead.recordedPointer`. Of a deletion: what the key now points to at the sender.
     var pointer: KeyPointer?
     var changes = ChangeTimes(stored: nil)
     var flags: Set<Flag> = []
-    var ciphertext: Ciphertext?
+    package var ciphertext: Ciphertext?
 
     static let subresource = "ringfort-replica"
     /// Ends the origin. Earlier releases refuse an origin with a space, and so make no version with another id.
@@ -31,12 +31,12 @@ struct ReplicaDescription: Equatable, Sendable {
     /// As for signatures. A version from further in the future would hide every write until then.
     private static let maxLeadSeconds: Int64 = 15 * 60
 
-    var origin: [UInt8] { Array("\(sender)/".utf8) + id.text + Array(Self.suffix.utf8) }
+    package var origin: [UInt8] { Array("\(sender)/".utf8) + id.text + Array(Self.suffix.utf8) }
 
     /// An imported version is the bucket's own, and is replicated like any other.
-    var isImport: Bool { sender == Self.importer }
+    package var isImport: Bool { sender == Self.importer }
 
-    func isFromFuture(now: Int64) -> Bool {
+    package func isFromFuture(now: Int64) -> Bool {
         max(id.timestamp, modified ?? .never, changes.latest).seconds > now + Self.maxLeadSeconds
     }
 
@@ -63,7 +63,7 @@ struct ReplicaDescription: Equatable, Sendable {
 
 extension ReplicaDescription {
     /// - Throws: `InvalidArgument`
-    init(origin: [UInt8], _ fields: some HeaderFields) throws(S3Error) {
+    package init(origin: [UInt8], _ fields: some HeaderFields) throws(S3Error) {
         func read<Value>(_ name: StaticString, _ parse: ([UInt8]) -> Value?) throws(S3Error) -> Value? {
             guard let text = fields.value(of: name) else { return nil }
             guard let value = parse(text) else { throw S3Error(.invalidArgument, "Invalid \(name).") }
@@ -92,7 +92,7 @@ extension ReplicaDescription {
 }
 
 /// Describes an SSE-C body that travels as it is stored, because neither site has its key.
-struct Ciphertext: Equatable, Sendable {
+package struct Ciphertext: Equatable, Sendable {
     /// The MD5 of the plaintext.
     let etag: [UInt8]
     /// A stored `BodyLock`.
@@ -100,7 +100,7 @@ struct Ciphertext: Equatable, Sendable {
 
     private static let maxLength = 256
 
-    init?(of object: ObjectHead) {
+    package init?(of object: ObjectHead) {
         guard let lock = object.bodyLock, case .customer = lock.method else { return nil }
         etag = object.etag
         self.lock = lock.stored
@@ -118,7 +118,7 @@ struct Ciphertext: Equatable, Sendable {
 }
 
 /// What a peer has of a version after a request to `?ringfort-replica`.
-enum ReplicaState: String {
+package enum ReplicaState: String {
     case stored
     /// Stored, but without the sender's retention or legal hold.
     case unlocked
@@ -130,13 +130,13 @@ enum ReplicaState: String {
 }
 
 /// A request from a peer, and what its credential may do.
-final class IncomingReplica: Sendable {
-    let description: ReplicaDescription
+package final class IncomingReplica: Sendable {
+    package let description: ReplicaDescription
     let allowed: Set<ChangeTimes.Attribute>
     /// See `ContainerFacts.sharesDeletes`.
     let sharesDeletes: Bool
 
-    init(_ description: ReplicaDescription, allowed: Set<ChangeTimes.Attribute>, sharesDeletes: Bool) {
+    package init(_ description: ReplicaDescription, allowed: Set<ChangeTimes.Attribute>, sharesDeletes: Bool) {
         self.description = description
         self.allowed = allowed
         self.sharesDeletes = sharesDeletes

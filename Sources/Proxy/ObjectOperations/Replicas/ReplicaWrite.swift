@@ -4,12 +4,19 @@ import StorageWire
 /// Stores a peer's version under its own id, and makes it current only if nothing here is newer.
 ///
 /// It never replaces a version, so it cannot change the bytes of a locked one.
-struct ReplicaWrite {
+package struct ReplicaWrite {
     let loop: ProxyLoop
     /// The key; or a part or an upload, which have no versions.
     let target: ObjectTarget
     let replica: IncomingReplica
     var isMarker = false
+
+    package init(loop: ProxyLoop, target: ObjectTarget, replica: IncomingReplica, isMarker: Bool = false) {
+        self.loop = loop
+        self.target = target
+        self.replica = replica
+        self.isMarker = isMarker
+    }
 
     private var id: VersionID { replica.description.id }
 
@@ -57,7 +64,7 @@ struct ReplicaWrite {
     }
 
     /// Yields whether the delete marker is new.
-    func writeMarker(then: @escaping StorageCallback<Bool>) {
+    package func writeMarker(then: @escaping StorageCallback<Bool>) {
         var metadata = ObjectMetadata(contentType: DeletionMark.contentType)
         if let origin = target.replicaOrigin { ReplicaOrigin.mark(&metadata, origin) }
         var running: ObjectUpload?

@@ -1,27 +1,27 @@
 import Ring
-import S3Protocol
-import StorageWire
+package import S3Protocol
+package import StorageWire
 
 /// The destinations of a bucket that keep version ids, and the id of the bucket at each. They are called peers.
 ///
 ///     offsite/photos=9f86d081884c7d65
-struct ReplicationPeers: Equatable, Sendable {
+package struct ReplicationPeers: Equatable, Sendable {
     private var ids: [String: String] = [:]
 
-    init(of bucket: TableHead) {
+    package init(of bucket: TableHead) {
         for word in bucket.item(S3Item.replicationPeers)?.split(separator: 32) ?? [] {
             let pair = String(decoding: word, as: UTF8.self).split(separator: "=")
             if pair.count == 2 { ids[String(pair[0])] = String(pair[1]) }
         }
     }
 
-    subscript(destination: RemoteDestination) -> String? {
+    package subscript(destination: RemoteDestination) -> String? {
         get { ids[destination.description] }
         set { ids[destination.description] = newValue }
     }
 
     /// The bucket's metadata item, without destinations that its rules no longer name.
-    func item(for rules: ReplicationRules) -> ObjectHead.Header {
+    package func item(for rules: ReplicationRules) -> ObjectHead.Header {
         let words = rules.remoteDestinations.compactMap { name in self[name].map { "\(name)=\($0)" } }
         return ObjectHead.Header(name: S3Item.replicationPeers, value: Array(words.joined(separator: " ").utf8))
     }
@@ -32,11 +32,11 @@ struct ReplicationPeers: Equatable, Sendable {
 
 extension ContainerFacts {
     /// The ids of the peers that the rules name.
-    var peerIDs: [String] { (replication?.remoteDestinations ?? []).compactMap { peers[$0] } }
+    package var peerIDs: [String] { (replication?.remoteDestinations ?? []).compactMap { peers[$0] } }
 
     /// Whether this bucket replicates a key, with its deletes, to the bucket with that id, at a remote that may delete
     /// versions here. A paused rule counts.
-    func sharesDeletes(of key: [UInt8], with peer: String, among remotes: [String: Remote]) -> Bool {
+    package func sharesDeletes(of key: [UInt8], with peer: String, among remotes: [String: Remote]) -> Bool {
         guard let replication else { return false }
         return replication.remoteDestinations.contains {
             peers[$0] == peer && remotes[$0.remote]?.sharesDeletes == true

@@ -1,10 +1,10 @@
-import StorageWire
+package import StorageWire
 
 /// Receives the result of a step within this cluster.
-typealias StorageCallback<Value> = (Result<Value, StorageFailure>) -> Void
+package typealias StorageCallback<Value> = (Result<Value, StorageFailure>) -> Void
 
 /// A version or delete marker, as it was just read.
-struct StoredVersion {
+package struct StoredVersion {
     enum Lookup {
         case found(StoredVersion)
         case missing
@@ -18,6 +18,13 @@ struct StoredVersion {
     let place: ObjectTarget
     let reply: ObjectReply
     let head: ObjectHead
+
+    package init(id: VersionID, place: ObjectTarget, reply: ObjectReply, head: ObjectHead) {
+        self.id = id
+        self.place = place
+        self.reply = reply
+        self.head = head
+    }
 
     /// What its key points to when it is current.
     var pointer: KeyPointer { head.isMarker ? .nothing : .version(id) }

@@ -1,5 +1,5 @@
 import S3Protocol
-import StorageWire
+package import StorageWire
 
 /// What a key points to.
 enum KeyPointer: Equatable, Sendable {
@@ -20,14 +20,14 @@ enum KeyPointer: Equatable, Sendable {
 /// When each changeable attribute of a version was last changed, so that two sites agree on the last change.
 ///
 ///     tags=29462847362847 hold=29462851937465
-struct ChangeTimes: Equatable, Sendable {
-    enum Attribute: String, CaseIterable {
+package struct ChangeTimes: Equatable, Sendable {
+    package enum Attribute: String, CaseIterable {
         case tags, metadata, retention, hold, pointer
         /// The retention was shortened or removed at this site.
         case bypass
 
         /// What a request to an S3 subresource changes.
-        init?(subresource: StaticString?) {
+        package init?(subresource: StaticString?) {
             switch subresource?.description {
             case "tagging": self = .tags
             case "retention": self = .retention
@@ -65,7 +65,7 @@ struct ChangeTimes: Equatable, Sendable {
 
 /// The attributes of a version that can change after it is written, and how those of two sites merge. No I/O.
 extension ObjectHead {
-    var isMarker: Bool { contentType == DeletionMark.contentType }
+    package var isMarker: Bool { contentType == DeletionMark.contentType }
     var isReplica: Bool { item(S3Item.replicaOrigin) != nil }
     var changeTimes: ChangeTimes { ChangeTimes(stored: item(S3Item.changeTimes)) }
 
@@ -73,14 +73,14 @@ extension ObjectHead {
     var recordedPointer: KeyPointer? { item(S3Item.pointer).flatMap { KeyPointer(parsing: $0) } }
 
     /// Dates a change. It comes after the one that it replaces, whatever the other site's clock said.
-    func changed(_ attribute: ChangeTimes.Attribute, at time: Timestamp) -> ObjectHead {
+    package func changed(_ attribute: ChangeTimes.Attribute, at time: Timestamp) -> ObjectHead {
         var times = changeTimes
         times[attribute] = max(time, times[attribute].next)
         return with(S3Item.changeTimes, times.stored)
     }
 
     /// The same for a client's request, which may have bypassed governance.
-    func changed(_ attribute: ChangeTimes.Attribute, from old: ObjectHead, at time: Timestamp) -> ObjectHead {
+    package func changed(_ attribute: ChangeTimes.Attribute, from old: ObjectHead, at time: Timestamp) -> ObjectHead {
         guard attribute == .retention else { return changed(attribute, at: time) }
         let later = max(time, changeTimes.latest.next)
         return changed(isRetained(atLeastAs: old, now: time.seconds) ? .retention : .bypass, at: later)

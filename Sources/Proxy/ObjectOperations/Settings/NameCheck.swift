@@ -1,7 +1,7 @@
 import Patterns
 
 /// What names of accounts, containers and objects may not be. It is asked when something is made: what is there already can be read and deleted.
-final class NameCheck: Sendable {
+package final class NameCheck: Sendable {
     private let forbidden: [Unicode.Scalar]
     private let longest: Int
     private let pattern: Pattern?
@@ -19,7 +19,7 @@ final class NameCheck: Sendable {
     }
 
     /// What is wrong with a path, decoded: `/v1/account/container/object`.
-    func refusal(of path: [UInt8]) -> OperationError? {
+    package func refusal(of path: [UInt8]) -> OperationError? {
         let start = "Object/Container/Account name "
         if !forbidden.isEmpty, String(decoding: path, as: UTF8.self).unicodeScalars.contains(where: forbidden.contains)
         {

@@ -18,30 +18,30 @@ package final class ProxySettings: Sendable {
     package let signInAttempts: Int
     /// How many buckets have their own metrics.
     let measuredBuckets: Int
-    let hostNames: HostNames?
+    package let hostNames: HostNames?
     /// `nil` when no host names a bucket.
-    let bucketDomains: BucketDomains?
+    package let bucketDomains: BucketDomains?
     /// `nil` when no host names the website of a bucket.
-    let websiteDomains: BucketDomains?
+    package let websiteDomains: BucketDomains?
     /// How long requests are collected for the access logs of buckets.
     let logSeconds: Int64
     static let standardLogSeconds: Int64 = 300
     /// Seconds that lifecycle rules take for a day.
     let lifecycleDay: Int64
     /// Storage accounts by the addresses that access control lists may name, in lower case.
-    let emails: [[UInt8]: [UInt8]]
+    package let emails: [[UInt8]: [UInt8]]
     /// `nil` when no aliases are followed.
-    let aliases: AliasLookup?
-    let nameCheck: NameCheck?
+    package let aliases: AliasLookup?
+    package let nameCheck: NameCheck?
     /// For objects whose container and account don't say.
-    let quotesETags: Bool
-    let opensExpired: Bool
+    package let quotesETags: Bool
+    package let opensExpired: Bool
     package let swiftEnforcesPolicies: Bool
     /// Of accounts that services keep, with its underscore; `nil` when there are none.
     let servicePrefix: [UInt8]?
-    let operators: [AddressRange]
+    package let operators: [AddressRange]
     /// Where the OpenID Connect providers of accounts may be, besides public addresses.
-    let openIDNetworks: [AddressRange]
+    package let openIDNetworks: [AddressRange]
     /// Who hears what OpenStack's services do; `nil`: nobody.
     package let cloudBroker: BrokerAddress?
     package let cloudBrokerQueues: BrokerQueueType
@@ -57,11 +57,11 @@ package final class ProxySettings: Sendable {
     /// The elements of `/crossdomain.xml`.
     private let crossDomain: String
     /// `nil` when no container can be synced.
-    let sync: SyncSettings?
+    package let sync: SyncSettings?
     /// `nil` when events of buckets can be sent nowhere.
-    let notifications: NotificationTargets?
+    package let notifications: NotificationTargets?
     /// The other sites that buckets can be replicated to, by name.
-    let remotes: [String: Remote]
+    package let remotes: [String: Remote]
 
     /// - Parameters:
     ///   - values: by the names of `Setting`.
@@ -128,7 +128,7 @@ package final class ProxySettings: Sendable {
     }
 
     /// `/crossdomain.xml`, for browsers' plug-ins.
-    var crossDomainPolicy: [UInt8]? {
+    package var crossDomainPolicy: [UInt8]? {
         guard !crossDomain.isEmpty else { return nil }
         let type = "cross-domain-policy"
         return Array(
@@ -142,7 +142,7 @@ package final class ProxySettings: Sendable {
     }
 
     /// Sections of `/info`.
-    var info: [String] {
+    package var info: [String] {
         [
             readOnly?.isForAll ?? false ? "\"read_only\":{}" : nil, rateLimits?.info, hostNames?.info, nameCheck?.info,
             sync?.info, crossDomain.isEmpty ? nil : "\"crossdomain\":{}",

@@ -1,8 +1,8 @@
 /// With which other clusters containers may be synced.
 ///
 /// Clusters of a realm share a key, and users name them as `//realm/cluster/account/container`; other stores they may name by URL when their host is allowed.
-struct SyncSettings: Sendable {
-    struct Realm: Hashable, Sendable {
+package struct SyncSettings: Sendable {
+    package struct Realm: Hashable, Sendable {
         /// In upper case, as those of clusters.
         var name: String
         var key: [UInt8] = []
@@ -18,7 +18,7 @@ struct SyncSettings: Sendable {
     private let hosts: Set<String>
 
     /// Where nothing is set: then no container is synced.
-    static let none = SyncSettings()
+    package static let none = SyncSettings()
 
     private init() {
         realms = [:]
@@ -79,12 +79,12 @@ struct SyncSettings: Sendable {
         return realm
     }
 
-    func realm(named name: some Collection<UInt8>) -> Realm? {
+    package func realm(named name: some Collection<UInt8>) -> Realm? {
         realms[String(decoding: name, as: UTF8.self).uppercased()]
     }
 
     /// Whether a host may be synced with though it is in no realm.
-    func allows(host: String) -> Bool { hosts.contains(host.lowercased()) }
+    package func allows(host: String) -> Bool { hosts.contains(host.lowercased()) }
 
     /// The section of `/info`.
     var info: String? {
@@ -101,7 +101,7 @@ struct SyncSettings: Sendable {
 }
 
 /// The container that another one is synced to.
-struct SyncDestination: Hashable, Sendable {
+package struct SyncDestination: Hashable, Sendable {
     let url: StoreURL
     /// `nil` where only the host is allowed: then the container's own key is all that is shown.
     let realm: SyncSettings.Realm?
@@ -109,7 +109,7 @@ struct SyncDestination: Hashable, Sendable {
     /// From the value of `X-Container-Sync-To`.
     ///
     /// - Throws: 400 with OpenStack Swift's sentence.
-    init(_ value: [UInt8], _ settings: SyncSettings) throws(OperationError) {
+    package init(_ value: [UInt8], _ settings: SyncSettings) throws(OperationError) {
         let slash = UInt8(ascii: "/")
         let text = value[..<(value.lastIndex { $0 != slash }.map { $0 + 1 } ?? 0)]
         guard text.starts(with: [slash, slash]) else {

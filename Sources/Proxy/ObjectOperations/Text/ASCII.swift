@@ -1,10 +1,10 @@
 /// Tests and conversions of ASCII text in bytes, without locale.
-enum ASCII {
-    static func isDigit(_ byte: UInt8) -> Bool {
+package enum ASCII {
+    package static func isDigit(_ byte: UInt8) -> Bool {
         byte &- 48 < 10
     }
 
-    static func lower(_ byte: UInt8) -> UInt8 {
+    package static func lower(_ byte: UInt8) -> UInt8 {
         byte &- 65 < 26 ? byte | 32 : byte
     }
 
@@ -12,7 +12,7 @@ enum ASCII {
         byte &- 97 < 26 ? byte & 0xDF : byte
     }
 
-    static func isLetter(_ byte: UInt8) -> Bool {
+    package static func isLetter(_ byte: UInt8) -> Bool {
         (byte | 32) &- 97 < 26
     }
 
@@ -35,7 +35,7 @@ enum ASCII {
         return bits & 0x8080_8080_8080_8080 == 0
     }
 
-    static func hexValue(_ byte: UInt8) -> UInt8? {
+    package static func hexValue(_ byte: UInt8) -> UInt8? {
         if isDigit(byte) { return byte &- 48 }
         let letter = (byte | 32) &- 97
         return letter < 6 ? letter + 10 : nil
@@ -44,7 +44,7 @@ enum ASCII {
 
 extension Collection<UInt8> {
     /// Whether these bytes are `text`, both in any case of ASCII letters.
-    func equalsIgnoringCase(_ text: StaticString) -> Bool {
+    package func equalsIgnoringCase(_ text: StaticString) -> Bool {
         guard count == text.utf8CodeUnitCount else { return false }
         var expected = text.utf8Start
         for byte in self {
@@ -55,17 +55,17 @@ extension Collection<UInt8> {
     }
 
     /// Whether these bytes begin with `text`, both in any case of ASCII letters.
-    func hasPrefixIgnoringCase(_ text: StaticString) -> Bool {
+    package func hasPrefixIgnoringCase(_ text: StaticString) -> Bool {
         count >= text.utf8CodeUnitCount && prefix(text.utf8CodeUnitCount).equalsIgnoringCase(text)
     }
 
     /// Whether these bytes are exactly `text`.
-    func equals(_ text: StaticString) -> Bool {
+    package func equals(_ text: StaticString) -> Bool {
         count == text.utf8CodeUnitCount && text.withUTF8Buffer { elementsEqual($0) }
     }
 
     /// The value of one or more decimal digits and nothing else. Saturates, so that a huge number exceeds every limit.
-    var decimal: UInt64? {
+    package var decimal: UInt64? {
         guard !isEmpty else { return nil }
         var value: UInt64 = 0
         for byte in self {
@@ -78,7 +78,7 @@ extension Collection<UInt8> {
     }
 
     /// A decimal number with optional sign and surrounding blanks, as Python's `int()` reads it. Saturates.
-    var signedDecimal: Int64? {
+    package var signedDecimal: Int64? {
         var text = Array(self)[...].trimmed
         let isNegative = text.first == UInt8(ascii: "-")
         if isNegative || text.first == UInt8(ascii: "+") { text = text.dropFirst() }
@@ -88,13 +88,13 @@ extension Collection<UInt8> {
     }
 
     /// Whether OpenStack Swift takes this value for true (`config_true_value`).
-    var isTrueValue: Bool {
+    package var isTrueValue: Bool {
         equalsIgnoringCase("true") || equals("1") || equalsIgnoringCase("yes") || equalsIgnoringCase("on")
             || equalsIgnoringCase("t") || equalsIgnoringCase("y")
     }
 
     /// Whether the bytes are well-formed UTF-8.
-    var isUTF8: Bool {
+    package var isUTF8: Bool {
         if withRawBytes({ ASCII.isASCII($0) }) { return true }
         return String(validating: self, as: UTF8.self) != nil
     }
@@ -104,13 +104,13 @@ extension Collection<UInt8> {
 extension UnsafeRawBufferPointer {
     /// Whether these bytes are `text`, both in any case of ASCII letters.
     @inline(__always)
-    func equalsIgnoringCase(_ text: StaticString) -> Bool {
+    package func equalsIgnoringCase(_ text: StaticString) -> Bool {
         count == text.utf8CodeUnitCount && hasPrefixIgnoringCase(text)
     }
 
     /// Whether these bytes begin with `text`, both in any case of ASCII letters.
     @inline(__always)
-    func hasPrefixIgnoringCase(_ text: StaticString) -> Bool {
+    package func hasPrefixIgnoringCase(_ text: StaticString) -> Bool {
         var index = text.utf8CodeUnitCount
         guard count >= index else { return false }
         while index > 0 {
@@ -123,7 +123,7 @@ extension UnsafeRawBufferPointer {
 
 extension BidirectionalCollection<UInt8> {
     /// Without blanks at both ends.
-    var trimmed: SubSequence {
+    package var trimmed: SubSequence {
         guard let first = firstIndex(where: { !ASCII.isBlank($0) }),
             let last = lastIndex(where: { !ASCII.isBlank($0) })
         else { return self[endIndex...] }
@@ -145,7 +145,7 @@ extension RangeReplaceableCollection<UInt8> {
 extension Collection<UInt8> {
     /// The bytes as raw memory, copied only when they are not contiguous.
     @inline(__always)
-    func withRawBytes<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+    package func withRawBytes<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
         if let result = withContiguousStorageIfAvailable({ body(UnsafeRawBufferPointer($0)) }) { return result }
         return Array(self).withUnsafeBytes(body)
     }

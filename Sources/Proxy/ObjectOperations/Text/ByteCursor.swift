@@ -1,34 +1,34 @@
 import NIOCore
 
 /// Writes bytes forward through memory whose size the caller has already assured.
-struct ByteCursor {
-    private(set) var position: UnsafeMutableRawPointer
+package struct ByteCursor {
+    package private(set) var position: UnsafeMutableRawPointer
 
-    init(_ start: UnsafeMutableRawPointer) {
+    package init(_ start: UnsafeMutableRawPointer) {
         position = start
     }
 
     @inline(__always)
-    mutating func put(_ byte: UInt8) {
+    package mutating func put(_ byte: UInt8) {
         position.storeBytes(of: byte, as: UInt8.self)
         position += 1
     }
 
     @inline(__always)
-    mutating func put(_ text: StaticString) {
+    package mutating func put(_ text: StaticString) {
         position.copyMemory(from: text.utf8Start, byteCount: text.utf8CodeUnitCount)
         position += text.utf8CodeUnitCount
     }
 
     @inline(__always)
-    mutating func put(_ bytes: UnsafeRawBufferPointer) {
+    package mutating func put(_ bytes: UnsafeRawBufferPointer) {
         guard let base = bytes.baseAddress else { return }
         position.copyMemory(from: base, byteCount: bytes.count)
         position += bytes.count
     }
 
     /// At most 20 bytes.
-    mutating func put(decimal value: UInt64) {
+    package mutating func put(decimal value: UInt64) {
         var digits = 1
         var bound: UInt64 = 10
         while digits < 20, value >= bound {
@@ -41,7 +41,7 @@ struct ByteCursor {
 
     /// Exactly `digits` bytes, with leading zeros.
     @inline(__always)
-    mutating func put(decimal value: UInt64, digits: Int) {
+    package mutating func put(decimal value: UInt64, digits: Int) {
         var rest = value
         var index = digits - 1
         while index >= 0 {
@@ -56,15 +56,15 @@ struct ByteCursor {
     // MARK: Escaped text
 
     /// Longest escape of one byte in JSON or XML.
-    static let longestEscape = 6
+    package static let longestEscape = 6
 
     /// The inside of a JSON string (RFC 8259 7). Text beyond ASCII stays UTF-8.
-    mutating func put(json text: UnsafeRawBufferPointer) {
+    package mutating func put(json text: UnsafeRawBufferPointer) {
         copy(text, isClean: { Self.isCleanJSON($0) }, escape: { $0.putEscapedJSON($1) })
     }
 
     /// Character data or an attribute value of XML 1.0. Characters that XML cannot carry become U+FFFD.
-    mutating func put(xml text: UnsafeRawBufferPointer) {
+    package mutating func put(xml text: UnsafeRawBufferPointer) {
         copy(text, isClean: { Self.isCleanXML($0) }, escape: { $0.putEscapedXML($1) })
     }
 
@@ -161,7 +161,7 @@ struct ByteCursor {
 
 extension ByteCursor {
     /// The text as a JSON string.
-    static func quoted(_ text: String) -> String {
+    package static func quoted(_ text: String) -> String {
         var buffer = ByteBuffer()
         let bytes = Array(text.utf8)
         buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: bytes.count * ByteCursor.longestEscape + 2) { memory in

@@ -1,8 +1,8 @@
 /// Percent encoding of RFC 3986 2.1.
-enum PercentEncoding {
+package enum PercentEncoding {
     /// Appends `text` decoded once. A `%` without two digits after it stands for itself, as in Python's `unquote`.
     /// - Parameter plusIsBlank: in query strings `+` is a blank.
-    static func decode(_ text: some Collection<UInt8>, plusIsBlank: Bool = false, into output: inout [UInt8]) {
+    package static func decode(_ text: some Collection<UInt8>, plusIsBlank: Bool = false, into output: inout [UInt8]) {
         text.withRawBytes { text in
             if !plusIsBlank, !text.contains(UInt8(ascii: "%")) { return output.append(contentsOf: text) }
             var index = 0
@@ -21,7 +21,7 @@ enum PercentEncoding {
         }
     }
 
-    static func decoded(_ text: some Collection<UInt8>) -> [UInt8] {
+    package static func decoded(_ text: some Collection<UInt8>) -> [UInt8] {
         var output = [UInt8]()
         output.reserveCapacity(text.count)
         decode(text, into: &output)
@@ -29,7 +29,7 @@ enum PercentEncoding {
     }
 
     /// Everything but unreserved characters and `/` encoded, as Python's `quote`.
-    static func encoded(_ bytes: some Collection<UInt8>) -> [UInt8] {
+    package static func encoded(_ bytes: some Collection<UInt8>) -> [UInt8] {
         var output = [UInt8]()
         output.reserveCapacity(bytes.count)
         for byte in bytes {

@@ -60,9 +60,9 @@ package enum SwiftTimestamp {
 
 extension SwiftTimestamp {
     /// `2009-10-12T17:50:30.000Z`, as S3's documents have it: the second that `Last-Modified` shows.
-    static func s3(_ ticks: UInt64) -> [UInt8] {
+    package static func s3(_ ticks: UInt64) -> [UInt8] {
         Array(iso(UInt64(clamping: ceilingSeconds(ticks)) * ticksPerSecond).dropLast(3)) + [UInt8(ascii: "Z")]
     }
 
-    static func s3(seconds: Int64) -> [UInt8] { s3(UInt64(clamping: seconds) * ticksPerSecond) }
+    package static func s3(seconds: Int64) -> [UInt8] { s3(UInt64(clamping: seconds) * ticksPerSecond) }
 }

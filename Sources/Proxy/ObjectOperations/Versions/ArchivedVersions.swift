@@ -4,7 +4,7 @@ import StorageWire
 /// The versions of an object as ordinary objects of another container: OpenStack Swift's older ways, `X-Versions-Location` and `X-History-Location`.
 ///
 /// An object `cat` that was written at 1402464677.04188 is `003cat/1402464677.04188` there. Keeps itself until it is done. Bound to its event loop.
-final class ArchivedVersions {
+package final class ArchivedVersions {
     private let loop: ProxyLoop
     private let target: ObjectTarget
     private let container: TableTarget
@@ -18,7 +18,7 @@ final class ArchivedVersions {
     private static let page = 16
 
     /// - Parameter container: that has the versions.
-    init(_ loop: ProxyLoop, _ target: ObjectTarget, _ container: [UInt8]) {
+    package init(_ loop: ProxyLoop, _ target: ObjectTarget, _ container: [UInt8]) {
         self.loop = loop
         self.target = target
         self.container = TableTarget(cluster: loop.cluster, account: target.account, container: container)
@@ -48,7 +48,7 @@ final class ArchivedVersions {
     /// - Parameters:
     ///   - upload: that is to replace it, and may have done so already.
     ///   - then: is given the reason when that can't be done: 412 without the other container.
-    func keep(before upload: [UInt8]? = nil, then: @escaping (OperationError?) -> Void) {
+    package func keep(before upload: [UInt8]? = nil, then: @escaping (OperationError?) -> Void) {
         ObjectRemoval.find(loop, target) { [self] found in
             switch found {
             case .unavailable: then(OperationError(.unavailable))

@@ -1,9 +1,9 @@
 import Access
 import NIOCore
-import StorageWire
+package import StorageWire
 
 /// What is stored under an object's own name in a container that keeps versions: which of them is the current one.
-struct CurrentVersion: Equatable {
+package struct CurrentVersion: Equatable {
     var id: VersionID
     /// MD5 of its bytes, 16 bytes.
     var etag: [UInt8]
@@ -16,7 +16,7 @@ struct CurrentVersion: Equatable {
     /// When it was written; `nil`: it counts as new when the name leads to it.
     var modified: Timestamp?
 
-    init(_ id: VersionID, _ object: ObjectHead) {
+    package init(_ id: VersionID, _ object: ObjectHead) {
         self.id = id
         etag = object.etag
         contentType = object.contentType
@@ -47,7 +47,7 @@ extension VersionID {
         location(account: object.account, container: object.container, object: object.object)
     }
 
-    func location(account: [UInt8], container: [UInt8], object: [UInt8]) -> [UInt8] {
+    package func location(account: [UInt8], container: [UInt8], object: [UInt8]) -> [UInt8] {
         let slash = [UInt8(ascii: "/")]
         return Array("/v1/".utf8) + PercentEncoding.encoded(account + slash + container + slash + object)
             + Array("?version-id=".utf8) + text
@@ -56,10 +56,10 @@ extension VersionID {
 
 extension ObjectHead {
     /// What clients call the object, also if this is a version of it.
-    var clientName: [UInt8] { VersionName.decode(object)?.object ?? object }
+    package var clientName: [UInt8] { VersionName.decode(object)?.object ?? object }
 
     /// The version that an object's name leads to; `nil` for an object that stands for itself.
-    var currentVersion: VersionID? {
+    package var currentVersion: VersionID? {
         headers.first { $0.name == ObjectMetadata.versionID }.flatMap { VersionID(parsing: $0.value) }
     }
 }
@@ -70,8 +70,8 @@ extension ObjectHead {
 /// that comes in between. The version is read again while the key is reserved, because it may have been deleted by then.
 ///
 /// Keeps itself until it is done. Bound to its event loop.
-final class CurrentVersionWrite {
-    enum Outcome {
+package final class CurrentVersionWrite {
+    package enum Outcome {
         case stored
         /// Somebody has deleted the version meanwhile, and the name does not lead to it.
         case gone
@@ -112,7 +112,7 @@ final class CurrentVersionWrite {
     /// - Parameters:
     ///   - pending: the version, if it has yet to be published.
     ///   - condition: what the client wants of the object that is replaced.
-    static func run(
+    package static func run(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ version: CurrentVersion, pending: PendingVersion? = nil,
         condition: ((ObjectReply?) -> Bool)? = nil, completion: @escaping (Outcome) -> Void
     ) {

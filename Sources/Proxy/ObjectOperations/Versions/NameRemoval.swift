@@ -1,10 +1,10 @@
-import StorageWire
+package import StorageWire
 
 /// Lets the name of an object lead nowhere in a container that keeps versions, and loses none.
 ///
 /// The object is reserved while it is looked at and deleted, so that nothing comes in between. What lies under the name without being a version becomes one first.
 /// Keeps itself until it is done. Bound to its event loop.
-final class NameRemoval {
+package final class NameRemoval {
     private let loop: ProxyLoop
     private let target: ObjectTarget
     private let version: VersionID?
@@ -27,7 +27,7 @@ final class NameRemoval {
 
     /// - Parameter version: the name stays if it leads to anything else; `nil`: it goes in any case.
     /// - Parameter orHolds: whether `version` may also be the `NullVersion` that is stored under the name.
-    static func run(
+    package static func run(
         _ loop: ProxyLoop, _ target: ObjectTarget, ifLeadsTo version: VersionID?, orHolds: Bool = false,
         completion: @escaping (StorageFailure?, VersionID?) -> Void
     ) {

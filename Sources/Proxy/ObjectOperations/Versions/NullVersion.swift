@@ -86,8 +86,8 @@ extension VersionID {
     /// Of a `NullVersion` of that time.
     init(nullAt time: Timestamp) { self.init(Timestamp(ticks: time.ticks, tieBreak: Self.nullTieBreak)) }
 
-    var isNull: Bool { self == VersionID(nullAt: timestamp) }
+    package var isNull: Bool { self == VersionID(nullAt: timestamp) }
 
     /// What the S3 API calls it.
-    var s3Text: [UInt8] { isNull ? VersionChoice.unversioned.text : text }
+    package var s3Text: [UInt8] { isNull ? VersionChoice.unversioned.text : text }
 }

@@ -13,7 +13,7 @@ extension ObjectUpload {
     ///   - accepts: is given ETag (MD5, 16 bytes) and size when the body is whole; `false` refuses the object.
     ///   - amend: changes the metadata by what is only known when the body is whole.
     ///   - completion: also hears which version it is, if any.
-    static func make(
+    package static func make(
         _ loop: ProxyLoop, _ target: ObjectTarget, _ metadata: ObjectMetadata, condition: Condition? = nil,
         shared: VersionID? = nil, expectedLength: Int64, accepts: @escaping ([UInt8], Int64) -> Bool = { _, _ in true },
         amend: @escaping (ObjectMetadata) -> ObjectMetadata = { $0 },

@@ -6,7 +6,7 @@ import StorageWire
 ///
 /// The write that points its key to it is the commit. Then it is published: its mark is removed, before the client gets
 /// a response. See decision 76.
-struct PendingVersion {
+package struct PendingVersion {
     let place: ObjectTarget
     var head: ObjectHead
     /// Of its body, and of its last change.

@@ -77,7 +77,7 @@ package enum VersionName {
 
 extension ListTable {
     /// The same without the versions of objects, which come before everything else.
-    var withoutVersions: ListTable {
+    package var withoutVersions: ListTable {
         var list = self
         func raise(_ bound: inout [UInt8]) {
             if bound.lexicographicallyPrecedes(VersionName.end) { bound = VersionName.end }
@@ -99,11 +99,11 @@ package enum Versioning: Equatable, Sendable {
     case archived([UInt8], restores: Bool)
 
     /// Whether versions are in another container.
-    var isArchive: Bool {
+    package var isArchive: Bool {
         if case .archived = self { true } else { false }
     }
 
-    init(_ container: TableHead) {
+    package init(_ container: TableHead) {
         // A suspension can race with the request that enables object lock.
         if let enabled = container.value(of: "X-Versions-Enabled"),
             enabled.equals("True") || container.storedItem(S3Item.lock) != nil
@@ -119,11 +119,11 @@ package enum Versioning: Equatable, Sendable {
     }
 }
 
-enum VersionChoice: Equatable {
+package enum VersionChoice: Equatable {
     /// `null`: what is there without being a version.
     case unversioned
     case version(VersionID)
 
     /// As clients write it.
-    var text: [UInt8] { if case .version(let id) = self { id.text } else { Array("null".utf8) } }
+    package var text: [UInt8] { if case .version(let id) = self { id.text } else { Array("null".utf8) } }
 }

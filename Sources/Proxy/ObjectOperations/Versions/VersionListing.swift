@@ -1,18 +1,18 @@
-import StorageWire
+package import StorageWire
 
 /// A page of all versions of a container's objects, put together from two pages of its rows: names with what they lead to, and versions. A value without I/O.
 ///
 /// Names come in the order of the listing, and of each the newest version first; what is there without being a version is newer than all of them. In a reversed
 /// listing everything is the other way round.
-struct VersionListing {
-    enum Item: Equatable {
+package struct VersionListing {
+    package enum Item: Equatable {
         /// `id`: `nil` for what is no version.
         case version(TableRow, id: VersionID?, isLatest: Bool)
         case subdirectory([UInt8])
     }
 
     /// Rows in order, with the names that clients know.
-    struct Page {
+    package struct Page {
         fileprivate struct Entry {
             var name: [UInt8]
             /// `nil`: a subdirectory.
@@ -25,7 +25,7 @@ struct VersionListing {
         private(set) var isPartial: Bool
 
         /// Of what is listed under the names that clients gave.
-        init(names: [ListingEntry], isPartial: Bool) {
+        package init(names: [ListingEntry], isPartial: Bool) {
             self.isPartial = isPartial
             entries = names.map { entry in
                 switch entry {
@@ -54,7 +54,7 @@ struct VersionListing {
     ///
     /// It leaves out a `PendingVersion` that its key does not point to, and the copy of an object that is still under
     /// its key. Further rows are read in their place, because a short page ends a listing.
-    static func readVersions(
+    package static func readVersions(
         _ query: ListTable, beside names: Page, found: [ListingEntry] = [],
         by read: @escaping (ListTable, @escaping ([ListingEntry]) -> Void) -> Void, then: @escaping (Page) -> Void
     ) {
@@ -81,7 +81,7 @@ struct VersionListing {
     }
 
     /// Where the page before ended.
-    enum Marker: Equatable {
+    package enum Marker: Equatable {
         /// Behind everything of the name.
         case name([UInt8])
         /// Behind what is no version, which would be the newest.
@@ -97,7 +97,7 @@ struct VersionListing {
         }
 
         /// Nothing newer of this name is on the page, though it may be there.
-        var interrupted: [UInt8]? {
+        package var interrupted: [UInt8]? {
             switch self {
             case .name: nil
             case .unversioned(let name), .version(let name, _): name
@@ -108,11 +108,11 @@ struct VersionListing {
     private let limit: Int
     private let isReversed: Bool
     private let marker: Marker?
-    private(set) var items: [Item] = []
+    package private(set) var items: [Item] = []
 
     /// - Parameters:
     ///   - names, versions: at least one entry more than `limit` each, if there are as many.
-    init(names: Page, versions: Page, limit: Int, isReversed: Bool, marker: Marker?) {
+    package init(names: Page, versions: Page, limit: Int, isReversed: Bool, marker: Marker?) {
         self.limit = limit
         self.isReversed = isReversed
         self.marker = marker
@@ -123,7 +123,7 @@ struct VersionListing {
     /// The two pages that are needed for this one.
     ///
     /// - Parameter list: a listing of names, without versions.
-    static func questions(
+    package static func questions(
         _ list: ListTable, limit: Int, after marker: Marker?
     ) -> (names: ListTable, versions: ListTable) {
         var names = list
@@ -217,7 +217,7 @@ extension [UInt8] {
 
 extension TableRow {
     /// Whether it stands for the deletion of an object, among its versions.
-    var isDeletionMark: Bool {
+    package var isDeletionMark: Bool {
         (try? ObjectRowValue(decoding: value))?.contentType == DeletionMark.contentType
     }
 }

@@ -1,5 +1,5 @@
 import NIOCore
-import StorageWire
+package import StorageWire
 
 /// The one way to destroy a version or delete marker.
 ///
@@ -7,8 +7,8 @@ import StorageWire
 /// first, and is reserved during the deletion, so it never points to a version that is gone.
 ///
 /// Keeps itself until it is done. Bound to its event loop.
-final class VersionRemoval {
-    enum Subject: Equatable {
+package final class VersionRemoval {
+    package enum Subject: Equatable {
         case version(VersionID)
         /// The `NullVersion`, wherever it is.
         case null
@@ -16,7 +16,7 @@ final class VersionRemoval {
         case underKey
     }
 
-    enum Reason: Equatable {
+    package enum Reason: Equatable {
         /// `promotes`: whether the version below becomes current, as in S3. In Swift the key is left without one.
         case client(isBypassing: Bool, promotes: Bool)
         /// A rule, or a newer null version. It ends with `conditionFailed` if the key's current state would change.
@@ -25,11 +25,11 @@ final class VersionRemoval {
         case abandoned(written: Timestamp)
     }
 
-    struct Removal {
-        var outcome: ObjectRemoval.Outcome
+    package struct Removal {
+        package var outcome: ObjectRemoval.Outcome
         /// `nil` if no version was found, or it was stored under the key.
-        var id: VersionID?
-        var wasMarker = false
+        package var id: VersionID?
+        package var wasMarker = false
         /// What the key points to afterwards.
         var current: VersionID?
     }
@@ -81,7 +81,7 @@ final class VersionRemoval {
     }
 
     /// - Parameter condition: what must hold of the version.
-    static func run(
+    package static func run(
         _ loop: ProxyLoop, _ key: ObjectTarget, _ subject: Subject, reason: Reason,
         if condition: ReservedDeletion.Condition? = nil, completion: @escaping (Removal) -> Void
     ) {

@@ -1,7 +1,7 @@
-import StorageWire
+package import StorageWire
 
 /// The versions of a key in the order of their commits, which decides what becomes current after a deletion.
-enum VersionStack {
+package enum VersionStack {
     /// A version that more than so many others have overtaken during its upload takes the place of its id.
     private static let page = 100
 
@@ -84,7 +84,7 @@ enum VersionStack {
 
     /// Moves a version to the top, before a client makes it current again. Lifecycle rules would otherwise count its
     /// noncurrent days from the first time that it was replaced.
-    static func raise(_ loop: ProxyLoop, _ version: StoredVersion, then: @escaping (StorageFailure?) -> Void) {
+    package static func raise(_ loop: ProxyLoop, _ version: StoredVersion, then: @escaping (StorageFailure?) -> Void) {
         var (head, type) = (version.head, StoredType(version.head.contentType))
         type.order = loop.timestamps.next(after: version.order)
         head.contentType = type.bytes

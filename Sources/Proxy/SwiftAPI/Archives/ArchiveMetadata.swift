@@ -1,3 +1,4 @@
+import Proxy
 import Tar
 
 /// The extended attributes of archived files that become headers of their objects.

@@ -1,6 +1,7 @@
 import CBzip2
 import CZlib
 import NIOCore
+import Proxy
 import Tar
 
 /// How an archive is packed, besides being one.

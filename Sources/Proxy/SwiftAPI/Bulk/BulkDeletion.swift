@@ -1,14 +1,16 @@
 import Access
+import HTTPServer
 import NIOCore
+import Proxy
 import StorageWire
 
-/// Deletes objects and containers by name, many at once, and notes what becomes of each. Bound to its event loop.
+/// Deletes objects and containers by name, many at once, and records the result of each. Bound to its event loop.
 final class BulkDeletion {
     /// Something to delete, as the client wrote it.
     struct Item {
         /// Decoded, without leading slashes: `container/object`, or `container` for one that is empty by then.
         var path: [UInt8]
-        /// What keeps it from being deleted, if that is known already.
+        /// Why it cannot be deleted, if that is known already.
         var problem: OperationError?
         /// Only this version of the object.
         var version: VersionID?
@@ -20,110 +22,41 @@ final class BulkDeletion {
         var isContainer: Bool { !path.trimmingSlashes.contains(UInt8(ascii: "/")) }
     }
 
-    /// Under way at once.
-    private static let width = 32
+    private static let maxConcurrentDeletions = 32
 
-    private let request: GatewayRequest
+    private let request: ProxyRequest
     private let account: [UInt8]
     private(set) var report = BulkReport(.delete, status: 200)
     private var deleted = 0
     private var missing = 0
     private var hasServerError = false
 
-    init(_ request: GatewayRequest, account: [UInt8]) {
+    init(_ request: ProxyRequest, account: [UInt8]) {
         self.request = request
         self.account = account
     }
 
-    /// Stops when the client has gone away, or when too many could not be deleted.
-    func run(_ items: [Item], then: @escaping () -> Void) {
-        let eventLoop = request.loop.eventLoop
-        BoundedTasks.run(items.count, width: Self.width, on: eventLoop) { [self] index in
-            let promise = eventLoop.makePromise(of: Void.self)
-            guard !request.isGone, report.errors.count < request.gateway.constraints.maxFailedDeletes else {
-                promise.succeed()
-                return promise.futureResult
+    private var hasTooManyFailures: Bool { report.errors.count >= request.constraints.maxFailedDeletes }
+
+    /// Stops when the client has gone away, or after too many failures.
+    func run(_ items: [Item]) async {
+        try? await request.forEach(items.count, width: Self.maxConcurrentDeletions) { [self] index in
+            guard !request.isGone, !hasTooManyFailures else { return }
+            do {
+                try await delete(items[index])
+                record(items[index], nil)
+            } catch {
+                record(items[index], request.operationError(error))
             }
-            delete(items[index]) { [self] result in
-                note(result, items[index])
-                promise.succeed()
-            }
-            return promise.futureResult
-        }.assumeIsolated().whenComplete { _ in then() }
-    }
-
-    private func delete(_ item: Item, then: @escaping (Result<Void, OperationError>) -> Void) {
-        if let problem = item.problem { return then(.failure(problem)) }
-        guard item.path.isUTF8, !item.path.contains(0) else {
-            return then(.failure(OperationError(.preconditionFailed)))
-        }
-        let constraints = request.gateway.constraints
-        if item.isContainer { return deleteContainer(Array(item.path.trimmingSlashes), then: then) }
-        let names = item.path.split(separator: UInt8(ascii: "/"), maxSplits: 1, omittingEmptySubsequences: false)
-        guard names[0].count <= constraints.maxContainerNameLength, names[1].count <= constraints.maxObjectNameLength
-        else { return then(.failure(OperationError(.invalid))) }
-        let name = ObjectName(account: account, container: Array(names[0]), object: Array(names[1]))
-        request.reach(name, .write, as: .delete(item.version.map { .version($0) })) { [request] result in
-            switch result {
-            case .failure(let error): then(.failure(error))
-            case .success(let target):
-                func end(_ outcome: ObjectRemoval.Outcome) { then(Self.result(outcome, request)) }
-                guard let version = item.version else {
-                    return ObjectRemoval.run(request.loop, target, completion: end)
-                }
-                ObjectRemoval.run(request.loop, target, version) { outcome, _ in end(outcome) }
-            }
+            // A refusal may need no I/O, and many in a row must not hold up other connections.
+            await request.wait(until: { request.exchange.eventLoop.assumeIsolated().execute($0) })
         }
     }
 
-    private static func result(
-        _ outcome: ObjectRemoval.Outcome, _ request: GatewayRequest
-    ) -> Result<Void, OperationError> {
-        switch outcome {
-        case .removed: return .success(())
-        case .missing: return .failure(OperationError(.notFound))
-        case .conditionFailed: return .failure(OperationError(.preconditionFailed))
-        case .refused(let error): return .failure(error)
-        case .unavailable(let failure):
-            request.log(failure)
-            return .failure(OperationError(.unavailable))
-        }
-    }
-
-    private func deleteContainer(_ name: [UInt8], then: @escaping (Result<Void, OperationError>) -> Void) {
-        let question = Authorization.Question(action: .write, target: .container, account: account)
-        request.reach(question, container: name) { [self] result in
-            switch result {
-            case .failure(let error): then(.failure(error))
-            case .success(let facts):
-                if let denial = request.denial(of: "DeleteBucket", in: facts) { return then(.failure(denial)) }
-                request.waitForTurn(.containers(of: account)) { [self] error in
-                    if let error { return then(.failure(error)) }
-                    let target = TableTarget(cluster: request.loop.cluster, account: account, container: name)
-                    ContainerDeletion.run(request, target, completion: then)
-                }
-            }
-        }
-    }
-
-    private func note(_ result: Result<Void, OperationError>, _ item: Item) {
-        let status = if case .failure(let error) = result { UInt16(error.status) } else { UInt16(204) }
-        if item.isContainer && status != 404 || status == 401 || status == 403 {
-            request.audit(part: item.path, status: status, isObject: !item.isContainer)
-        }
-        switch result {
-        case .success: deleted += 1
-        case .failure(let error) where error.kind == .notFound: missing += 1
-        case .failure(let error):
-            if error.status >= 500 { hasServerError = true }
-            report.errors.append((PercentEncoding.encoded(item.path), BulkReport.text(error.status)))
-        }
-    }
-
-    /// What is to be told at the end.
+    /// The final report.
     func finish() -> BulkReport {
         report.counts = [("Number Deleted", deleted), ("Number Not Found", missing)]
-        if report.errors.count >= request.gateway.constraints.maxFailedDeletes {
+        if hasTooManyFailures {
             report.fail(OperationError(.invalid, "Max delete failures exceeded"))
         } else if !report.errors.isEmpty {
             report.status = BulkReport.text(hasServerError ? 502 : 400)
@@ -131,6 +64,49 @@ final class BulkDeletion {
             report.fail(OperationError(.invalid, "Invalid bulk delete."))
         }
         return report
+    }
+
+    private func delete(_ item: Item) async throws {
+        try item.problem.check()
+        guard item.path.isUTF8, !item.path.contains(0) else { throw OperationError(.preconditionFailed) }
+        if item.isContainer {
+            let name = Array(item.path.trimmingSlashes)
+            return try await request.gate.permit(.deleteBucket, onBucket: name, in: account).delete()
+        }
+        let names = item.path.split(separator: UInt8(ascii: "/"), maxSplits: 1, omittingEmptySubsequences: false)
+        guard names[0].count <= request.constraints.maxContainerNameLength,
+            names[1].count <= request.constraints.maxObjectNameLength
+        else { throw OperationError(.invalid) }
+        let name = ObjectName(account: account, container: Array(names[0]), object: Array(names[1]))
+        try await deleteObject(name, version: item.version)
+    }
+
+    private func deleteObject(_ name: ObjectName, version: VersionID?) async throws {
+        let permit = try await request.gate.permit(.deleteObject, on: name, version: version.map { .version($0) })
+        let outcome: ObjectRemoval.Outcome = await request.wait { then in
+            guard let version else { return ObjectRemoval.run(permit.loop, permit.target, completion: then) }
+            ObjectRemoval.run(permit.loop, permit.target, version) { outcome, _ in then(outcome) }
+        }
+        switch outcome {
+        case .removed: return
+        case .missing: throw OperationError(.notFound)
+        case .conditionFailed: throw OperationError(.preconditionFailed)
+        case .refused(let error): throw error
+        case .unavailable(let failure):
+            request.log(failure)
+            throw OperationError(.unavailable)
+        }
+    }
+
+    private func record(_ item: Item, _ error: OperationError?) {
+        let status = error?.status ?? 204
+        if item.isContainer && status != 404 || status == 401 || status == 403 {
+            request.audit.record(part: item.path, status: UInt16(status), isObject: !item.isContainer)
+        }
+        guard let error else { return deleted += 1 }
+        guard error.kind != .notFound else { return missing += 1 }
+        if status >= 500 { hasServerError = true }
+        report.errors.append((PercentEncoding.encoded(item.path), BulkReport.text(status)))
     }
 }
 

@@ -1,4 +1,5 @@
 internal import NIOCore
+import Proxy
 internal import Ring
 
 /// What came of a request that does many things: always sent with 200, so that the status proper is in the body.

@@ -1,211 +1,162 @@
 import Access
 import Daemon
 import NIOCore
+import Proxy
 import StorageWire
 
-/// Makes objects of files that come together, many at once, and notes what becomes of each. Bound to its event loop.
+/// Stores the files of an archive, many at once, and records the result of each. Bound to its event loop.
+///
+/// One task adds the files in their order: first `waitForRoom`, then `store`, `stream` or `copy`.
 final class BulkUpload {
-    /// Under way at once.
-    private static let width = 256
-    /// Bytes that all of those may take until they are stored.
-    private static let memory = 16 << 20
-    /// Containers that are known at once.
-    private static let mostContainers = 10_000
+    private static let maxTransfers = 256
+    /// What all transfers together may hold, in bytes.
+    private static let maxMemory = 16 << 20
+    private static let maxKnownContainers = 10_000
 
-    /// A file on its way.
-    private struct Transfer {
-        var upload: ObjectUpload?
-        /// Bytes that it takes at most.
-        var memory: Int
-        /// Of a hard link: the file that it copies.
-        var source: ExtractedFile?
-    }
-
-    private enum Container {
-        case isSought
-        case isThere
-        /// It could not be made. Told of once, and only when its objects can't be stored either.
-        case isMissing(OperationError?)
-    }
-
-    private let request: GatewayRequest
+    private let request: ProxyRequest
     private let account: [UInt8]
-    private var report = BulkReport(.extract, status: 201)
-    private var created = 0
-    private var containersMade = 0
-    private var hasServerError = false
-    private var transfers: [ObjectName: Transfer] = [:]
-    private var bytesInMemory = 0
-    /// Objects that are older did not come from this request.
+    /// Older objects did not come from this request.
     private let began: Timestamp
-    /// How many transfers are hard links.
-    private var copies = 0
-    private var containers: [[UInt8]: Container] = [:]
-    /// Told whenever something that was waited for may be there.
-    private let onChange: () -> Void
+    private var transfers: Set<ObjectName> = []
+    /// The source of each hard link among them.
+    private var sources: [ObjectName: ObjectName] = [:]
+    private var bytesInMemory = 0
+    /// Wakes the task that adds files.
+    private var onTransferEnd: ((Bool) -> Void)?
 
-    init(_ request: GatewayRequest, account: [UInt8], onChange: @escaping () -> Void) {
+    private var knownContainers: Set<[UInt8]> = []
+    /// Reported once, and only with a failed object: an ACL may allow writing to a container but not creating it.
+    private var containerErrors: [[UInt8]: OperationError] = [:]
+    private var createdContainers = 0
+
+    private var report = BulkReport(.extract, status: 201)
+    private var createdFiles = 0
+    private var hasServerError = false
+    private var fatalProblem: OperationError?
+
+    init(_ request: ProxyRequest, account: [UInt8]) {
         self.request = request
         self.account = account
-        self.onChange = onChange
-        began = request.loop.timestamps.next()
+        began = request.timestamps.next()
     }
 
-    /// Why it goes no further.
-    private(set) var problem: OperationError?
-    var isOver: Bool { problem != nil || report.errors.count >= request.gateway.constraints.maxFailedExtractions }
-    var isIdle: Bool { transfers.isEmpty }
+    /// Whether it takes no more files.
+    var hasGivenUp: Bool { fatalProblem != nil || report.errors.count >= request.constraints.maxFailedExtractions }
 
-    /// Whether a file can begin now: its container is known, and there is room for it. If not, `onChange` tells when to ask again.
-    func isReady(for name: ObjectName, length: Int64) -> Bool {
-        if containers[name.container] == nil { seek(name.container) }
-        switch containers[name.container] {
-        case nil, .isSought: return false
-        case .isThere, .isMissing: break
-        }
-        if copies > 0, transfers.values.contains(where: { $0.source?.name == name }) { return false }
-        // Of two files of the same name the later one counts.
-        return transfers[name] == nil && transfers.count < Self.width
-            && (bytesInMemory == 0 || bytesInMemory + memory(for: length) <= Self.memory)
-    }
+    // MARK: Files
 
-    /// As `isReady(for:length:)`, for a hard link: its source has to be stored first.
-    func isReady(for name: ObjectName, copyOf source: ObjectName) -> Bool {
-        isReady(for: name, length: .max) && transfers[source] == nil
-    }
-
-    /// Stores a hard link as a copy of a file that this request has stored.
-    func copy(_ source: ObjectName, to name: ObjectName, _ headers: [MetadataItem]) {
-        let file = ExtractedFile(source, of: request, since: began)
-        transfers[name] = Transfer(memory: memory(for: .max), source: file)
-        bytesInMemory += memory(for: .max)
-        copies += 1
-        file.open { [self] result in
-            switch result {
-            case .failure(let error): end(name, error)
-            case .success(let object):
-                // The names of one file share its extended attributes, which tar writes only with the first.
-                let inherited = object.metadata.items.filter { item in
-                    item.name.hasPrefixIgnoringCase(MetadataTarget.object.prefix)
-                }
-                let own = headers.filter { item in !inherited.contains { $0.name == item.name } }
-                open(name, inherited + own, length: object.size) { [self] upload in
-                    guard let upload else { return }
-                    file.send(to: upload) { [self] in end(name, OperationError(.unavailable)) }
-                }
-            }
-        }
-    }
-
-    private func memory(for length: Int64) -> Int { min(Int(clamping: length), request.loop.limits.uploadWindow) }
-
-    /// Stores a file that is at hand.
-    func store(_ name: ObjectName, _ headers: [MetadataItem], _ body: ByteBuffer) {
-        begin(name, headers, length: Int64(body.readableBytes)) { upload in
-            guard let upload else { return }
-            upload.write(body)
-            upload.finish()
-        }
-    }
-
-    /// Begins to store a file that comes in pieces.
+    /// Creates the file's container if necessary, and waits until the file can begin. False if `hasGivenUp`.
     ///
-    /// - Parameter then: given what takes them, or `nil` when it can't be stored.
-    func begin(
-        _ name: ObjectName, _ headers: [MetadataItem], length: Int64, then: @escaping (ObjectUpload?) -> Void
-    ) {
-        let memory = memory(for: length)
-        transfers[name] = Transfer(memory: memory)
-        bytesInMemory += memory
-        open(name, headers, length: length, then: then)
+    /// - Parameter source: of a hard link, which has to be stored first.
+    func waitForRoom(for name: ObjectName, length: Int64, after source: ObjectName? = nil) async throws -> Bool {
+        if !knownContainers.contains(name.container) { await prepareContainer(name.container) }
+        while !hasGivenUp, !hasRoom(for: name, length: length) || source.map(transfers.contains) == true {
+            try await waitForTransfer()
+        }
+        return !hasGivenUp
     }
 
-    private func open(
-        _ name: ObjectName, _ headers: [MetadataItem], length: Int64, then: @escaping (ObjectUpload?) -> Void
-    ) {
-        do throws(OperationError) {
-            let metadata = try ObjectMetadata(
-                put: headers, object: name.object, now: request.loop.timestamps.datingTicks,
-                constraints: request.gateway.constraints)
-            let use = ObjectUse.write(expires: metadata.deleteAt != nil)
-            request.reach(name, .write, as: use, length: length) { [self] result in
-                guard transfers[name] != nil else { return }
-                switch result {
-                case .failure(let error):
-                    end(name, error)
-                    then(nil)
-                case .success(let target):
-                    let upload = upload(name, target, metadata, length)
-                    transfers[name]?.upload = upload
-                    then(upload)
+    /// Stores a file that is in memory, in the background.
+    func store(_ name: ObjectName, _ headers: [MetadataItem], _ body: ByteBuffer) async {
+        let length = Int64(body.readableBytes)
+        await transfer(name, length: length) { [request] in
+            try await FileUpload.open(name, headers, length: length, for: request).finish(with: body)
+        }
+    }
+
+    /// Stores a file while it arrives, and commits it in the background. Throws only the errors of `nextBytes`.
+    func stream(
+        _ name: ObjectName, _ headers: [MetadataItem], length: Int64, _ nextBytes: () async throws -> ByteBuffer?
+    )
+        async throws
+    {
+        let writer: ObjectWriter
+        do { writer = try await FileUpload.open(name, headers, length: length, for: request) } catch {
+            return fail(name, error)
+        }
+        while let bytes = try await nextBytes(), !hasGivenUp {
+            do { try await writer.write(bytes) } catch { return fail(name, error) }
+        }
+        if !hasGivenUp { await transfer(name, length: length) { try await writer.finish() } }
+    }
+
+    /// Stores a hard link as a copy of a file that this request has stored, in the background.
+    func copy(_ source: ObjectName, to name: ObjectName, _ headers: [MetadataItem]) async {
+        await transfer(name, length: .max, source: source) { [request, began] in
+            try await HardLink.copy(source, storedSince: began, to: name, headers, for: request)
+        }
+    }
+
+    /// Waits for all transfers, and returns the final report.
+    func finish(_ failure: OperationError?) async throws -> BulkReport {
+        while !transfers.isEmpty { try await waitForTransfer() }
+        report.counts = [("Number Files Created", createdFiles)]
+        if let problem = fatalProblem ?? failure {
+            report.fail(problem)
+        } else if !report.errors.isEmpty {
+            report.status = BulkReport.text(hasServerError ? 502 : 400)
+        } else if createdFiles == 0 {
+            report.fail(OperationError(.invalid, "Invalid Tar File: No Valid Files"))
+        }
+        return report
+    }
+
+    // MARK: Transfers
+
+    private func memory(for length: Int64) -> Int { min(Int(clamping: length), request.limits.uploadWindow) }
+
+    private func hasRoom(for name: ObjectName, length: Int64) -> Bool {
+        // Of two files with the same name the later one counts, but not for the hard links before it.
+        !transfers.contains(name) && !sources.values.contains(name) && transfers.count < Self.maxTransfers
+            && (bytesInMemory == 0 || bytesInMemory + memory(for: length) <= Self.maxMemory)
+    }
+
+    private func waitForTransfer() async throws {
+        _ = try await request.waitWhileConnected { onTransferEnd = $0 }
+    }
+
+    /// Returns when `work` first waits, so that immediate failures are recorded in the order of the files.
+    private func transfer(
+        _ name: ObjectName, length: Int64, source: ObjectName? = nil, _ work: @escaping () async throws -> StoredObject
+    ) async {
+        transfers.insert(name)
+        sources[name] = source
+        bytesInMemory += memory(for: length)
+        await request.wait(until: { started in
+            request.spawn { [self] in
+                started()
+                do {
+                    request.gateway.metrics.bytesIn.add(UInt64(clamping: try await work().size))
+                    createdFiles += 1
+                } catch {
+                    fail(name, error)
                 }
+                transfers.remove(name)
+                sources[name] = nil
+                bytesInMemory -= memory(for: length)
+                onTransferEnd.take()?(true)
             }
-        } catch {
-            end(name, error)
-            then(nil)
+        })
+    }
+
+    // MARK: Failures
+
+    /// Records that a file does not become an object.
+    func fail(_ name: ObjectName, _ error: any Error) {
+        if let reason = containerErrors.removeValue(forKey: name.container) {
+            record(path(ofContainer: name.container), reason)
         }
+        record(name.container + [UInt8(ascii: "/")] + name.object, FileUpload.error(for: error, of: request))
     }
 
-    private func upload(
-        _ name: ObjectName, _ target: ObjectTarget, _ metadata: ObjectMetadata, _ length: Int64
-    ) -> ObjectUpload {
-        ObjectUpload.make(
-            request.loop, target, metadata.recordingExpiry(at: target, request.loop), expectedLength: length,
-            accepts: { [gateway = request.gateway] _, size in
-                gateway.metrics.bytesIn.add(UInt64(clamping: size))
-                return true
-            },
-            completion: { [self] outcome, _ in
-                switch outcome {
-                case .stored: end(name, nil)
-                case .conditionFailed, .refused: end(name, OperationError(.checksumMismatch))
-                case .unavailable(let failure): end(name, request.error(for: failure))
-                }
-            })
-    }
-
-    private func end(_ name: ObjectName, _ error: OperationError?) {
-        guard let transfer = transfers.removeValue(forKey: name) else { return }
-        bytesInMemory -= transfer.memory
-        if let source = transfer.source {
-            copies -= 1
-            source.close()
-            if error != nil { transfer.upload?.cancel() }
-        }
-        // What did not take more takes nothing now, and whoever feeds it may go on.
-        transfer.upload?.onPause?(false)
-        if let error { fail(name, error) } else { created += 1 }
-        onChange()
-    }
-
-    /// Notes that a file does not become an object.
-    func fail(_ name: ObjectName, _ error: OperationError) {
-        if case .isMissing(let reason?) = containers[name.container] {
-            note(path(ofContainer: name.container), reason)
-            containers[name.container] = .isMissing(nil)
-        }
-        note(name.container + [UInt8(ascii: "/")] + name.object, error)
-    }
-
-    private func note(_ path: [UInt8], _ error: OperationError) {
+    private func record(_ path: [UInt8], _ error: OperationError) {
         if error.status >= 500 { hasServerError = true }
-        if error.status == 401 || error.status == 403 { request.audit(part: path, status: UInt16(error.status), isObject: true) }
-        let constraints = request.gateway.constraints
-        let longest =
-            constraints.maxAccountNameLength + constraints.maxContainerNameLength + constraints.maxObjectNameLength + 6
-        report.errors.append((PercentEncoding.encoded(path.prefix(longest)), BulkReport.text(error.status)))
-    }
-
-    /// Gives up a file that does not come to its end: nothing is left of it.
-    func cancel(_ name: ObjectName) {
-        let transfer = transfers.removeValue(forKey: name)
-        transfer?.source?.close()
-        transfer?.upload?.cancel()
-    }
-
-    /// The client has gone away.
-    func cancel() {
-        for name in Array(transfers.keys) { cancel(name) }
+        if error.status == 401 || error.status == 403 {
+            request.audit.record(part: path, status: UInt16(error.status), isObject: true)
+        }
+        let limits = request.constraints
+        let maxLength = limits.maxAccountNameLength + limits.maxContainerNameLength + limits.maxObjectNameLength + 6
+        report.errors.append((PercentEncoding.encoded(path.prefix(maxLength)), BulkReport.text(error.status)))
     }
 
     // MARK: Containers
@@ -215,55 +166,30 @@ final class BulkUpload {
         Array("/v1/".utf8) + account + [UInt8(ascii: "/")] + name
     }
 
-    /// Looks for a container, and makes it if it is missing and the caller may do so.
-    private func seek(_ name: [UInt8]) {
-        if containers.count >= Self.mostContainers { containers = [:] }
-        containers[name] = .isSought
-        func found(_ container: Container) {
-            containers[name] = container
-            onChange()
-        }
-        let question = Authorization.Question(action: .write, target: .container, account: account)
-        request.reach(question, container: name) { [self] result in
-            switch result {
-            case .success: found(.isThere)
-            case .failure(let error) where error.kind == .notFound:
-                if let refusal = request.loop.settings?.nameCheck?.refusal(of: path(ofContainer: name)) {
-                    return found(.isMissing(refusal))
-                }
-                if let denial = request.denial(of: "CreateBucket", onContainer: name, nil) {
-                    return found(.isMissing(denial))
-                }
-                guard containersMade < request.gateway.constraints.maxContainersPerExtraction else {
-                    let limit = request.gateway.constraints.maxContainersPerExtraction
-                    problem = OperationError(.invalid, "More than \(limit) containers to create from tar.")
-                    return found(.isMissing(nil))
-                }
-                containersMade += 1
-                request.makeContainer(name, in: account) { result in
-                    switch result {
-                    case .success:
-                        self.request.audit(part: name, status: 201, isObject: false)
-                        found(.isThere)
-                    case .failure(let error): found(.isMissing(error))
-                    }
-                }
-            // Its access list may let the caller write objects, though not make it.
-            case .failure(let error): found(.isMissing(error))
+    private func prepareContainer(_ name: [UInt8]) async {
+        if knownContainers.count >= Self.maxKnownContainers { (knownContainers, containerErrors) = ([], [:]) }
+        knownContainers.insert(name)
+        do {
+            do {
+                // A policy that denies creating containers has no effect on one that exists.
+                _ = try await request.gate.permit(.updateContainer, onBucket: name, in: account)
+            } catch let error as OperationError where error.kind == .notFound {
+                try await createContainer(name)
             }
+        } catch {
+            containerErrors[name] = request.operationError(error)
         }
     }
 
-    /// What is to be told at the end.
-    func finish(_ failure: OperationError?) -> BulkReport {
-        report.counts = [("Number Files Created", created)]
-        if let problem = problem ?? failure {
-            report.fail(problem)
-        } else if !report.errors.isEmpty {
-            report.status = BulkReport.text(hasServerError ? 502 : 400)
-        } else if created == 0 {
-            report.fail(OperationError(.invalid, "Invalid Tar File: No Valid Files"))
+    private func createContainer(_ name: [UInt8]) async throws {
+        try request.settings?.nameCheck?.refusal(of: path(ofContainer: name)).check()
+        let permit = try await request.gate.permit(.createBucket, onBucket: name, in: account)
+        let limit = request.constraints.maxContainersPerExtraction
+        guard createdContainers < limit else {
+            return fatalProblem = OperationError(.invalid, "More than \(limit) containers to create from tar.")
         }
-        return report
+        createdContainers += 1
+        try await permit.create(after: permit.readState())
+        request.audit.record(part: name, status: 201, isObject: false)
     }
 }

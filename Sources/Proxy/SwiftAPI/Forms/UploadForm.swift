@@ -1,4 +1,5 @@
 internal import Access
+import Proxy
 
 /// What a form that uploads files says, as far as it has come: what may be uploaded, for how long, and who has signed that.
 ///

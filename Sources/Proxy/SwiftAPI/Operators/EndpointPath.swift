@@ -1,3 +1,5 @@
+import Proxy
+
 /// What `/endpoints/...` asks for: `/endpoints/[v1/|v2/]ACCOUNT[/CONTAINER[/OBJECT]]`.
 struct EndpointPath: Equatable {
     /// Of the form of the answer.

@@ -4,6 +4,7 @@ import Tar
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct DecompressorTests {
     /// `printf 'hello hello hello\n'`, packed.

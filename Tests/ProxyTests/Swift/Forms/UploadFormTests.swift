@@ -2,6 +2,7 @@ import Access
 import Testing
 
 @testable import Proxy
+@testable import SwiftAPI
 
 @Suite struct UploadFormTests {
     private static let path = Array("/v1/AUTH_a/c/pre".utf8)

@@ -1,11 +1,11 @@
 import Access
 import CKernel
-import Daemon
-import NIOCore
+package import Daemon
+package import NIOCore
 import Synchronization
 
 /// Asks name servers of which names others are aliases, and remembers it. Safe to use from every event loop.
-final class AliasLookup: Sendable {
+package final class AliasLookup: Sendable {
     private struct State {
         var known: [[UInt8]: (alias: HostNames.Alias, expires: NIODeadline)] = [:]
         /// Who waits for a name that is asked for, or will be.
@@ -51,14 +51,14 @@ final class AliasLookup: Sendable {
 
     init(server: Server?) { self.server = server }
 
-    func alias(of name: [UInt8], now: NIODeadline) -> HostNames.Alias {
+    package func alias(of name: [UInt8], now: NIODeadline) -> HostNames.Alias {
         state.withLock { state in
             state.known[name].flatMap { $0.expires > now ? $0.alias : nil } ?? .unknown
         }
     }
 
     /// Calls `then`, on any thread, when `alias(of:)` knows more; `false` when too many wait already.
-    func find(_ name: [UInt8], on workers: WorkerPool, then: @escaping @Sendable () -> Void) -> Bool {
+    package func find(_ name: [UInt8], on workers: WorkerPool, then: @escaping @Sendable () -> Void) -> Bool {
         let begins: Bool? = state.withLock { state in
             if state.waiting[name] != nil {
                 state.waiting[name]?.append(then)

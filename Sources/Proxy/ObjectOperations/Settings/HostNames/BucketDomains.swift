@@ -1,7 +1,7 @@
 /// Buckets in the names of hosts: `BUCKET.DOMAIN/x` is `/BUCKET/x` of the S3 API.
-struct BucketDomains: Equatable, Sendable {
-    struct Place: Equatable {
-        var bucket: [UInt8]?
+package struct BucketDomains: Equatable, Sendable {
+    package struct Place: Equatable {
+        package var bucket: [UInt8]?
     }
 
     /// In lower case, each with a dot before it.
@@ -26,7 +26,7 @@ struct BucketDomains: Equatable, Sendable {
     /// What a host names; `nil` when it is in none of the domains. The domain itself names no bucket.
     ///
     /// - Parameter host: value of `Host`, with or without a port.
-    func place(of host: [UInt8]) -> Place? {
+    package func place(of host: [UInt8]) -> Place? {
         let name = host.prefix { $0 != UInt8(ascii: ":") }.map(ASCII.lower)
         if domains.contains(where: { $0.dropFirst().elementsEqual(name) }) { return Place(bucket: nil) }
         guard let domain = domains.first(where: { name.count > $0.count && name.suffix($0.count).elementsEqual($0) })

@@ -3,9 +3,9 @@ import Access
 /// Accounts and containers in the names of hosts: `CONTAINER.ACCOUNT.DOMAIN` with the path `/x` is `/v1/ACCOUNT/CONTAINER/x`.
 ///
 /// Other names may be aliases of such (CNAME in DNS): `www.example.org` of `site.photos.DOMAIN`.
-struct HostNames: Equatable, Sendable {
+package struct HostNames: Equatable, Sendable {
     /// Where a request leads, by the host that it names.
-    enum Decision: Equatable {
+    package enum Decision: Equatable {
         /// Its path says all.
         case plain
         /// This comes before its path.
@@ -16,7 +16,7 @@ struct HostNames: Equatable, Sendable {
     }
 
     /// What is known of a name.
-    enum Alias: Equatable, Sendable {
+    package enum Alias: Equatable, Sendable {
         case unknown
         case none
         case of([UInt8])
@@ -45,7 +45,7 @@ struct HostNames: Equatable, Sendable {
     }
 
     /// - Parameter host: value of `Host`, with or without a port.
-    func decide(_ host: [UInt8], alias: ([UInt8]) -> Alias) -> Decision {
+    package func decide(_ host: [UInt8], alias: ([UInt8]) -> Alias) -> Decision {
         guard host.first != UInt8(ascii: "[") else { return .plain }
         var name = Array(host.prefix { $0 != UInt8(ascii: ":") })
         if name.last == UInt8(ascii: ".") { name.removeLast() }

@@ -1,0 +1,84 @@
+import HTTPServer
+import NIOCore
+import Ring
+import StorageWire
+
+/// Finds accounts and containers, in the cache or on a majority of their replicas.
+struct ContainerLookup {
+    struct Account {
+        /// The containers of a deleted account cannot be used until it is created again.
+        var isUsable: Bool
+        /// Whether a majority of its replicas says so. Less is enough only for an eventual storage policy.
+        var isCertain = true
+        var head: TableHead?
+    }
+
+    static let uncertainAccount = StorageFailure(.unreachable, "no majority of the account's replicas")
+
+    private let request: ProxyRequest
+    private var loop: ProxyLoop { request.loop }
+    private var cache: ContainerFactsCache { request.gateway.facts }
+
+    init(_ request: ProxyRequest) {
+        self.request = request
+    }
+
+    func account(_ name: [UInt8], acceptsMinority: Bool) async throws -> Account {
+        let target = TableTarget(cluster: loop.cluster, account: name)
+        if let head = cache.head(ofAccount: target.hash, now: loop.eventLoop.now) {
+            return Account(isUsable: true, head: head)
+        }
+        let generation = cache.generation
+        var isCertain = true
+        let acceptMinority = { (_: TableState) in
+            isCertain = false
+            return true
+        }
+        let isEnough = acceptsMinority && loop.cluster.acceptsMinority != nil
+        let state = try await loop.read(target, acceptsMinority: isEnough ? acceptMinority : nil)
+        let isUsable = !state.isRefusedAccount(at: request.now)
+        if isUsable, isCertain {
+            cache.insert(account: target.hash, head: state.head, generation: generation, now: loop.eventLoop.now)
+        }
+        return Account(isUsable: isUsable, isCertain: isCertain, head: state.head)
+    }
+
+    func cachedContainer(_ name: [UInt8], in account: [UInt8]) -> ContainerFacts? {
+        cache.facts(of: loop.hash(account: account, container: name), now: loop.eventLoop.now)
+    }
+
+    /// Returns `nil` if there is no such container, or no account for it.
+    func container(_ name: [UInt8], in account: [UInt8]) async throws -> ContainerFacts? {
+        if let known = cachedContainer(name, in: account) { return known }
+        return try await readContainer(name, in: account)
+    }
+
+    private func readContainer(_ name: [UInt8], in accountName: [UInt8]) async throws -> ContainerFacts? {
+        let generation = cache.generation
+        let account = try await account(accountName, acceptsMinority: true)
+        guard account.isUsable else { return nil }
+        let target = TableTarget(cluster: loop.cluster, account: accountName, container: name)
+        let asked = loop.eventLoop.now
+        let state = try await request.wait {
+            BucketClosure.read(loop, target, acceptsMinority: loop.cluster.acceptsMinority, then: $0)
+        }.get()
+        guard account.isCertain || state.head.map({ loop.cluster.isEventual($0.policy) }) ?? false else {
+            throw Self.uncertainAccount
+        }
+        guard state.isLive, let head = state.head else { return nil }
+        let quotas = Quotas(container: head, account: account.head, policy: loop.cluster.policyName(head.policy))
+        request.gateway.storedDocuments.check(head)
+        let inherited = await request.wait {
+            SegmentEncryption.findDefault(of: target, own: head.encryption, loop, then: $0)
+        }
+        let facts = ContainerFacts(
+            of: target.hash, head: head, account: account.head, quotas: quotas.isEmpty ? nil : quotas,
+            encryption: (try? inherited.get()) ?? head.encryption)
+        switch inherited {
+        case .success: cache.insert(facts, generation: generation, now: asked)
+        // Only a request that stores bytes needs the other bucket.
+        case .failure(let failure): if !request.isRead, request.head.method != .delete { throw failure }
+        }
+        return facts
+    }
+}

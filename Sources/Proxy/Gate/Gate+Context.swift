@@ -1,0 +1,91 @@
+import Access
+import HTTPServer
+import NIOCore
+package import S3Protocol
+import StorageWire
+
+/// Describes a request to `AccessDecision`.
+extension Gate: AccessContext {
+    var requester: Requester { request.requester }
+    var api: API { request.call.api }
+    var swiftEnforcesPolicies: Bool { request.loop.swiftEnforcesPolicies }
+    var referrer: [UInt8]? { request.head.value(of: "referer") }
+    var now: Timestamp { request.now }
+
+    var matchBudget: MatchBudget {
+        let budget = request.matchBudget ?? MatchBudget()
+        request.matchBudget = budget
+        return budget
+    }
+
+    func service(keeping account: [UInt8]) -> Authorization.Service? {
+        guard let prefix = request.loop.settings?.servicePrefix, account.starts(with: prefix) else { return nil }
+        let (gateway, head) = (request.gateway, request.head)
+        let service = head.value(of: "x-service-token").flatMap { gateway.users.verify($0, now: gateway.now()) }
+        return Authorization.Service(
+            account: StorageAccount.resellerPrefix + account.dropFirst(prefix.count),
+            isPresent: service.map { $0.isService && $0.mayMake(head) } ?? false)
+    }
+
+    func subjects(in account: [UInt8]) -> [PolicySubject] {
+        let (subjects, now) = (request.gateway.policySubjects, request.gateway.now())
+        guard requester.pass == nil else { return subjects.keyHolders(of: account, now: now) }
+        return [subjects.subject(of: requester.identity, now: now)]
+    }
+
+    /// The values of a condition key, which is one of `ConditionKeys` in lower case.
+    ///
+    /// Source: Service Authorization Reference, "Condition keys for Amazon S3"; AWS global condition context keys.
+    package func conditionValues(_ key: String, action: String, by principal: PolicyCaller?) -> [[UInt8]]? {
+        if let value = connectionValue(key) { return [value] }
+        if let values = request.call.conditionValues(key, action: action, of: request) { return values }
+        guard api == .s3 else { return nil }
+        guard key == "aws:principalarn" else { return signerValue(key, principal).map { [$0] } }
+        // With its path and without, as among principals.
+        return principal.map { $0.conditionARNs(first: requester.signer?.user?.arn ?? $0.projectARN ?? $0.arn) }
+    }
+
+    private func connectionValue(_ key: String) -> [UInt8]? {
+        switch key {
+        case "aws:referer": referrer
+        case "aws:useragent": request.head.value(of: "user-agent")
+        case "aws:sourceip": request.exchange.remoteAddress?.ipAddress.map { Array($0.utf8) }
+        case "aws:securetransport": Array("\(request.isEncrypted)".utf8)
+        case "s3:tlsversion": request.exchange.pipeline.flatMap { WebServerTLS.version(of: $0) }.map { Array($0.utf8) }
+        default: nil
+        }
+    }
+
+    /// For the Swift API, `PolicyDenials` has these.
+    private func signerValue(_ key: String, _ principal: PolicyCaller?) -> [UInt8]? {
+        let signature = requester.signature
+        let text: String?
+        switch key {
+        case "aws:currenttime": return SwiftTimestamp.s3(now.ticks)
+        case "aws:principalaccount": return principal.map { requester.home ?? $0.projectAccount ?? $0.home }
+        case "aws:username": return principal.flatMap { $0.isRole ? nil : $0.conditionName }
+        case "aws:userid": return principal.map(userID) ?? Array("anonymous".utf8)
+        case "aws:resourceaccount", "s3:resourceaccount": return requester.home
+        case "aws:requestedregion":
+            return request.bucket?.head.item(S3Item.region) ?? Array("\(S3Item.defaultRegion)".utf8)
+        case "aws:epochtime": text = "\(request.gateway.now())"
+        case "aws:principaltype": text = principal.map { $0.isRole ? "AssumedRole" : "User" } ?? "Anonymous"
+        case "aws:principalisawsservice", "aws:viaawsservice": text = principal.map { _ in "false" }
+        case "s3:authtype": text = signature.map { $0.isPresigned ? "REST-QUERY-STRING" : "REST-HEADER" }
+        case "s3:signatureversion": text = signature.map { $0.isVersion4 ? "AWS4-HMAC-SHA256" : "AWS" }
+        case "s3:signatureage" where signature?.isPresigned == true:
+            text = signature?.age(now: Int64(clamping: request.gateway.now())).map { "\($0)" }
+        default: text = nil
+        }
+        return text.map { Array($0.utf8) }
+    }
+
+    /// The `UserId` of GetCallerIdentity. A federated session keeps its user's, so that a denial by it still binds.
+    private func userID(of principal: PolicyCaller) -> [UInt8] {
+        guard let user = requester.signer?.user else { return principal.user }
+        guard let session = requester.signer?.session, !session.name.isEmpty, !session.isFederated else {
+            return user.id
+        }
+        return user.id + [UInt8(ascii: ":")] + session.name
+    }
+}

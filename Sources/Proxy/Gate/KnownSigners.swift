@@ -1,0 +1,141 @@
+import Access
+private import Glibc
+package import HTTPServer
+import NIOCore
+import S3Protocol
+
+/// Who has signed requests of late, found again by what their clients say before each signature. Bound to its event loop.
+package final class KnownSigners {
+    private final class Entry<Line> {
+        let line: Line
+        /// Of the users that it was learned from.
+        let revision: UInt64
+        let user: Requester.User
+        /// In seconds. Roles from the identity service can expire without a new revision, so they are soon checked again.
+        let expiry: UInt64
+
+        init(_ line: Line, _ revision: UInt64, _ user: Requester.User, now: UInt64) {
+            expiry = user.signer?.isOfIdentityService == true ? now + 1 : .max
+            self.line = line
+            self.revision = revision
+            self.user = user
+        }
+    }
+
+    /// Each has one place, and a new one takes that of the old.
+    private var entries = [Entry<SignedLine>?](repeating: nil, count: 256)
+    private var urls = [Entry<SignedURL>?](repeating: nil, count: 256)
+
+    package init() {}
+
+    /// Verifies the signature in a request's head; anonymous if there is none.
+    ///
+    /// - Parameter bucket: that the host names, which version 2 signs.
+    package func requester(
+        of head: RequestHead, _ parameters: QueryParameters, bucketOfHost bucket: [UInt8]?, _ gateway: Gateway
+    )
+        throws(Requester.Refusal) -> Requester
+    {
+        if let known = knownSigner(of: head, gateway) { return known }
+        let signature: S3Signature?
+        do { signature = try S3Signature(SignableRequest(head), bucketOfHost: bucket, now: gateway.now()) } catch {
+            throw Requester.Refusal(error: error, signIn: nil)
+        }
+        guard let signature else { return .anonymous }
+        let token = head.value(of: "x-amz-security-token") ?? parameters.all(from: "x-amz-security-token").first?.value
+        let revision = gateway.users.revision(now: gateway.now())
+        let requester = try Requester(verifying: signature, token: token, gateway)
+        remember(requester, head, gateway, revision: revision)
+        return requester
+    }
+
+    private func knownSigner(of head: RequestHead, _ gateway: Gateway) -> Requester? {
+        let now = gateway.now()
+        // All pointers are into these bytes.
+        let found = head.bytes.withUnsafeReadableBytes { _ in
+            head.withFirst(.authorization) { value -> (Entry<SignedLine>, PayloadPromise)? in
+                guard let value, value.count > SignedLine.signatureLength else { return nil }
+                let end = value.count - SignedLine.signatureLength
+                let line = UnsafeRawBufferPointer(rebasing: value[..<end])
+                guard let entry = entries[place(of: line)], Self.isSame(entry.line.text, line),
+                    now < entry.expiry, entry.revision == gateway.users.revision(now: now)
+                else { return nil }
+                return head.withMethod { method in
+                    head.withPathAndQuery { path in
+                        entry.line.payload(
+                            method: method, path: path, provided: UnsafeRawBufferPointer(rebasing: value[end...]),
+                            now: now, fields: head.forEachField)
+                    }
+                }.map { (entry, $0) }
+            }
+        }
+        guard let (entry, payload) = found else { return nil }
+        return Requester(entry.user, signature: RequestSignature(payload: payload))
+    }
+
+    /// The signer of a validly presigned request whose query is only a signature; `nil` where that takes more.
+    package func presigner(of head: RequestHead, _ gateway: Gateway) -> Requester? {
+        guard !head.contains(.authorization), head.method != .options else { return nil }
+        // All pointers are into these bytes.
+        let found = head.bytes.withUnsafeReadableBytes { _ in
+            head.withPathAndQuery { target -> (Entry<SignedURL>, Int64)? in
+                guard let query = PresignedQuery(target: target), let entry = urls[place(of: query.lead)] else {
+                    return nil
+                }
+                let now = gateway.now()
+                guard now < entry.expiry, entry.revision == gateway.users.revision(now: now) else { return nil }
+                return head.withMethod {
+                    entry.line.signingTime(method: $0, query, now: now, fields: head.forEachField)
+                }
+                .map { (entry, $0) }
+            }
+        }
+        guard let (entry, time) = found else { return nil }
+        return Requester(
+            entry.user, signature: RequestSignature(payload: .unsigned, isPresigned: true, signingTime: time))
+    }
+
+    /// To be told of each signer that was found out in another way.
+    ///
+    /// - Parameter revision: of the users before they were asked.
+    private func remember(_ requester: Requester, _ head: RequestHead, _ gateway: Gateway, revision: UInt64) {
+        guard let signed = requester.signature?.whole, let user = requester.user, let signer = user.signer,
+            signer.session == nil,
+            // Another node has to be asked again and again whether they still exist.
+            !signer.isOfIdentityService || gateway.users.distantIdentity == nil
+        else { return }
+        let now = gateway.now()
+        if signed.signature.isPresigned {
+            return head.withPathAndQuery { target in
+                guard let query = PresignedQuery(target: target) else { return }
+                let index = place(of: query.lead)
+                if let known = urls[index], now < known.expiry, known.revision == revision, known.line.matches(query) {
+                    return
+                }
+                guard let url = SignedURL(query, signed.signature, secret: signed.secret, keys: gateway.signingKeys)
+                else { return }
+                urls[index] = Entry(url, revision, user, now: now)
+            }
+        }
+        guard let authorization = head.first(.authorization).map({ Array($0) }),
+            let line = SignedLine(authorization, signed.signature, secret: signed.secret, keys: gateway.signingKeys)
+        else { return }
+        let index = line.text.withUnsafeBytes { place(of: $0) }
+        entries[index] = Entry(line, revision, user, now: now)
+    }
+
+    private static func isSame(_ text: [UInt8], _ line: UnsafeRawBufferPointer) -> Bool {
+        text.withUnsafeBytes { text in
+            text.count == line.count && memcmp(text.baseAddress!, line.baseAddress!, line.count) == 0
+        }
+    }
+
+    private func place(of line: UnsafeRawBufferPointer) -> Int {
+        var hash = UInt64(line.count)
+        for start in stride(from: 0, to: line.count - 7, by: 8) {
+            hash = (hash ^ line.loadUnaligned(fromByteOffset: start, as: UInt64.self)) &* 0x9E37_79B9_7F4A_7C15
+            hash ^= hash >> 32
+        }
+        return Int(hash % UInt64(entries.count))
+    }
+}

@@ -1,0 +1,54 @@
+import HTTPServer
+import NIOCore
+import Ring
+import StorageWire
+
+/// The right to do one thing with an account. Only the `Gate` makes it.
+package struct AccountPermit {
+    package let request: ProxyRequest
+    package let account: [UInt8]
+    /// Whether the requester acts as the account's owner, or a policy has allowed the action.
+    package let isOwner: Bool
+    /// The listing of its containers.
+    package let table: TableTarget
+
+    init(_ request: ProxyRequest, account: [UInt8], grant: AccessDecision.Grant) {
+        self.request = request
+        self.account = account
+        isOwner = grant.isOwner
+        table = TableTarget(cluster: request.loop.cluster, account: account)
+    }
+
+    /// What storage operations run on.
+    package var loop: ProxyLoop { request.loop }
+
+    /// Waits until nobody else changes the account's metadata through this proxy.
+    package func takeTurn() async throws -> MetadataTurns.Turn { try await request.takeTurn(table.hash) }
+
+    /// The state with the counts that a response may show.
+    package func recount(_ state: TableState) async throws -> TableState { try await request.recount(table, state) }
+}
+
+extension ProxyRequest {
+    /// A request whose turn comes later than this may try again.
+    private static let longestTurnWait = TimeAmount.seconds(10)
+
+    func takeTurn(_ hash: PathHash) async throws -> MetadataTurns.Turn {
+        let latest = loop.eventLoop.now + Self.longestTurnWait
+        let turn: MetadataTurns.Turn? = await wait { then in
+            let bound = NIOLoopBound(then, eventLoop: loop.eventLoop)
+            switch gateway.metadataTurns.take(hash, later: { turn in bound.eventLoop.execute { bound.value(turn) } }) {
+            case .first(let turn): then(turn)
+            case .behindOthers: break
+            case .none: then(nil)
+            }
+        }
+        try checkConnected()
+        guard let turn, loop.eventLoop.now < latest else { throw OperationError(.unavailable) }
+        return turn
+    }
+
+    func recount(_ table: TableTarget, _ state: TableState) async throws -> TableState {
+        try await wait { TableRecount.run(loop, table, state, waits: head.method == .head, completion: $0) }.get()
+    }
+}

@@ -1,0 +1,200 @@
+import HTTPServer
+package import NIOCore
+import Ring
+package import StorageWire
+
+/// The right to do one thing with a bucket. Only the `Gate` makes it.
+///
+/// In the Swift API, an owner's request reads the container only once, so the `Deny` statements of its policy are
+/// applied by the operations here, to the head that they read.
+package struct BucketPermit {
+    package let request: ProxyRequest
+    /// The bucket at the admission. In the S3 API it is set unless the action creates it; in the Swift API, not always.
+    package let facts: ContainerFacts?
+    package let table: TableTarget
+    private var access: AccessRequest
+    private let grant: AccessDecision.Grant
+    private let isAccountCertain: Bool
+
+    init(
+        _ request: ProxyRequest, _ access: AccessRequest, grant: AccessDecision.Grant, facts: ContainerFacts?,
+        isAccountCertain: Bool
+    ) {
+        self.request = request
+        self.access = access
+        self.grant = grant
+        self.facts = facts
+        self.isAccountCertain = isAccountCertain
+        table = TableTarget(cluster: request.loop.cluster, account: access.account, container: access.bucket ?? [])
+    }
+
+    /// What storage operations run on.
+    package var loop: ProxyLoop { request.loop }
+    package var account: [UInt8] { table.account }
+    package var name: [UInt8] { table.container }
+    /// Whether the requester acts as the account's owner, or a policy has allowed the action.
+    package var isOwner: Bool { grant.isOwner }
+
+    // MARK: Rights
+
+    /// Fails unless further actions are allowed too, such as setting the ACL of a new bucket.
+    package func require(_ others: [AccessAction]) async throws {
+        try await request.gate.require(others, accompanying: access, grant, AccessFacts(bucket: .some(facts)))
+    }
+
+    /// Fails if a policy denies a further action to a request of the Swift API.
+    ///
+    /// - Parameter head: `nil` if the container does not exist.
+    package func refuseIfDenied(_ action: AccessAction, _ head: TableHead?, conditions: [String: [UInt8]] = [:])
+        throws(OperationError)
+    {
+        let other = AccessRequest(action: action, account: account, bucket: name, conditions: conditions)
+        try AccessDecision.denial(of: other, head, request.gate).check()
+        // As in `Gate.decision`, only denials share a budget.
+        if request.call.api == .swift { request.matchBudget = nil }
+    }
+
+    /// Applies what the admission has left for the time when the container is read.
+    package func confirm(_ state: TableState, conditions: [String: [UInt8]] = [:]) throws {
+        guard isAccountCertain || state.head.map({ loop.cluster.isEventual($0.policy) }) ?? false else {
+            throw ContainerLookup.uncertainAccount
+        }
+        guard access.defersDenials, state.isLive || access.action.effect == .create else { return }
+        try refuseIfDenied(access.action, state.isLive ? state.head : nil, conditions: conditions)
+    }
+
+    // MARK: Reading
+
+    /// The bucket as it is now, whatever is cached. It may be deleted, or never have existed.
+    ///
+    /// - Parameter acceptsMinority: whether an eventual storage policy may be read from fewer than a majority.
+    package func readState(acceptsMinority: Bool = false) async throws -> TableState {
+        let state = try await loop.read(table, acceptsMinority: acceptsMinority ? loop.cluster.acceptsMinority : nil)
+        try confirm(state)
+        return state
+    }
+
+    /// The bucket's settings as they are now. Fails with `notFound` if it does not exist.
+    package func readHead() async throws -> TableHead {
+        let state = try await readState()
+        guard state.isLive, let head = state.head else { throw OperationError(.notFound) }
+        return head
+    }
+
+    /// A page of the listing, with its entries still encoded. Fails with `notFound` if the bucket does not exist.
+    ///
+    /// - Parameter conditions: the listing's values of `s3:prefix` and the like, for the Swift API.
+    package func list(_ query: ListTable, conditions: [String: [UInt8]] = [:]) async throws -> ListingPage {
+        let page = try await ListingPage(of: table, query, for: request)
+        try confirm(page.state, conditions: conditions)
+        guard page.state.isLive else { throw OperationError(.notFound) }
+        return page
+    }
+
+    /// Which of a key's versions the S3 API calls `null`, for a listing of versions.
+    package func nullVersion(of key: [UInt8]) async throws -> VersionChoice {
+        guard let facts, facts.hasVersions, let target = facts.target(key, in: loop.cluster) else {
+            return .unversioned
+        }
+        return try await request.wait { NullVersion.find(loop, target, then: $0) }.get()
+    }
+
+    /// The state with the counts that a response may show.
+    package func recount(_ state: TableState) async throws -> TableState { try await request.recount(table, state) }
+
+    /// Has the response of the Swift API use the container's settings, such as those for CORS.
+    package func useSettings(of head: TableHead) { request.bucket = ContainerFacts(of: table.hash, head: head) }
+
+    // MARK: Changing
+
+    /// Waits until nobody else changes the bucket's metadata through this proxy.
+    package func takeTurn() async throws -> MetadataTurns.Turn { try await request.takeTurn(table.hash) }
+
+    /// Sets items of the bucket; an empty value removes one.
+    ///
+    /// - Parameter state: from `readState`.
+    package func update(_ metadata: [ObjectHead.Header], after state: TableState) async throws {
+        try await ContainerCreation(request, table).update(metadata, after: state)
+    }
+
+    /// Creates the bucket, and its account if necessary, or updates the one that exists. Returns whether it is new.
+    ///
+    /// - Parameters:
+    ///   - policy: `UpdateTable.anyPolicy` for the storage policy that it has, or the default.
+    ///   - state: from `readState`.
+    @discardableResult
+    package func create(
+        policy: UInt8 = UpdateTable.anyPolicy, metadata: [ObjectHead.Header] = [], after state: TableState
+    )
+        async throws -> Bool
+    {
+        // Of the path, the gate has taken the turn already.
+        if !access.defersDenials { try await request.gate.waitForTurn(.containers(of: account)) }
+        return try await ContainerCreation(request, table).create(policy: policy, metadata: metadata, after: state)
+    }
+
+    /// Deletes the bucket. Fails with `conflict` if it is not empty.
+    package func delete() async throws {
+        if !access.defersDenials { try await request.gate.waitForTurn(.containers(of: account)) }
+        try await ContainerDeletion(self).run()
+    }
+
+    /// The names of the S3 API's buckets.
+    package var index: BucketIndex { BucketIndex(request) }
+}
+
+/// A page of an account's or a container's listing, for a client.
+package struct ListingPage {
+    package let state: TableState
+    package let count: Int
+    /// See `ListingEntry.forEach`.
+    package let encodedEntries: ByteBuffer
+
+    init(of table: TableTarget, _ query: ListTable, for request: ProxyRequest) async throws {
+        let loop = request.loop
+        let acceptsMinority = table.kind == .container ? loop.cluster.acceptsMinority : nil
+        let outcome = await request.wait {
+            TableListing.runForClient(
+                loop, table, query, acceptsMinority: acceptsMinority, reserve: request.exchange.reserveDocument,
+                completion: $0)
+        }
+        try self.init(outcome)
+    }
+
+    package init(_ outcome: TableListing.Outcome) throws(StorageFailure) {
+        switch outcome {
+        case .unavailable(let failure): throw failure
+        case .page(let state, let count, let entries):
+            (self.state, self.count, encodedEntries) = (state, count, entries)
+        }
+    }
+
+    package func forEach(_ body: (ListingEntry) -> Void) throws(StorageFailure) {
+        guard ListingEntry.forEach(in: encodedEntries, body) else {
+            throw StorageFailure(.corrupt, "a listing can't be read")
+        }
+    }
+
+    package func entries() throws(StorageFailure) -> [ListingEntry] {
+        var entries: [ListingEntry] = []
+        try forEach { entries.append($0) }
+        return entries
+    }
+}
+
+extension AccountPermit {
+    package func list(_ query: ListTable) async throws -> ListingPage {
+        try await ListingPage(of: table, query, for: request)
+    }
+}
+
+extension ObjectPermit {
+    /// The newest row among the key's versions, which may be a delete marker.
+    package func newestVersionRow() async throws -> TableRow? {
+        let query = ListTable(table: table.address(0), limit: 1, prefix: VersionName.prefix(of: key))
+        let page = try await ListingPage(of: table, query, for: request)
+        guard page.state.isLive else { throw OperationError(.notFound) }
+        guard case .row(let row)? = try page.entries().first else { return nil }
+        return row
+    }
+}

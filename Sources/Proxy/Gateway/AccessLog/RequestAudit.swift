@@ -1,0 +1,119 @@
+import Access
+import Daemon
+import HTTPServer
+import NIOCore
+import S3Protocol
+import StorageWire
+
+/// The audit log's records of one request. A request that it does not record passes only `takeDecision`.
+package struct RequestAudit {
+    private let request: ProxyRequest
+
+    init(_ request: ProxyRequest) {
+        self.request = request
+    }
+
+    private var sink: (any AuditSink)? { request.gateway.audit.flatMap { $0.isEnabled ? $0 : nil } }
+
+    /// Adds the request's record, if it gets one and has none yet.
+    func record(status: UInt16) {
+        if takeDecision(status: status) { sink?.add(makeRecord(status: status)) }
+    }
+
+    /// Whether the request gets a record. It is true at most once.
+    func takeDecision(status: UInt16) -> Bool {
+        guard !request.isAuditDecided else { return false }
+        request.isAuditDecided = true
+        if status < 400, request.bucket?.auditsObjects != true, case .object = request.endpoint { return false }
+        guard request.head.method != .options else { return false }
+        let isWanted =
+            status == 401 || status == 403 || isAboutAuditedObjects || request.call.changesConfiguration(request)
+            || request.isKeyRefused || status >= 400 && request.call.failedSignIn(of: request, status: status) != nil
+        return isWanted && sink != nil
+    }
+
+    /// Adds the record of a success, and waits until it is written if the response has to.
+    func recordBeforeResponse(status: UInt16) async {
+        let record = makeRecord(status: status)
+        guard let sink = request.gateway.audit else { return }
+        guard record.holdsResponse else { return sink.add(record) }
+        _ = await request.waitForOtherThread { then in sink.add(record, mayBlock: false) { then(true) } } as Bool
+    }
+
+    /// Records that an audited bucket's object, other than the one in the path, is about to be read or written.
+    func record(accessTo name: ObjectName, isWrite: Bool) {
+        let path = GatewayEndpoint.object(account: name.account, container: name.container, object: name.object)
+        guard let sink, request.endpoint != path || !isAboutAuditedObjects else { return }
+        var record = makeRecord(status: 200)
+        record.name(name.container + [UInt8(ascii: "/")] + name.object, in: name.account)
+        record.result = .allowed
+        record.status = nil
+        record.detail = isWrite ? "write" : "read"
+        record.isAboutObject = true
+        sink.add(record)
+    }
+
+    /// Records what has become of one name in a request that deletes or creates many.
+    package func record(part resource: [UInt8], status: UInt16, isObject: Bool) {
+        guard let sink else { return }
+        var record = makeRecord(status: status)
+        record.name(resource, in: request.endpoint.account)
+        record.isAboutObject = isObject
+        sink.add(record)
+    }
+
+    /// A POST to a bucket may be a form upload, or delete many objects.
+    private var isAboutAuditedObjects: Bool {
+        guard request.bucket?.auditsObjects == true else { return false }
+        if case .object = request.endpoint { return true }
+        return request.head.method == .post && !request.call.changesConfiguration(request)
+    }
+
+    private func makeRecord(status: UInt16) -> AuditRecord {
+        func text(_ bytes: some Collection<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
+        let (call, requester) = (request.call, request.requester)
+        let metrics = call.metrics(of: request, status: status)
+        var record = AuditRecord(service: metrics.api, action: metrics.operation, result: .init(status: status))
+        record.status = status
+        if request.isKeyRefused { record.result = .refused }
+        record.method = text(request.head.methodBytes)
+        record.address = request.exchange.clientAddress?.ipAddress
+        // Clients can add text of their own to the id.
+        record.requestID = text(request.transactionID.prefix(100))
+        record.isAboutObject = isAboutAuditedObjects
+        switch request.endpoint {
+        case .object(let account, let container, let object):
+            record.name(container + [UInt8(ascii: "/")] + object, in: account)
+        case .container(let account, let container): record.name(container, in: account)
+        case .account(let account): record.name(account, in: account)
+        case .info, .healthcheck, .auth: break
+        }
+        if status >= 400, let failure = call.failedSignIn(of: request, status: status) {
+            record.result = .refused
+            record.detail = failure.reason
+            record.user = failure.user.map(text)
+        } else if let user = call.loggedUser(of: request, status: status) {
+            record.isAuthenticated = true
+            let name = requester.identity?.user == user ? requester.identity?.userName : nil
+            record.user = text(name ?? user)
+            record.userID = name == nil ? nil : text(user)
+            record.principal = requester.principal.map { text($0.identityARN ?? $0.arn) }
+        } else if requester.pass != nil {
+            record.isAuthenticated = true
+            record.principal = "signature"
+        }
+        call.complete(&record, of: request)
+        return record
+    }
+}
+
+extension AuditRecord {
+    /// Sets the resource, and the project that owns its account.
+    package mutating func name(_ resource: [UInt8], in account: [UInt8]?) {
+        let prefix = StorageAccount.resellerPrefix
+        self.resource = String(decoding: resource, as: UTF8.self)
+        project = account.map {
+            String(decoding: $0.dropFirst($0.starts(with: prefix) ? prefix.count : 0), as: UTF8.self)
+        }
+    }
+}

@@ -1,0 +1,95 @@
+import NIOCore
+import Ring
+import StorageWire
+
+/// Creates a container, and its account with the first one, or changes its metadata.
+struct ContainerCreation {
+    private let request: ProxyRequest
+    private let table: TableTarget
+    private var loop: ProxyLoop { request.loop }
+
+    init(_ request: ProxyRequest, _ table: TableTarget) {
+        self.request = request
+        self.table = table
+    }
+
+    /// See `BucketPermit.create`.
+    func create(policy: UInt8, metadata: [ObjectHead.Header], after state: TableState) async throws -> Bool {
+        // Replicas that lack the container create it when they hear of this, and have to create the same.
+        let isNamed = policy != UpdateTable.anyPolicy
+        if state.isLive, let old = state.head?.policy {
+            return try await put(isNamed ? policy : old, metadata, state, acceptsOtherPolicy: !isNamed)
+        }
+        let new = isNamed ? policy : loop.cluster.defaultPolicy.index
+        // Some proxies may still have the deleted container in their cache.
+        let previous = state.head.flatMap { $0.policy == new ? nil : $0.policy }
+        if let previous, loop.cluster.isEventual(previous) != loop.cluster.isEventual(new) {
+            throw OperationError(.conflict, "The container recently had a storage policy with a different consistency")
+        }
+        try await createAccount()
+        let isNew = try await put(new, metadata, state, acceptsOtherPolicy: !isNamed)
+        // After this no object goes where the deleted container had its own.
+        if isNew, previous != nil { await request.sleep(ContainerFactsCache.lifetime) }
+        return isNew
+    }
+
+    func update(_ metadata: [ObjectHead.Header], after state: TableState) async throws {
+        _ = try finish(
+            await request.wait { ContainerChanges.post(loop, table, metadata: metadata, state: state, completion: $0) })
+    }
+
+    /// A container that the store keeps for itself, which is created when it is first needed.
+    static func own(_ name: [UInt8], for request: ProxyRequest) async throws -> ContainerFacts {
+        let (account, lookup) = (LeftSegments.account, request.gate.lookup)
+        if let facts = try await lookup.container(name, in: account) { return facts }
+        let table = TableTarget(cluster: request.loop.cluster, account: account, container: name)
+        let state = try await request.loop.read(table)
+        // It is never deleted, and the first storage policy is never removed.
+        let policy = state.isLive ? UpdateTable.anyPolicy : 0
+        _ = try await ContainerCreation(request, table).create(policy: policy, metadata: [], after: state)
+        guard let facts = try await lookup.container(name, in: account) else { throw OperationError(.unavailable) }
+        return facts
+    }
+
+    private func createAccount() async throws {
+        let account = TableTarget(cluster: loop.cluster, account: table.account)
+        guard try await !loop.read(account).isLive else { return }
+        let outcome = await request.wait {
+            TableChanges.update(
+                loop, account, creates: true, policy: UpdateTable.anyPolicy, metadata: [], completion: $0)
+        }
+        switch outcome {
+        case .stored: break
+        case .deleted, .missing, .notEmpty, .policyConflict: throw OperationError(.notFound)
+        case .unavailable(let failure): throw failure
+        }
+    }
+
+    /// - Parameter acceptsOtherPolicy: whether it may keep the policy with which somebody else has just created it.
+    private func put(_ policy: UInt8, _ metadata: [ObjectHead.Header], _ state: TableState, acceptsOtherPolicy: Bool)
+        async throws -> Bool
+    {
+        let outcome = await request.wait {
+            ContainerChanges.put(loop, table, policy: policy, metadata: metadata, state: state, completion: $0)
+        }
+        if case .policyConflict(let existing) = outcome, acceptsOtherPolicy {
+            return try await put(existing, metadata, state, acceptsOtherPolicy: false)
+        }
+        return try finish(outcome)
+    }
+
+    /// Returns whether the container is new.
+    private func finish(_ outcome: TableChanges.Outcome) throws -> Bool {
+        request.gateway.facts.remove(table.hash)
+        for heir in SegmentEncryption.containers(of: table.container) {
+            request.gateway.facts.remove(loop.hash(account: table.account, container: heir))
+        }
+        switch outcome {
+        case .stored(_, let isNew): return isNew
+        case .policyConflict(let existing):
+            throw OperationError(.conflict, "Container has storage policy '\(loop.cluster.policyName(existing))'")
+        case .missing, .deleted, .notEmpty: throw OperationError(.notFound)
+        case .unavailable(let failure): throw failure
+        }
+    }
+}

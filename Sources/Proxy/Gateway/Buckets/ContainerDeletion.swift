@@ -1,0 +1,110 @@
+import NIOCore
+import Ring
+import StorageWire
+
+/// Deletes a container that has no objects: closes it, checks that it is still empty, clears what interrupted writes
+/// have left, and deletes it. If it is not empty after all, it is reopened.
+final class ContainerDeletion {
+    private let permit: BucketPermit
+    private var closure: (time: Timestamp, began: NIODeadline)?
+
+    private static let maxAttempts = 4
+    private static let page = 100
+
+    private var request: ProxyRequest { permit.request }
+    private var loop: ProxyLoop { permit.loop }
+    private var table: TableTarget { permit.table }
+
+    init(_ permit: BucketPermit) {
+        self.permit = permit
+    }
+
+    /// Fails with `conflict` if the container is not empty.
+    func run() async throws {
+        defer { request.gateway.facts.remove(table.hash) }
+        do {
+            for _ in 0..<Self.maxAttempts where try await attempt() { return }
+            throw StorageFailure(.busy, "the deletion was too slow")
+        } catch {
+            if let closure { await request.wait(until: { BucketClosure.reopen(loop, table, closure.time, then: $0) }) }
+            throw error
+        }
+    }
+
+    /// False if it has to begin again.
+    private func attempt() async throws -> Bool {
+        let head = try await listPending().head
+        // The writes to an eventual container do not ask a majority whether it is closed.
+        if !loop.cluster.isEventual(head.policy) {
+            if let other = head.closure, other != closure?.time {
+                _ = try await request.wait { BucketClosure.awaitEnd(loop, table, then: $0) }.get()
+                return false
+            }
+            try await close()
+            try await clearPendingVersions()
+        }
+        return try await delete(clearsUploads: true)
+    }
+
+    /// Fails if the container has an object, a version or a delete marker.
+    private func listPending() async throws -> (head: TableHead, rows: [TableRow]) {
+        let query = ListTable(table: table.address(0), limit: Self.page, marker: UploadName.end)
+        let page = try await request.wait { TablePage.read(loop, table, query, completion: $0) }.get()
+        guard page.state.isLive, let head = page.state.head else { throw gone() }
+        try permit.confirm(page.state)
+        guard page.rows.allSatisfy(\.isPending) else { throw OperationError(.conflict) }
+        return (head, page.rows)
+    }
+
+    private func close() async throws {
+        let began = loop.eventLoop.now
+        let result = await request.wait { BucketClosure.close(loop, table, then: $0) }
+        request.gateway.facts.remove(table.hash)
+        // Deleting is how the owner makes room, and no write can succeed meanwhile.
+        if case .failure(let failure) = result, failure.reason == .full { return }
+        guard let time = try result.get() else { throw gone() }
+        closure = (time, began)
+        await loop.waitForCaches()
+    }
+
+    private func clearPendingVersions() async throws {
+        while case let (head, rows) = try await listPending(), !rows.isEmpty {
+            let bucket = ContainerFacts(of: table.hash, head: head)
+            for row in rows {
+                let isGone = try await request.wait { PendingVersion.settle(row, in: bucket, loop, then: $0) }.get()
+                guard isGone else { throw OperationError(.conflict) }
+            }
+        }
+    }
+
+    /// False if the closure has lapsed.
+    private func delete(clearsUploads: Bool) async throws -> Bool {
+        var hasLapsed = false
+        let isClosed = { [self] (head: TableHead) -> Bool in
+            hasLapsed =
+                closure.map { head.closure != $0.time || loop.eventLoop.now - $0.began > BucketClosure.validity }
+                ?? false
+            return !hasLapsed
+        }
+        let outcome = await request.wait { ContainerChanges.remove(loop, table, if: isClosed, completion: $0) }
+        guard !hasLapsed else { return false }
+        switch outcome {
+        case .stored: return true
+        case .missing, .deleted: throw gone()
+        case .notEmpty where clearsUploads:
+            try await UploadRemains(permit).remove()
+            return try await delete(clearsUploads: false)
+        case .notEmpty, .policyConflict: throw OperationError(.conflict)
+        case .unavailable(let failure):
+            // It stays closed, because some replicas may have the deletion. The next write undoes both.
+            closure = nil
+            throw failure
+        }
+    }
+
+    /// There is nothing left to reopen.
+    private func gone() -> OperationError {
+        closure = nil
+        return OperationError(.notFound)
+    }
+}

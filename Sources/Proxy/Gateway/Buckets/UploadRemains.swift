@@ -1,0 +1,80 @@
+import StorageWire
+
+/// What multipart uploads have left in a container: unfinished uploads, and parts of objects that are gone.
+///
+/// They do not keep a container from being deleted. Clients may write meanwhile, so the order matters: a page of them
+/// is listed first. Then all uploads are aborted, so that no part on the page can still become an object. The page is
+/// deleted only if there is no object after that.
+struct UploadRemains {
+    private let permit: BucketPermit
+
+    /// Operations at once.
+    private static let width = 32
+
+    private var request: ProxyRequest { permit.request }
+    private var loop: ProxyLoop { permit.loop }
+    private var address: TableAddress { permit.table.address(0) }
+
+    init(_ permit: BucketPermit) {
+        self.permit = permit
+    }
+
+    /// Deletes them. Fails with `conflict` if there is anything else in the container.
+    func remove() async throws {
+        try await expectNoObjects()
+        while true {
+            let page = try await list(
+                ListTable(table: address, limit: ListTable.maximumLimit, endMarker: UploadName.end))
+            guard !page.rows.isEmpty else { return }
+            try await abortUploads()
+            try await expectNoObjects()
+            try await forEach(page.rows) { target in
+                let outcome = await request.wait { ObjectChanges.delete(loop, target, completion: $0) }
+                if case .unavailable(let failure) = outcome { throw failure }
+            }
+        }
+    }
+
+    private func expectNoObjects() async throws {
+        let page = try await list(ListTable(table: address, limit: 1, marker: UploadName.end))
+        guard page.rows.isEmpty else { throw OperationError(.conflict) }
+    }
+
+    private func abortUploads() async throws {
+        var next: [UInt8]? = []
+        while let marker = next {
+            let page = try await list(
+                ListTable(table: address, limit: ListTable.maximumLimit, marker: marker, prefix: UploadName.uploads))
+            // A transition only replaces an object that is there, so it cannot end in an empty container.
+            try await forEach(page.rows.filter { $0.storedType?.isMove != true }) { target in
+                guard let (key, id) = UploadName.decode(target.object) else { return }
+                let now = request.gateway.now()
+                switch await request.wait({ UploadAbort.run(loop, target.beside(key), id, now: now, completion: $0) }) {
+                case .done, .missing: break
+                case .isCompleting: throw OperationError(.conflict)
+                case .unavailable(let failure): throw failure
+                }
+            }
+            next = page.next
+        }
+    }
+
+    private func list(_ query: ListTable) async throws -> TablePage {
+        let page = try await request.wait { TablePage.read(loop, permit.table, query, completion: $0) }.get()
+        try request.checkConnected()
+        return page
+    }
+
+    private func forEach(_ rows: [TableRow], _ work: @escaping (ObjectTarget) async throws -> Void) async throws {
+        guard !rows.isEmpty else { return }
+        guard let facts = try await request.gate.container(permit.name, in: permit.account) else {
+            throw OperationError(.unavailable)
+        }
+        try await request.forEach(rows.count, width: Self.width) { index in
+            guard let target = facts.target(rows[index].name, in: loop.cluster) else {
+                throw StorageFailure.unknownPolicy
+            }
+            try await work(target)
+        }
+    }
+}

@@ -1,0 +1,197 @@
+import Access
+import HTTPServer
+import Logging
+import NIOCore
+import Proxy
+import S3Protocol
+import StorageWire
+
+/// Checks an action of IAM against the caller's policies and ownership. Nothing else makes an `IAMPermit`.
+struct IAMGate {
+    private let request: ProxyRequest
+    private let form: IAMForm
+    private let caller: IAMCaller
+
+    /// Refuses what would let the caller gain rights, whatever actions their policies allow.
+    init(_ request: ProxyRequest, _ form: IAMForm) throws(IAMError) {
+        (self.request, self.form, caller) = (request, form, try IAMCaller(request, form, service: "iam"))
+        // With a new access key, such a session would outlast its expiry.
+        if let session = caller.signer.session, session.name.isEmpty || session.isFederated {
+            let source = session.isFederated ? "GetFederationToken" : "GetSessionToken"
+            throw .denied("Keys of \(source) are not for IAM: sign with the user's own.")
+        }
+        // A project's IAM user or role needs every right that it could give away.
+        guard let user = caller.signer.user, user.isOfProject, !form.isRead else { return }
+        let isAboutOwnKey =
+            form.action.hasSuffix("AccessKey") && caller.signer.session == nil
+            && form.optional("UserName") ?? user.name == user.name
+        guard isAboutOwnKey || caller.hasEveryRight else {
+            throw .denied(
+                "A project's IAM user or role can change IAM only with AdministratorAccess, and without a Deny or a "
+                    + "session policy.")
+        }
+    }
+
+    private var users: UserFile { request.gateway.users.users(now: request.gateway.now()) { $0 } }
+
+    func permit(on resource: [UInt8]) throws(IAMError) -> IAMPermit {
+        try caller.require(on: resource)
+        return IAMPermit(request, form, caller)
+    }
+
+    // MARK: Users, groups and roles
+
+    func permit(onAll kind: PrincipalKind) throws -> IAMPermit {
+        try permit(on: kind.arn(caller.account, path: UserFile.User.root, name: []))
+    }
+
+    /// Also for a managed policy.
+    func permit(toCreate kind: PrincipalKind) throws -> (IAMPermit, NewEntry) {
+        let (name, path) = (try form.required(kind.field), form.optional("Path") ?? UserFile.User.root)
+        let permit = try permit(on: kind.arn(caller.account, path: path, name: name))
+        try form.refuse("PermissionsBoundary", "Tags.member.1.Key")
+        guard permit.entries(kind).count < kind.quota else {
+            let plural = kind == .policy ? "managed policies" : "\(kind.rawValue)s"
+            throw IAMError.limit("An account has \(kind.quota) \(plural) at most.")
+        }
+        return (permit, NewEntry(kind: kind, name: name, path: path))
+    }
+
+    /// - Parameter orCaller: whether the caller is meant if the form names nobody.
+    func permit(onEntry kind: PrincipalKind, orCaller: Bool = false) throws -> (IAMPermit, UserFile.User) {
+        let (permit, entry) = try namedEntry(kind, orCaller: orCaller)
+        if !form.isRead { try caller.requireControl(of: users.withMembers(entry)) }
+        return (permit, entry)
+    }
+
+    /// The group's other members are not affected.
+    func permitOnMembership() throws -> (IAMPermit, Membership) {
+        let (permit, group) = try namedEntry(.group, orCaller: false)
+        guard let user = users.principal(.user, try form.required("UserName"), of: caller.account), !user.isRoot else {
+            throw IAMError.missing(.user)
+        }
+        try caller.requireControl(of: [group, user])
+        return (permit, Membership(group: group, user: user))
+    }
+
+    private func namedEntry(_ kind: PrincipalKind, orCaller: Bool) throws -> (IAMPermit, UserFile.User) {
+        let isCaller = orCaller && caller.signer.user != nil && form.optional(kind.field) == nil
+        let name = isCaller ? caller.name : try form.required(kind.field)
+        let found = users.principal(kind, name, of: caller.account)
+        let arn = kind.arn(caller.account, path: found?.path ?? UserFile.User.root, name: found?.shortName ?? name)
+        let permit = try permit(on: arn)
+        guard let found, !found.isRoot || isCaller else { throw IAMError.missing(kind) }
+        return (permit, found)
+    }
+
+    // MARK: Managed policies
+
+    func permitOnPolicy() throws -> (IAMPermit, AttachablePolicy) {
+        let arn = try form.required("PolicyArn")
+        let found = users.policy(arn: arn, of: caller.account)
+        let permit = try permit(on: found?.arn ?? arn)
+        guard let found else { throw AttachablePolicy.missing }
+        return (permit, found)
+    }
+
+    /// The change affects everyone to whom the policy applies.
+    func permitToChangePolicy() throws -> (IAMPermit, UserFile.User) {
+        let (permit, policy) = try permitOnPolicy()
+        guard let entry = policy.entry else { throw IAMError.denied("Amazon's managed policies cannot be changed.") }
+        let users = users
+        let affected = users.identities(of: caller.account).filter(policy.isAttached).flatMap(users.withMembers)
+        try caller.requireControl(of: [entry] + affected)
+        return (permit, entry)
+    }
+
+    // MARK: OpenID Connect providers
+
+    func permitToCreateProvider() throws -> (IAMPermit, url: String) {
+        let url = String(decoding: try form.required("Url"), as: UTF8.self)
+        let provider = FederatedPrincipal(WebIdentityProvider.name(of: url), of: caller.account)
+        return (try permit(on: provider.arn), url)
+    }
+
+    func permitOnProvider() throws -> (IAMPermit, RegisteredProvider) {
+        guard let named = FederatedPrincipal(arn: try form.required(PrincipalKind.provider.field)) else {
+            throw IAMError.invalidInput("OpenIDConnectProviderArn is not the ARN of a provider.")
+        }
+        let permit = try permit(on: named.arn)
+        guard let entry = users.provider(named, of: caller.account), let provider = entry.provider else {
+            throw IAMError.missing("There is no such OpenID Connect provider.")
+        }
+        if !form.isRead { try caller.requireControl(of: [entry]) }
+        return (permit, RegisteredProvider(entry: entry, provider: provider))
+    }
+}
+
+/// The right to do one action of IAM in the caller's account, and a handler's only way to the user file.
+struct IAMPermit {
+    let form: IAMForm
+    let caller: IAMCaller
+    private let request: ProxyRequest
+
+    fileprivate init(_ request: ProxyRequest, _ form: IAMForm, _ caller: IAMCaller) {
+        (self.request, self.form, self.caller) = (request, form, caller)
+    }
+
+    /// Without `AUTH_`.
+    var account: [UInt8] { caller.account }
+    /// In ticks.
+    var now: UInt64 { request.gateway.timestamps.wallTicks() }
+    var logger: Logger { request.gateway.logger }
+    /// As they are now.
+    var users: UserFile { request.gateway.users.users(now: request.gateway.now()) { $0 } }
+
+    func entries(_ kind: PrincipalKind) -> [UserFile.User] { users.principals(kind, of: account) }
+
+    /// Changes the user file, away from the event loop.
+    ///
+    /// - Parameter ignoresShare: whether a project may exceed its share of the file.
+    func edit<Outcome: Sendable>(
+        ignoresShare: Bool = false,
+        _ change: @escaping @Sendable (inout UserFile, _ now: UInt64) throws(UserFile.Failure) -> Outcome
+    ) async throws -> Outcome {
+        let project = caller.signer.isOfProject && !ignoresShare ? account : nil
+        let (directory, keepsFormat, now) = (request.gateway.users, request.gateway.hasOlderNodes(), now)
+        return try await request.onWorker {
+            func limited(_ file: inout UserFile) throws(UserFile.Failure) -> Outcome {
+                guard let project else { return try change(&file, now) }
+                return try file.withinShare(of: project) { file throws(UserFile.Failure) in try change(&file, now) }
+            }
+            return try directory.edit { file throws(UserFile.Failure) in
+                keepsFormat ? try file.keepingFormat(limited) : try limited(&file)
+            }
+        }
+    }
+
+    /// Changes one entry, for an action without a result.
+    func change(
+        _ entry: UserFile.User, _ body: @escaping @Sendable (inout UserFile.User) throws(UserFile.Failure) -> Void
+    ) async throws -> IAMResult {
+        try await edit { users, now throws(UserFile.Failure) in
+            try users.change(entry.account, entry.name, now: now, body)
+        }
+        return .empty
+    }
+
+    /// Removes one entry, for an action without a result.
+    func remove(_ entry: UserFile.User) async throws -> IAMResult {
+        try await edit { users, now throws(UserFile.Failure) in
+            try users.remove(account: entry.account, name: entry.name, now: now)
+        }
+        return .empty
+    }
+
+    /// Refuses a trust policy that names someone who does not exist.
+    func checkPrincipals(of trust: TrustPolicy) async throws {
+        try await PolicyPrincipalCheck.run(trust.named, request)
+    }
+
+    /// The nodes that do not confirm that they support a version of the storage protocol.
+    func nodesLacking(_ version: WireVersion) async throws -> [String] {
+        guard let check = request.gateway.nodesLacking else { return [] }
+        return try await request.wait { check(version, request.exchange.eventLoop).assumeIsolated().whenComplete($0) }
+            .get()
+    }
+}

@@ -1,0 +1,115 @@
+import NIOCore
+
+/// Runs async functions on one event loop, at the very point where a callback would have run.
+///
+/// A task starts and resumes without a turn of the loop and without a change of thread, so handlers may use what is
+/// bound to the loop, and a simulation stays deterministic. That holds only for tasks that suspend in `wait`.
+final class LoopExecutor: TaskExecutor, @unchecked Sendable {
+    // Unchecked: all state is used on the event loop.
+    private let eventLoop: any EventLoop
+    private var jobs = CircularBuffer<UnownedJob>()
+    /// While it is set, new jobs wait their turn, so that tasks never nest on the stack.
+    private var isRunning = false
+
+    init(_ eventLoop: any EventLoop) {
+        self.eventLoop = eventLoop
+    }
+
+    func enqueue(_ job: consuming ExecutorJob) {
+        let job = UnownedJob(job)
+        guard eventLoop.inEventLoop, isRunning else {
+            return eventLoop.execute { [self] in runJobs { jobs.append(job) } }
+        }
+        jobs.append(job)
+    }
+
+    /// Starts a task. Called from another task, it begins when that one suspends; otherwise at once.
+    func spawn(_ work: @escaping () async -> Void) {
+        nonisolated(unsafe) let work = work
+        runJobs { _ = Task(executorPreference: self) { await work() } }
+    }
+
+    /// Starts an operation and returns what it gives to its callback.
+    ///
+    /// The callback has to be called, or the task never ends. Further calls are ignored.
+    func wait<Value>(_ start: (_ then: @escaping (Value) -> Void) -> Void) async -> Value {
+        let waiter = Waiter<Value>(self)
+        start(waiter.finish)
+        while true {
+            if let value = waiter.value.take() { return value }
+            await withUnsafeContinuation { waiter.continuation = $0 }
+        }
+    }
+
+    /// The same for a callback without a value.
+    func wait(until start: (_ then: @escaping () -> Void) -> Void) async {
+        _ = await wait { then in start { then(true) } } as Bool
+    }
+
+    /// Runs `work` for each index, at most `width` at once. After an error no more are started, and it is thrown when
+    /// the others have ended.
+    func forEach(_ count: Int, width: Int, _ work: @escaping (Int) async throws -> Void) async throws {
+        var (next, workers) = (0, min(count, width))
+        var failure: (any Error)?
+        guard workers > 0 else { return }
+        await wait(until: { done in
+            for _ in 0..<workers {
+                spawn {
+                    while next < count, failure == nil {
+                        next += 1
+                        do { try await work(next - 1) } catch { failure = failure ?? error }
+                    }
+                    workers -= 1
+                    if workers == 0 { done() }
+                }
+            }
+        })
+        if let failure { throw failure }
+    }
+
+    /// Runs the jobs that `enqueueJobs` brings about, unless a caller further up the stack will.
+    func runJobs(_ enqueueJobs: () -> Void) {
+        guard !isRunning else { return enqueueJobs() }
+        isRunning = true
+        enqueueJobs()
+        while let job = jobs.popFirst() { job.runSynchronously(on: asUnownedTaskExecutor()) }
+        isRunning = false
+    }
+}
+
+/// A task that waits for a callback.
+class Suspension {
+    private let executor: LoopExecutor
+    var continuation: UnsafeContinuation<Void, Never>?
+    private(set) var isOver = false
+    /// The next one in the list of a request; see `ProxyRequest.waitWhileConnected`.
+    var next: Suspension?
+
+    init(_ executor: LoopExecutor) {
+        self.executor = executor
+    }
+
+    /// Ends the wait, with or without a value.
+    final func resume() {
+        isOver = true
+        if let continuation = continuation.take() { executor.runJobs { continuation.resume() } }
+    }
+}
+
+/// A `Suspension` with the callback's value.
+final class Waiter<Value>: Suspension {
+    var value: Value?
+
+    func finish(_ value: Value) {
+        guard !isOver else { return }
+        self.value = .some(value)
+        resume()
+    }
+}
+
+extension Optional where Wrapped: Error {
+    /// For the callbacks of operations that report only a failure.
+    package func check() throws(Wrapped) {
+        if let self { throw self }
+    }
+}

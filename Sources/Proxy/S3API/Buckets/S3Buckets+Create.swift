@@ -1,0 +1,123 @@
+import Access
+import HTTPServer
+import NIOCore
+import Proxy
+import S3Protocol
+import StorageWire
+
+extension S3Buckets {
+    /// CreateBucket.
+    static func create(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
+        try await checkName(permit)
+        let bucket = try await NewBucket(S3Document(of: request).xml(), permit)
+        try await permit.require(bucket.actions)
+        try await claimName(permit)
+        let state = try await permit.readState()
+        if state.isLive {
+            try bucket.checkMatches(state.head)
+        } else {
+            try await permit.create(metadata: bucket.metadata, after: state)
+        }
+        var headers = request.headers()
+        headers.append("Location", bytes: [UInt8(ascii: "/")] + permit.name)
+        return ProxyResponse(.ok, headers)
+    }
+
+    private static func checkName(_ permit: BucketPermit) async throws {
+        let name = permit.name
+        let details = [S3Error.Detail("BucketName", name)]
+        guard S3BucketName.isValid(name), !S3Address.isReserved(name) else {
+            throw S3Error(.invalidBucketName, details: details)
+        }
+        // Clients that create their bucket before each upload keep working with one that exists.
+        if S3Address.isPage(name), try await permit.request.gate.container(name, in: permit.account) == nil {
+            throw S3Error(.invalidBucketName, "The name is reserved for a page of this server.", details: details)
+        }
+    }
+
+    /// Gets the name for the account, unless another account has that bucket or may be about to create it.
+    private static func claimName(_ permit: BucketPermit) async throws {
+        let (request, name) = (permit.request, permit.name)
+        let entry = try await permit.index.find(name)
+        if let entry {
+            guard entry.account != permit.account else { return }
+            guard try await request.gate.container(name, in: entry.account) == nil,
+                entry.isAbandoned(now: request.gateway.now())
+            else { throw S3Error(.bucketAlreadyExists, details: [S3Error.Detail("BucketName", name)]) }
+        }
+        guard try await permit.index.claim(name, by: permit.account, insteadOf: entry) else {
+            throw S3Error(.operationAborted)
+        }
+    }
+}
+
+/// The settings that CreateBucket asks for.
+private struct NewBucket {
+    private let privateACL: AccessControlList
+    private let acl: AccessControlList?
+    private let ownership: ObjectOwnership?
+    private let tags: TagSet?
+    private let hasLock: Bool
+    private(set) var metadata: [ObjectHead.Header] = []
+
+    init(_ document: XMLElement?, _ permit: BucketPermit) throws(S3Error) {
+        let (head, account) = (permit.request.head, permit.account)
+        guard document?.has("CreateBucketConfiguration") ?? true else { throw S3Error(.malformedXML) }
+        let region = try Self.region(in: document)
+        privateACL = .owned(by: account)
+        acl = try RequestedACL(permit.request, bucket: permit.facts?.head).inHeaders(
+            owner: account, bucketOwner: account)
+        ownership = try Self.ownership(in: head)
+        guard ownership != .bucketOwnerEnforced || acl == nil || acl == privateACL else {
+            throw S3Error(.invalidBucketAclWithObjectOwnership)
+        }
+        tags = try document?.child("Tags").map { list throws(S3Error) in
+            try TagSet(list: list, most: TagSet.mostOfBucket)
+        }
+        hasLock = head.value(of: "x-amz-bucket-object-lock-enabled")?.equalsIgnoringCase("true") ?? false
+
+        if let acl { metadata.append(.init(name: S3Item.accessControlList, value: acl.stored)) }
+        if let tags { metadata.append(try .init(name: S3Item.tags, configuration: tags.query)) }
+        if let region { metadata.append(.init(name: S3Item.region, value: region)) }
+        if hasLock {
+            metadata += [
+                .init(name: S3Item.lock, value: LockConfiguration().stored), S3Versioning.item(isEnabled: true),
+            ]
+        }
+        if let ownership { metadata.append(.init(name: S3Item.ownership, value: Array(ownership.rawValue.utf8))) }
+    }
+
+    /// A policy that lets a user create buckets does not let them choose settings that they could not change later.
+    var actions: [AccessAction] {
+        (acl == nil || acl == privateACL ? [] : [.createBucketWithACL]) + (hasLock ? [.createBucketWithLock] : [])
+    }
+
+    /// A bucket that its owner creates again stays as it is, so it has to have these settings already.
+    func checkMatches(_ existing: TableHead?) throws(S3Error) {
+        guard existing?.item(S3Item.accessControlList) ?? privateACL.stored == (acl ?? privateACL).stored else {
+            throw S3Error(.bucketAlreadyExists, "The bucket is there, with other rights.")
+        }
+        guard !hasLock || existing?.lock != nil, ownership == nil || ownership == existing?.ownership ?? .objectWriter,
+            tags == nil || existing?.item(S3Item.tags) ?? [] == tags?.query
+        else { throw S3Error(.bucketAlreadyOwnedByYou, "The bucket is there, without that lock, ownership or tags.") }
+    }
+
+    /// `nil` for the default region.
+    private static func region(in document: XMLElement?) throws(S3Error) -> [UInt8]? {
+        guard let name = document?.child("LocationConstraint")?.trimmedText, !name.isEmpty,
+            !name.equals(S3Item.defaultRegion)
+        else { return nil }
+        guard name.count <= 64, name.allSatisfy({ ASCII.isLetter($0) || ASCII.isDigit($0) || "-_".utf8.contains($0) })
+        else { throw S3Error(.invalidLocationConstraint) }
+        return Array(name)
+    }
+
+    private static func ownership(in head: RequestHead) throws(S3Error) -> ObjectOwnership? {
+        guard let value = head.value(of: "x-amz-object-ownership") else { return nil }
+        guard let ownership = ObjectOwnership(value) else {
+            throw S3Error(
+                .invalidArgument, "Invalid x-amz-object-ownership header: \(String(decoding: value, as: UTF8.self))")
+        }
+        return ownership
+    }
+}

@@ -1,0 +1,44 @@
+import HTTPServer
+import NIOCore
+import Proxy
+import S3Protocol
+import StorageWire
+
+/// A bucket's notification configuration.
+enum S3Notifications {
+    static func get(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
+        var empty = XMLWriter("NotificationConfiguration")
+        return request.response(xml: try await permit.readHead().notifications?.document.written() ?? empty.finish())
+    }
+
+    /// Each destination has to accept a test event, unless the client skips that.
+    static func put(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
+        let rules = try await NotificationRules(S3Document(of: request).xml())
+        try rules.checkFilters()
+        var targets: [(rule: NotificationRules.Rule, target: NotificationTargets.Target)] = []
+        for rule in rules.rules where !targets.contains(where: { $0.rule.target == rule.target }) {
+            guard let target = request.settings?.notifications?[rule.target] else {
+                throw invalid(rule, "The destination is none of those that operators have set")
+            }
+            targets.append((rule, target))
+        }
+        if request.head.value(of: "x-amz-skip-destination-validation")?.isTrueValue != true {
+            let event = EventSource.test(bucket: permit.name, requestID: request.transactionID, at: request.now.ticks)
+            for (rule, target) in targets {
+                let outcome = await request.wait { permit.loop.courier.send(event, to: target, then: $0) }
+                if let problem = outcome.problem {
+                    throw invalid(rule, "The destination did not take a test event: \(problem)")
+                }
+            }
+        }
+        let stored = rules.rules.isEmpty ? [] : Array(rules.document.written().readableBytesView)
+        try await permit.setItem(S3Item.notifications, stored)
+        return request.response(.ok)
+    }
+
+    private static func invalid(_ rule: NotificationRules.Rule, _ reason: String) -> S3Error {
+        S3Error(
+            .invalidArgument, "Unable to validate the following destination configurations",
+            details: [S3Error.Detail("ArgumentName", rule.arn), S3Error.Detail("ArgumentValue", reason.utf8)])
+    }
+}

@@ -1,0 +1,88 @@
+import Access
+import HTTPServer
+import Proxy
+import S3Protocol
+import StorageWire
+
+/// The multipart upload that a request names, which has been neither completed nor aborted.
+struct OpenUpload {
+    let id: [UInt8]
+    /// Holds the metadata of the object that it will become.
+    let head: ObjectHead
+    /// The time that lifecycle rules count from.
+    let begun: Timestamp
+    private let permit: ObjectPermit
+
+    /// Fails with `NoSuchUpload` if there is none.
+    static func require(_ permit: ObjectPermit) async throws -> OpenUpload {
+        guard let upload = try await find(permit) else { throw missing(permit.request) }
+        return upload
+    }
+
+    /// `nil` if there is none, although the id is valid. Fails if the upload belongs to somebody else.
+    static func find(_ permit: ObjectPermit) async throws -> OpenUpload? {
+        let id = id(in: permit.request)
+        guard UploadName.isID(id) else { throw missing(permit.request) }
+        let found = try await permit.loop.find(permit.target.beside(UploadName.upload(permit.key, id)))
+        try permit.request.checkConnected()
+        guard let found else { return nil }
+        guard permit.isOwner || belongs(found.head, to: permit.request.requester) else { throw S3Error(.accessDenied) }
+        return OpenUpload(id: id, head: found.head, begun: found.reply.timestamp, permit: permit)
+    }
+
+    static func id(in request: ProxyRequest) -> [UInt8] { Array(request.s3.parameters.value(of: "uploadId") ?? []) }
+
+    static func missing(_ request: ProxyRequest) -> S3Error {
+        S3Error(.noSuchUpload, details: [S3Error.Detail("UploadId", id(in: request))])
+    }
+
+    /// The name that is stored with an upload. All anonymous requesters share one.
+    static func initiator(_ requester: Requester) -> [UInt8] { requester.identity?.user ?? [UInt8(ascii: "-")] }
+
+    /// The right to write to a bucket does not extend to other users' uploads.
+    private static func belongs(_ upload: ObjectHead, to requester: Requester) -> Bool {
+        // Earlier releases stored only the account.
+        let isInitiator =
+            upload.item(S3Item.initiator).map { $0 == initiator(requester) } ?? (requester.home == upload.owner)
+        return isInitiator || requester.canonicalIDs?.contains(upload.owner) ?? false
+    }
+
+    // MARK: Parts
+
+    var parts: UploadParts { UploadParts(loop: permit.loop, target: permit.target, id: id) }
+
+    /// One row for each part that has been uploaded, in order.
+    ///
+    /// - Parameter isBetter: whether the first of two attempts to upload a part is the one that counts.
+    func listParts(after number: Int = 0, limit: Int? = nil, by isBetter: @escaping (TableRow, TableRow) -> Bool)
+        async throws -> [TableRow]
+    {
+        let rows = await permit.request.wait { parts.list(after: number, limit: limit, by: isBetter, then: $0) }
+        try permit.request.checkConnected()
+        return try rows.get()
+    }
+
+    /// A name for a new part, in the storage class that the upload was created with.
+    func newPartName(_ number: Int) throws(S3Error) -> [UInt8] {
+        let policy = StoredType(head.contentType).policy
+        guard policy.map(permit.request.cluster.takesObjects) ?? true else {
+            throw S3Error(.invalidStorageClass, "The storage class of this upload has been removed.")
+        }
+        return UploadName.part(number, of: id, in: policy, attempt: permit.request.timestamps.next())
+    }
+
+    /// Parts have the encryption that the upload was created with. With SSE-C, each request has to bring the key.
+    func partEncryption(requested: Encryption?) throws(S3Error) -> Encryption? {
+        guard let lock = head.bodyLock else {
+            guard requested == nil else { throw S3Error(.wrongKey) }
+            return nil
+        }
+        guard case .customer = lock.method else {
+            if case .customer? = requested { throw S3Error(.wrongKey) }
+            return lock.method
+        }
+        guard case .customer(let key?)? = requested else { throw S3Error(.needsKey) }
+        do throws(EncryptionProblem) { _ = try lock.open(key, nil) } catch { throw S3Error(error) }
+        return .customer(key)
+    }
+}

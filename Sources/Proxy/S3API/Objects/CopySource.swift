@@ -1,0 +1,95 @@
+import Access
+import HTTPServer
+import Proxy
+import S3Protocol
+import StorageWire
+
+/// Where a copy comes from: `x-amz-copy-source: bucket/key?versionId=…`, percent-encoded.
+struct CopySource {
+    var bucket: [UInt8]
+    var key: [UInt8]
+    var version: VersionChoice?
+
+    init(_ head: RequestHead, constraints: Constraints) throws(S3Error) {
+        let text = head.value(of: "x-amz-copy-source") ?? []
+        let invalid = S3Error(
+            .invalidArgument, "Copy Source must mention the source bucket and key: sourcebucket/sourcekey",
+            details: [S3Error.Detail("ArgumentName", "x-amz-copy-source".utf8), S3Error.Detail("ArgumentValue", text)])
+        var path = text[...]
+        let query = Array("?versionId=".utf8)
+        if let mark = text.firstIndex(of: UInt8(ascii: "?")) {
+            guard text[mark...].starts(with: query) else {
+                throw S3Error(.invalidArgument, "Unsupported copy source parameter.", details: invalid.details)
+            }
+            path = text[..<mark]
+            let id = text[(mark + query.count)...]
+            if id.equals("null") {
+                version = .unversioned
+            } else {
+                guard let id = VersionID(parsing: id) else { throw invalid }
+                version = .version(id)
+            }
+        }
+        let slash = UInt8(ascii: "/")
+        let decoded = Self.decoded(path)
+        let names = (decoded.first == slash ? decoded.dropFirst() : decoded[...]).split(
+            separator: slash, maxSplits: 1, omittingEmptySubsequences: false)
+        guard names.count == 2, !names[0].isEmpty, !names[1].isEmpty, decoded.isUTF8, !decoded.contains(0) else {
+            throw invalid
+        }
+        guard names[1].count <= constraints.maxObjectNameLength else { throw S3Error(.keyTooLongError) }
+        bucket = Array(names[0])
+        key = Array(names[1])
+    }
+
+    /// As at Amazon, and unlike in the path of a URL, a bare `+` is a space here.
+    static func decoded(_ text: some Collection<UInt8>) -> [UInt8] {
+        var decoded: [UInt8] = []
+        PercentEncoding.decode(text, plusIsBlank: true, into: &decoded)
+        return decoded
+    }
+}
+
+extension CopySource {
+    func isAt(_ address: S3Address) -> Bool { bucket == address.bucket && key == address.key }
+
+    /// The SSE-C key of the source, if the request has one.
+    static func customerKey(in head: RequestHead) throws(S3Error) -> CustomerKey? {
+        try CustomerKey(
+            algorithm: head.value(of: "x-amz-copy-source-server-side-encryption-customer-algorithm"),
+            key: head.value(of: "x-amz-copy-source-server-side-encryption-customer-key"),
+            digest: head.value(of: "x-amz-copy-source-server-side-encryption-customer-key-MD5"))
+    }
+
+    /// Opens the source if the requester may read it, and follows it to its current version or its link's target.
+    func open(_ request: ProxyRequest, _ options: ReadOptions) async throws -> OpenObject {
+        guard let found = try await request.gate.bucket(named: bucket)?.head else {
+            throw S3Error(.noSuchBucket, details: [S3Error.Detail("BucketName", bucket)])
+        }
+        let expected = request.head.value(of: "x-amz-source-expected-bucket-owner")
+        guard expected == nil || expected == found.account else { throw S3Error(.accessDenied) }
+        let name = ObjectName(account: found.account, container: found.container, object: key)
+        let permit = try await request.gate.permit(.getObject, on: name, version: version)
+        guard let object = try await permit.open(options) else { throw Preconditions(request.head).missingError }
+        guard object.head.contentType != DeletionMark.contentType,
+            object.head.currentVersion == nil || permit.version != .unversioned, try await object.follow()
+        else { throw OperationError(.notFound) }
+        return object
+    }
+
+    /// Makes an open source readable, and applies the `x-amz-copy-source-if-…` headers to it.
+    ///
+    /// The conditional headers without that prefix are about the destination.
+    static func prepare(_ object: OpenObject) async throws {
+        try await object.resolve()
+        try await object.unlock()
+        let prefix: StaticString = "x-amz-copy-source-"
+        var fields: [MetadataItem] = []
+        object.request.head.forEachField { name, value in
+            guard name.hasPrefixIgnoringCase(prefix) else { return }
+            fields.append(MetadataItem(name: Array(name.dropFirst(prefix.utf8CodeUnitCount)), value: Array(value)))
+        }
+        let verdict = Preconditions(fields).evaluateInOrder(etag: object.view.etag, timestamp: object.modified.ticks)
+        guard verdict == .proceed else { throw S3Error(.preconditionFailed) }
+    }
+}

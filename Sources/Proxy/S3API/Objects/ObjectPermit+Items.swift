@@ -1,0 +1,92 @@
+import Access
+import NIOCore
+import Proxy
+import S3Protocol
+import StorageWire
+
+/// Reads and changes what is stored with an object besides its bytes, such as its ACL, tags and locks.
+///
+/// All of it is about the version that the request names, or else the current one.
+extension ObjectPermit {
+    /// Fails with `notFound` for a delete marker, and with `forbidden` if the object's own ACL has to allow the action
+    /// and does not.
+    func readObject() async throws -> ObjectHead {
+        guard let object = try await loop.find(findVersion())?.head, object.contentType != DeletionMark.contentType
+        else { throw OperationError(.notFound) }
+        try confirm(object)
+        return object
+    }
+
+    /// Sets an item of the object; `nil` removes it.
+    func setItem(_ name: [UInt8], _ value: [UInt8]?) async throws {
+        guard value?.count ?? 0 <= CompressedItem.maxStoredLength else { throw S3Error(.maxMessageLengthExceeded) }
+        try await changeObject { $0.with(name, value) }
+    }
+
+    /// Stores and returns what `change` makes of the object. It may be called several times, and throws to refuse.
+    @discardableResult
+    func changeObject(_ change: @escaping (ObjectHead) throws -> ObjectHead) async throws -> ObjectHead {
+        let attribute = ChangeTimes.Attribute(subresource: S3Route.subresource(in: request.s3.parameters))
+        while true {
+            let place = try await findVersion()
+            if attribute == .retention || attribute == .hold, VersionName.decode(place.object)?.id.isNull ?? true {
+                try await request.wait { loop.afterLockIsKnown(of: bucket.head, then: $0) }.check()
+            }
+            if let changed = try await update(place, attribute, change) { return changed }
+            try await followNullVersion()
+        }
+    }
+
+    /// `nil` if the object has moved from its key to the other versions, and nothing was changed.
+    private func update(
+        _ place: ObjectTarget, _ attribute: ChangeTimes.Attribute?,
+        _ change: @escaping (ObjectHead) throws -> ObjectHead
+    ) async throws -> ObjectHead? {
+        var hasMoved = false
+        var result = Result<ObjectHead, any Error>.failure(OperationError(.notFound))
+        let apply = { [self] (reply: ObjectReply) -> ObjectHead? in
+            let object = live(reply)
+            hasMoved = object?.currentVersion != nil
+            result = Result {
+                guard let object, !hasMoved else { throw OperationError(.notFound) }
+                guard object.contentType != DeletionMark.contentType else { throw S3Error(.methodNotAllowed) }
+                return try change(object)
+            }
+            let new = try? result.get().unmodified(since: reply.timestamp)
+            guard bucket.hasVersions, let object, let attribute else { return new }
+            return new?.changed(attribute, from: object, at: loop.timestamps.next())
+        }
+        switch await request.wait({ ObjectChanges.update(loop, place, change: apply, completion: $0) }) {
+        case .stored: return try result.get()
+        case .unavailable(let failure): throw failure
+        case .missing where hasMoved: return nil
+        case .missing:
+            _ = try result.get()
+            throw OperationError(.notFound)
+        }
+    }
+
+    /// In a bucket with versions, a key only points to the version that has the metadata.
+    private func findVersion() async throws -> ObjectTarget {
+        while true {
+            if case .version(let id)? = version {
+                request.versionID = id.text
+                return place
+            }
+            guard let object = try await loop.find(target)?.head else { throw OperationError(.notFound) }
+            guard let current = object.currentVersion else { return target }
+            guard version != nil else {
+                request.versionID = current.text
+                return target.version(current)
+            }
+            try await followNullVersion()
+        }
+    }
+
+    /// Another node can move the version `null` before this one knows that versioning is on.
+    private func followNullVersion() async throws {
+        guard version != nil else { return }
+        guard try await relocateNullVersion() else { throw S3Error(.noSuchVersion) }
+        try request.checkConnected()
+    }
+}

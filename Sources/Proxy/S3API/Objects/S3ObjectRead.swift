@@ -1,0 +1,142 @@
+import Access
+import HTTPServer
+import NIOCore
+import Proxy
+import S3Protocol
+import StorageWire
+
+/// GetObject and HeadObject.
+enum S3ObjectRead {
+    /// How often the version `null` is looked for again; see `ObjectPermit.relocateNullVersion`.
+    private static let maxRelocations = 3
+
+    static func get(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
+        try await respond(with: open(request, permit))
+    }
+
+    /// Opens the object, or fails with the reason why there is none.
+    static func open(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> OpenObject {
+        let options = try options(of: request)
+        var relocations = 0
+        while true {
+            if case .version(let id)? = permit.version { request.versionID = id.text }
+            let object = try await permit.open(options)
+            var isMarker = false
+            if let object {
+                if permit.version == .unversioned { request.versionID = Array("null".utf8) }
+                if case .version? = permit.version { isMarker = object.head.contentType == DeletionMark.contentType }
+                if !isMarker, permit.version != .unversioned || object.head.currentVersion == nil {
+                    guard try await object.follow(reportsPlace: true) else {
+                        throw Preconditions(request.head).missingError
+                    }
+                    try await object.resolve()
+                    return object
+                }
+            }
+            relocations += 1
+            guard !isMarker, permit.namesNullVersion, relocations <= maxRelocations,
+                try await permit.relocateNullVersion()
+            else { throw try await absence(request, permit, isMarker: isMarker) }
+        }
+    }
+
+    /// - Parameter object: resolved.
+    static func respond(with object: OpenObject) async throws -> ProxyResponse {
+        let request = object.request
+        if object.options.partNumber != nil { try selectPart(of: object) }
+        try await object.unlock()
+        switch object.select() {
+        case .content(let content): return try await object.send(content, S3ObjectHeaders.of(object))
+        case .notModified: return ProxyResponse(.notModified, S3ObjectHeaders.ofUnchanged(object))
+        case .preconditionFailed: throw S3Error(.preconditionFailed)
+        case .noSuchPart: throw S3Error(.invalidPartNumber)
+        case .unsatisfiableRange:
+            throw S3Error(
+                .invalidRange,
+                details: [
+                    S3Error.Detail("RangeRequested", request.head.value(of: "range") ?? []),
+                    S3Error.Detail("ActualObjectSize", "\(object.view.size ?? 0)".utf8),
+                ])
+        }
+    }
+
+    private static func options(of request: ProxyRequest) throws(S3Error) -> ReadOptions {
+        let (call, head) = (request.s3, request.head)
+        var options = ReadOptions(of: request)
+        if !call.parameters.isEmpty {
+            if request.identity == nil,
+                S3ObjectHeaders.overrides.contains(where: { call.parameters.contains($0.parameter) })
+            {
+                throw S3Error(
+                    .invalidRequest, "Request specific response headers cannot be used for anonymous GET requests.")
+            }
+            if call.parameters.contains("partNumber") {
+                _ = try call.partNumber
+                guard !head.contains(.range) else {
+                    throw S3Error(.invalidRequest, "Cannot specify both Range header and partNumber query parameter")
+                }
+            }
+            let isStored = S3StoredVersion.isWanted(by: request)
+            (options.wantsLink, options.keepsPointer) = (isStored, isStored)
+            options.partNumber = isStored ? nil : call.parameters.value(of: "partNumber")
+        }
+        guard call.headerGroups.hasEncryption else { return options }
+        guard head.first("x-amz-server-side-encryption") == nil else {
+            throw S3Error(.invalidArgument, "x-amz-server-side-encryption header is not supported for this operation.")
+        }
+        if case .customer(let key)? = try Encryption(head) { options.customerKey = key }
+        return options
+    }
+
+    private static func selectPart(of object: OpenObject) throws(S3Error) {
+        let number = try object.request.s3.partNumber
+        if let part = object.view.part {
+            guard number <= part.count else { throw S3Error(.invalidPartNumber) }
+            // The part is there, and empty.
+            if part.range == nil { object.view.part?.range = 0..<0 }
+        } else if let size = object.view.size {
+            // An object that was sent whole is its own first part.
+            guard number == 1 else { throw S3Error(.invalidPartNumber) }
+            if size > 0 { object.view.part = ObjectView.Part(range: 0..<size, count: 0) }
+        }
+    }
+
+    /// The error for a key or a version that has no object.
+    private static func absence(_ request: ProxyRequest, _ permit: ObjectPermit, isMarker: Bool) async throws -> S3Error
+    {
+        guard try await permit.mayLearnOfAbsence() else { return S3Error(.accessDenied) }
+        if isMarker {
+            request.s3.errorHeaders = [("x-amz-delete-marker", "true"), ("Allow", "DELETE")]
+            return S3Error(.methodNotAllowed)
+        }
+        if let version = permit.version {
+            request.versionID = nil
+            return S3Error(.noSuchVersion, details: [S3Error.Detail("VersionId", version.text)])
+        }
+        // Tells an object that was deleted from one that never was.
+        let marker =
+            permit.bucket.hasVersions
+            ? try await permit.newestVersionRow().flatMap { $0.isDeletionMark ? $0 : nil } : nil
+        request.versionID = marker.flatMap { VersionName.decode($0.name)?.id.text }
+        request.s3.errorHeaders = [("x-amz-delete-marker", marker == nil ? "false" : "true")]
+        return S3Error(.noSuchKey, details: [S3Error.Detail("Key", permit.key)])
+    }
+}
+
+extension S3Call {
+    static let maxParts = 10_000
+
+    var partNumber: Int {
+        get throws(S3Error) {
+            guard let number = parameters.value(of: "partNumber")?.decimal, 1...UInt64(Self.maxParts) ~= number else {
+                throw S3Error(
+                    .invalidArgument, "Part number must be an integer between 1 and \(Self.maxParts), inclusive",
+                    details: [
+                        S3Error.Detail("ArgumentName", "partNumber".utf8),
+                        S3Error.Detail("ArgumentValue", parameters.value(of: "partNumber") ?? []),
+                    ])
+            }
+            return Int(number)
+        }
+    }
+}

@@ -1,0 +1,106 @@
+import Access
+import HTTPServer
+import NIOCore
+import Proxy
+import StorageWire
+import Tar
+
+/// PUT with `extract-archive`: each file in a tar archive becomes an object below the path, with its own permit.
+///
+/// The archive is read while it arrives. Small files are stored many at a time, and larger ones are streamed.
+enum SwiftArchiveUpload {
+    /// How many files begin before other connections have their turn.
+    private static let filesPerTurn = 32
+
+    static func run(_ request: ProxyRequest) async throws -> ProxyResponse {
+        // Nobody may write anything without a token, and many files are much work.
+        guard let account = request.endpoint.account, request.identity != nil else {
+            throw OperationError(.unauthenticated)
+        }
+        guard let format = ArchiveFormat(request.swift.parameters.value(of: "extract-archive") ?? []) else {
+            throw OperationError(.invalid, "Unsupported archive format")
+        }
+        let head = request.head
+        let uploads = BulkUpload(request, account: account)
+        let response = SlowResponse(request, (try? AcceptHeader.bestFormat(head.value(of: "accept") ?? [])) ?? .text)
+        var failure: OperationError?
+        do {
+            guard head.isChunked || head.contentLength != nil else { throw OperationError(.lengthRequired) }
+            try await extract(ArchiveBody(request, format), to: uploads, request)
+        } catch let problem as TarProblem {
+            failure = OperationError(.invalid, "Invalid Tar File: \(problem.rawValue)")
+        } catch let error as OperationError {
+            failure = error
+        }
+        return response.finish(try await uploads.finish(failure))
+    }
+
+    private static func extract(_ archive: ArchiveBody, to uploads: BulkUpload, _ request: ProxyRequest) async throws {
+        let common = commonHeaders(request.head)
+        var count = 0
+        while !uploads.hasGivenUp, let file = try await archive.nextFile(), !uploads.hasGivenUp {
+            if let name = name(of: file.name, below: request.endpoint) {
+                let headers = common.filter { item in !file.headers.contains { $0.name == item.name } } + file.headers
+                try await add(file, of: archive, as: name, headers, to: uploads, request)
+            }
+            count += 1
+            if count.isMultiple(of: filesPerTurn) { await request.yield() }
+            try request.checkConnected()
+        }
+        // Some clients read the response only when they have sent all that follows the archive.
+        while !uploads.hasGivenUp, try await request.nextChunk() != nil {}
+    }
+
+    private static func add(
+        _ file: TarReader.File, of archive: ArchiveBody, as name: ObjectName, _ headers: [MetadataItem],
+        to uploads: BulkUpload, _ request: ProxyRequest
+    ) async throws {
+        do { try check(file, name, request.constraints) } catch { return uploads.fail(name, error) }
+        if let target = file.linkTarget {
+            guard let source = self.name(of: target, below: request.endpoint),
+                (try? source.check(request.constraints)) != nil
+            else { return uploads.fail(name, OperationError(.notFound)) }
+            // Tar writes a file that is named twice as a link to itself.
+            guard source != name, try await uploads.waitForRoom(for: name, length: .max, after: source) else { return }
+            return await uploads.copy(source, to: name, headers)
+        }
+        guard try await uploads.waitForRoom(for: name, length: file.size) else { return }
+        guard file.size <= Int64(request.limits.inlineBody) else {
+            return try await uploads.stream(name, headers, length: file.size, archive.nextBytes)
+        }
+        let content = try await archive.readContent(length: Int(file.size))
+        if !uploads.hasGivenUp { await uploads.store(name, headers, content) }
+    }
+
+    private static func check(_ file: TarReader.File, _ name: ObjectName, _ constraints: Constraints) throws {
+        try name.check(constraints)
+        try file.headers.checkFields()
+        guard file.size <= Int64(clamping: constraints.maxFileSize) else { throw OperationError(.tooLarge) }
+        guard !file.isSparse else { throw OperationError(.checksumMismatch) }
+    }
+
+    /// The request's headers that every object gets.
+    private static func commonHeaders(_ head: RequestHead) -> [MetadataItem] {
+        var headers: [MetadataItem] = []
+        head.forEachField { name, value in
+            let isWanted =
+                name.hasPrefixIgnoringCase(MetadataTarget.object.prefix) || name.equalsIgnoringCase("X-Delete-At")
+                || name.equalsIgnoringCase("X-Delete-After")
+            if isWanted { headers.append(MetadataItem(name: MetadataName.canonical(name), value: Array(value))) }
+        }
+        return headers
+    }
+
+    /// Below an account the top folders are the containers, so a file outside any folder has no name.
+    private static func name(of member: [UInt8], below endpoint: GatewayEndpoint) -> ObjectName? {
+        let slash = UInt8(ascii: "/")
+        var path = (member.starts(with: Array("./".utf8)) ? member.dropFirst(2) : member[...]).drop { $0 == slash }
+        if var base = endpoint.container {
+            if let prefix = endpoint.object { base += [slash] + prefix }
+            path = base[...(base.lastIndex { $0 != slash } ?? 0)] + [slash] + path
+        }
+        let parts = path.split(separator: slash, maxSplits: 1, omittingEmptySubsequences: false)
+        guard let account = endpoint.account, parts.count == 2, !parts[1].isEmpty else { return nil }
+        return ObjectName(account: account, container: Array(parts[0]), object: Array(parts[1]))
+    }
+}

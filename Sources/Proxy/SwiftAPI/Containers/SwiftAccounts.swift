@@ -1,0 +1,112 @@
+import Access
+import HTTPServer
+import NIOCore
+import Proxy
+import StorageWire
+
+/// Requests for an account.
+enum SwiftAccounts {
+    /// GET and HEAD. To its owner, an account that was never written is an empty one.
+    static func get(_ request: ProxyRequest, _ permit: AccountPermit) async throws -> ProxyResponse {
+        let query = try ListingQuery(of: request, kind: .account)
+        let page = request.head.method == .head ? nil : try await permit.list(query.list(permit.table))
+        let state = if let page { page.state } else { try await permit.loop.read(permit.table) }
+        guard !state.isRefusedAccount(at: request.now) else { return recentlyDeleted(.gone, request) }
+        let headers = headers(of: try await permit.recount(state), permit)
+        guard let page else { return query.responseToHead(headers) }
+
+        var renderer = ListingRenderer(.account, named: permit.account, format: query.format)
+        var body = ByteBuffer()
+        body.reserveCapacity(64 + page.count * 160)
+        renderer.begin(into: &body)
+        try page.forEach { entry in
+            switch entry {
+            case .subdirectory(let name): renderer.subdir(name, into: &body)
+            case .row(let row):
+                let put = (try? ContainerRowValue(decoding: row.value))?.put ?? row.timestamp
+                renderer.container(
+                    name: row.name, count: UInt64(clamping: row.count), bytes: UInt64(clamping: row.bytes),
+                    lastModified: put.ticks, policy: Array(request.cluster.policyName(row.policy).utf8), into: &body)
+            }
+        }
+        renderer.end(into: &body)
+        return query.response(headers, body: body, isEmpty: page.count == 0)
+    }
+
+    /// PUT and POST change the metadata, and create the account if necessary.
+    static func write(_ request: ProxyRequest, _ permit: AccountPermit) async throws -> ProxyResponse {
+        let turn = try await permit.takeTurn()
+        defer { withExtendedLifetime(turn) {} }
+        let (loop, table, isPut) = (permit.loop, permit.table, request.head.method == .put)
+        let rights = MetadataUpdate.Rights(of: request, isOwner: permit.isOwner)
+        let update = try MetadataUpdate(account: request.head, rights: rights, constraints: request.constraints)
+        let refusal: HTTPStatus = isPut ? .forbidden : .notFound
+
+        let state = try await loop.read(table)
+        guard !state.isRefusedAccount(at: request.now) else { return recentlyDeleted(refusal, request) }
+        try await request.wait { (then: @escaping (StorageFailure?) -> Void) in
+            MetadataCompaction.runIfDue(loop, table, state, failed: then) { then(nil) }
+        }.check()
+        _ = try update.applied(to: state.head?.items ?? [], constraints: request.constraints)
+        let outcome = await request.wait {
+            TableChanges.update(
+                loop, table, creates: true, policy: UpdateTable.anyPolicy, metadata: update.stored, completion: $0)
+        }
+        // The cached facts of its containers include its quotas.
+        request.gateway.facts.removeAll()
+
+        switch outcome {
+        case .stored(_, let isNew): return MetadataUpdate.response(to: request, isNew: isNew)
+        case .deleted: return recentlyDeleted(refusal, request)
+        case .missing, .notEmpty, .policyConflict: throw OperationError(.notFound)
+        case .unavailable(let failure): throw failure
+        }
+    }
+
+    /// Deletes the account with all its contents, which are inaccessible at once. The reaper removes them later.
+    static func delete(_ request: ProxyRequest, _ permit: AccountPermit) async throws -> ProxyResponse {
+        // As in OpenStack Swift: a DELETE with a query was meant to do something less drastic.
+        guard SwiftPath.query(of: request.head.pathAndQuery).isEmpty else { throw OperationError(.invalid) }
+        let state = try await permit.loop.read(permit.table)
+        guard !state.isRefusedAccount(at: request.now) else { return recentlyDeleted(.notFound, request) }
+        guard state.isLive else { throw OperationError(.notFound) }
+
+        let outcome = await request.wait { TableChanges.delete(permit.loop, permit.table, completion: $0) }
+        request.gateway.facts.removeAll()
+        switch outcome {
+        case .stored: return ProxyResponse(.noContent, request.htmlHeaders())
+        case .missing, .deleted, .notEmpty, .policyConflict: throw OperationError(.notFound)
+        case .unavailable(let failure): throw failure
+        }
+    }
+
+    private static func headers(of state: TableState, _ permit: AccountPermit) -> ResponseHeaders {
+        let request = permit.request
+        var headers = request.headers(capacity: 768)
+        headers.append("X-Account-Container-Count", state.rows)
+        headers.append("X-Account-Object-Count", state.count)
+        headers.append("X-Account-Bytes-Used", state.bytes)
+        let created = state.head?.created ?? request.timestamps.next()
+        headers.append("X-Timestamp", bytes: SwiftTimestamp.header(created.ticks))
+        headers.append("X-Put-Timestamp", bytes: SwiftTimestamp.header((state.head?.put ?? created).ticks))
+        headers.append("Accept-Ranges", "bytes")
+        for sum in state.sums {
+            let prefix = "X-Account-Storage-Policy-" + request.cluster.policyName(sum.policy) + "-"
+            headers.append(MetadataItem(prefix + "Container-Count", "\(sum.rows)"))
+            headers.append(MetadataItem(prefix + "Object-Count", "\(sum.count)"))
+            headers.append(MetadataItem(prefix + "Bytes-Used", "\(sum.bytes)"))
+        }
+        for item in state.head?.items ?? [] where permit.isOwner || !OwnerHeaders.contains(item.name) {
+            headers.append(item)
+        }
+        return headers
+    }
+
+    /// For a deleted account that cannot be created again yet. The status depends on the method, as in OpenStack Swift.
+    private static func recentlyDeleted(_ status: HTTPStatus, _ request: ProxyRequest) -> ProxyResponse {
+        var headers = request.headers()
+        headers.append("Content-Type", "text/plain; charset=UTF-8")
+        headers.append("X-Account-Status", "Deleted")
+        return ProxyResponse(status, headers, body: ByteBuffer(string: "Recently deleted"))
+    }
+}

@@ -1,0 +1,100 @@
+import Access
+import HTTPServer
+import NIOCore
+import Proxy
+import StorageWire
+
+/// POST of an object, which replaces its metadata.
+enum SwiftObjectUpdate {
+    static func post(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
+        guard request.head.value(of: "x-symlink-target") == nil else {
+            throw OperationError(.invalid, "A PUT request is required to set a symlink target")
+        }
+        var given = try ObjectHeaders(
+            request.head, now: request.timestamps.datingTicks, constraints: request.constraints)
+        try await checkManifest(in: given, permit)
+
+        var object = try await update(permit.target, with: given, permit)
+        if let version = object.currentVersion {
+            // The expiry belongs to the key. The version gets the rest, and stays when the key expires.
+            let keyExpiry = given.deleteAt.take()
+            object = try await update(permit.target.version(version), with: given, keyExpiry: keyExpiry, permit)
+        }
+        if let link = object.link { return redirect(along: link, permit) }
+        try await permit.queueForRemotes()
+        return ProxyResponse(.accepted, request.htmlHeaders(), body: ByteBuffer(bytes: SwiftErrorBody.html(202)))
+    }
+
+    /// Checks a new `X-Object-Manifest` ahead, because the key is updated before its version could refuse it.
+    private static func checkManifest(in given: ObjectHeaders, _ permit: ObjectPermit) async throws {
+        let (loop, bucket) = (permit.loop, permit.bucket)
+        guard bucket.lock != nil || bucket.encryption != nil,
+            let prefix = given.items.first(where: { $0.name == ObjectMetadata.manifest })?.value
+        else { return }
+        var object = try await loop.find(permit.target)?.head
+        if let version = object?.currentVersion { object = try await loop.find(permit.target.version(version))?.head }
+        guard let object, prefix != object.dynamicManifest else { return }
+        guard !object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) else {
+            throw ObjectRemoval.locked
+        }
+        try await permit.request.wait { SegmentEncryption.check(manifest: prefix, in: bucket, loop, then: $0) }.check()
+    }
+
+    /// Updates a key or a version, and returns what was there.
+    ///
+    /// - Parameter keyExpiry: the new expiry of the key, which its current version records.
+    private static func update(
+        _ place: ObjectTarget, with given: ObjectHeaders, keyExpiry: UInt64? = nil, obeysLock: Bool = true,
+        _ permit: ObjectPermit
+    ) async throws -> ObjectHead {
+        let (request, loop) = (permit.request, permit.loop)
+        var found: ObjectHead?
+        var locked: (object: ObjectHead, written: Timestamp)?
+        let change = { (reply: ObjectReply) -> ObjectHead? in
+            guard let object = permit.live(reply) else { return nil }
+            found = object
+            let isLocked = obeysLock && object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds)
+            guard let changed = applying(given, to: object, isLocked: isLocked) else {
+                locked = (object, reply.dataTimestamp)
+                return nil
+            }
+            guard object.currentVersion == nil, permit.bucket.hasVersions else { return changed }
+            return changed.with(keyExpiry: keyExpiry, loop).changed(.metadata, at: loop.timestamps.next())
+        }
+        let outcome = await request.wait {
+            ObjectChanges.update(loop, place, at: request.swift.signedTime, change: change, completion: $0)
+        }
+        if case .unavailable(let failure) = outcome { throw failure }
+        if case .stored = outcome, let found { return found }
+        guard let (object, written) = locked else { throw OperationError(.notFound) }
+        let isLockValid = try await request.wait {
+            ObjectRemoval.checkLock(of: object, written: written, place, false, loop, then: $0)
+        }.get()
+        guard !isLockValid else { throw ObjectRemoval.locked }
+        return try await update(place, with: given, keyExpiry: keyExpiry, obeysLock: false, permit)
+    }
+
+    /// `nil` if the lock forbids the change: a locked object must not expire, or come to stand for other bytes.
+    private static func applying(_ given: ObjectHeaders, to object: ObjectHead, isLocked: Bool) -> ObjectHead? {
+        var metadata = object.metadata.posted(given)
+        if isLocked {
+            let prefix = object.with(metadata).dynamicManifest
+            guard given.deleteAt == nil, prefix == nil || prefix == object.dynamicManifest else { return nil }
+            if let kept = object.dynamicManifest {
+                metadata.items.set(MetadataItem(name: ObjectMetadata.manifest, value: kept))
+            }
+        }
+        if object.currentVersion != nil { metadata.items.removeAll { $0.name != ObjectMetadata.versionID } }
+        return object.with(metadata)
+    }
+
+    /// The symlink has the metadata now, which may not be what the client wanted.
+    private static func redirect(along link: StoredType.Link, _ permit: ObjectPermit) -> ProxyResponse {
+        var headers = permit.request.htmlHeaders()
+        headers.append("Location", bytes: link.location(from: permit.target.account))
+        if let etag = link.etag { headers.append("X-Symlink-Target-Etag", bytes: etag) }
+        let text =
+            "The requested POST was applied to a symlink. POST directly to the target to apply requested metadata."
+        return ProxyResponse(.temporaryRedirect, headers, body: ByteBuffer(string: text))
+    }
+}
