@@ -1,5 +1,5 @@
 # Long and random checks, which `make test-all` runs. See Documentation/testing.md.
-.PHONY: debug-simulator races torture simulate-cloud planted planted-cloud upgrade layers
+.PHONY: debug-simulator races torture simulate-cloud planted planted-cloud upgrade same-responses layers
 
 # For the test that compares the simulator's debug build with its release build.
 debug-simulator:
@@ -50,6 +50,13 @@ upgrade: release
 	cd Tests/Integration && \
 		RINGFORT_PREVIOUS=$(CURDIR)/.build/previous/build/release/ringfort ../../.venv/bin/python -m unittest releases.test_upgrade s3_api.test_s3_documents.StoredDocumentTests \
 		access.test_iam_web_identity.UpgradeTests
+
+# Another commit's program and today's get the same requests. `make same-responses PREVIOUS=COMMIT`; by default HEAD's parent.
+same-responses: build-program
+	scripts/install-dependencies test
+	scripts/build-previous $(if $(filter file,$(origin PREVIOUS)),HEAD^,$(PREVIOUS))
+	cd Tests/Integration && RINGFORT=$(CURDIR)/$(DEVELOPMENT_PROGRAM) \
+		RINGFORT_PREVIOUS=$(CURDIR)/.build/previous/build/release/ringfort ../../.venv/bin/python -m unittest releases.test_same_responses
 
 # Compiles the lower folders of Sources/Proxy without the higher ones, and each API without the other.
 layers:

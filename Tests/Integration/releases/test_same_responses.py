@@ -1,0 +1,157 @@
+"""An earlier program and today's give the same responses to the same requests, for many callers and kinds of buckets.
+
+`make same-responses PREVIOUS=COMMIT` builds the earlier one; RINGFORT_PREVIOUS names its binary.
+RINGFORT_TEST_REQUESTS=REGEX sends only the requests that match, such as `^locked: S3 DELETE`.
+"""
+# run.py: level=test part=cluster
+
+import collections
+import concurrent.futures
+import difflib
+import multiprocessing
+import os
+import re
+import tempfile
+import unittest
+
+from harness.ringfort import BINARY
+
+from releases import scripted_requests as script
+from releases.scripted_store import CALLERS, KINDS, ScriptedStore, SetupError
+
+PREVIOUS = os.environ.get("RINGFORT_PREVIOUS")
+ONLY = re.compile(os.environ.get("RINGFORT_TEST_REQUESTS", ""))
+# Intended differences: a pattern for "KIND: API REQUEST as CALLER", one for the difference as printed, and the reason.
+KNOWN: list[tuple[str, str, str]] = []
+SHOWN_REQUESTS = 6
+# Plain buckets get all callers, and the other kinds those for whom they make a difference.
+FEWER_CALLERS = {
+    "versioned": "owner stranger container-read container-write account-write bucket-acl object-acl policy-allow"
+    " policy-deny iam-read container-url sync",
+    "locked": "owner container-write policy-allow iam-read account-url",
+    "archiving": "owner container-write policy-allow container-url sync",
+    "denying": "owner-deny iam-deny account-url sync",
+    "acl": "owner stranger container-write bucket-acl object-acl",
+    "public": "owner anonymous stranger",
+}
+
+# What a successful request changes, the kinds of buckets, and the requests of each API.
+STAGES = [
+    (None, ["plain"], {"Swift": script.ACCOUNT_READS}),
+    (None, KINDS, {"S3": script.S3_READS, "Swift": script.SWIFT_READS}),
+    ("object", KINDS, {"S3": script.S3_OBJECT_WRITES + script.S3_FORMS}),
+    ("object", KINDS, {"Swift": script.SWIFT_OBJECT_WRITES + script.SWIFT_FORMS}),
+    ("bucket", KINDS, {"S3": script.S3_BUCKET_WRITES, "Swift": script.SWIFT_BUCKET_WRITES}),
+    ("user", ["plain"], {"IAM": script.SERVICE_ACTIONS}),
+    ("account", ["plain"], {"Swift": script.ACCOUNT_WRITES}),
+]
+
+
+def checks(changes, request, made):
+    """The owner's requests that show what a write has done."""
+    if changes == "object":
+        names = [name for name in ("o", "new", "slo", "link", "part") if name in made]
+        setting = re.search(r"[?&](acl|tagging|retention|legal-hold)", request)
+        more = [f"S3 GET /{{b}}/{{o}}?{setting[1]}"] if setting and "o" in made else []
+        return [f"Swift GET /{{b}}/{{{name}}}" for name in names] + more
+    if changes == "bucket":
+        setting = re.search(r"\?\S+", request)
+        return [
+            "Swift HEAD /{new}" if "new" in made else f"S3 GET /{{b}}{setting[0]}" if setting else "Swift HEAD /{b}"
+        ]
+    return ["Swift HEAD "] if changes == "account" else []
+
+
+def cases(kind, requests):
+    for api, lines in requests.items():
+        callers = [caller for caller in CALLERS[api] if kind == "plain" or caller in FEWER_CALLERS[kind].split()]
+        for line in lines:
+            if ONLY.search(f"{kind}: {api} {line}") and (kind == "plain" or re.search(r"\{(b|new)\}", line)):
+                yield from ((f"{api} {line}", caller) for caller in callers)
+
+
+def play(store):
+    """The normalized responses by kind of bucket, request and caller."""
+    responses = {}
+    try:
+        store.prepare()
+        for changes, kinds, requests in STAGES:
+            for store.kind in kinds:
+                store.forget(bucket_too=True)
+                # Listings need something to show.
+                if not changes and kinds is KINDS:
+                    store.fill("{o}{deleted}{slo}{dlo}{link}{dangling}{part}{multipart}")
+                for request, caller in cases(store.kind, requests):
+                    responses[store.kind, request, caller] = ask(store, changes, request, caller)
+        return responses
+    finally:
+        store.disconnect()
+        store.remove()
+
+
+def ask(store, changes, request, caller):
+    store.caller = caller
+    try:
+        response = store.normalize(store.send(request, caller))
+        if changes and not response.startswith("4"):
+            for check in checks(changes, request, store.made):
+                response += f"\nthen {check}: " + store.normalize(store.send(check, "owner"))
+            store.forget(bucket_too=changes == "bucket")
+        # An account's totals follow the writes in the background.
+        return re.sub(r"X-Account-\S*(Count|Used): \d+\n", "", response) if changes == "account" else response
+    except SetupError as error:
+        return str(error)
+    except (OSError, ValueError) as error:
+        store.disconnect()
+        if store.process.poll() is not None:
+            raise AssertionError(f"{store.binary} ended at {request} as {caller}:\n{store.tail()}") from error
+        return f"no response: {error!r}"
+
+
+def difference(before, after):
+    """Only the statuses and error codes if those differ, because the rest follows from them."""
+    sides = [[" ".join([text.partition("\n")[0], *re.findall("<Code>(\\w+)", text)[:1]])] for text in (before, after)]
+    if sides[0] == sides[1]:
+        sides = [re.split(r"\n|(?<=>)(?=<\w+>)|(?<=\},)", text) for text in (before, after)]
+    lines = [line for line in list(difflib.unified_diff(*sides, n=0))[2:] if not line.startswith("@@")]
+    return "\n".join(f"{line[0]} {ascii(line[1:200])[1:-1]}" for line in lines)
+
+
+def report(before, after, known=KNOWN):
+    """Each distinct difference, the most frequent first, with the requests that show it."""
+    groups = collections.defaultdict(lambda: collections.defaultdict(list))
+    for (kind, request, caller), response in before.items():
+        if response != after[kind, request, caller]:
+            text, place = difference(response, after[kind, request, caller]), f"{kind}: {request} as {caller}"
+            if not any(re.search(where, place) and re.search(what, text) for where, what, _ in known):
+                groups[text][request].append((kind, caller))
+    lines = []
+    for text, requests in sorted(groups.items(), key=lambda group: -sum(map(len, group[1].values()))):
+        lines += ["", text]
+        for request, places in list(requests.items())[:SHOWN_REQUESTS]:
+            kinds, callers = (", ".join(dict.fromkeys(column)) for column in zip(*places, strict=True))
+            lines.append(f"    {request}  [{len(places)} times in {kinds}; as {callers}]")
+        if len(requests) > SHOWN_REQUESTS:
+            lines.append(f"    and {len(requests) - SHOWN_REQUESTS} more requests")
+    return "\n".join(lines)
+
+
+@unittest.skipUnless(PREVIOUS, "RINGFORT_PREVIOUS names no earlier program: `make same-responses` builds one")
+class SameResponsesTests(unittest.TestCase):
+    def test_both_programs_respond_alike(self):
+        # Files in memory save the time of syncs.
+        folder = "/dev/shm" if "TMPDIR" not in os.environ and os.access("/dev/shm", os.W_OK) else None
+        stores = [ScriptedStore(path, tempfile.mkdtemp(prefix="ringfort-", dir=folder)) for path in (PREVIOUS, BINARY)]
+        # Threads would wait for each other's interpreter lock.
+        with concurrent.futures.ProcessPoolExecutor(2, multiprocessing.get_context("fork")) as pool:
+            before, after = pool.map(play, stores)
+        statuses = collections.Counter(response[0] + "xx" for response in before.values())
+        print(f"{len(before)} responses compared:", dict(sorted(statuses.items())))
+        self.assertTrue(before, "no request matches")
+        self.assertEqual({response for response in before.values() if not response[0].isdigit()}, set())
+        if differences := report(before, after):
+            self.fail(f"- is {PREVIOUS}, + is {BINARY}\n{differences}")
+
+
+if __name__ == "__main__":
+    unittest.main()
