@@ -365,7 +365,7 @@ let package = Package(
             name: "Benchmarks",
             dependencies: [
                 "Ring", "Access", "Daemon", "StorageWire", "DeviceLog", "HTTPServer", "Proxy", "PlatformKit",
-                "Identity", "ClusterMap", "Storage",
+                "Identity", "ClusterMap", "Storage", "SwiftAPI",
                 "CCrypto", nioCore, nioPosix, logging, arguments,
             ],
             path: "benchmarks/Benchmarks", swiftSettings: settings),
@@ -491,7 +491,7 @@ let package = Package(
             "ProxyTests",
             [
                 "Proxy", "AMQP", "Access", "Daemon", "StorageWire", "DeviceLog", "ObjectServer", "ContainerServer",
-                "HTTPServer", "S3Protocol", "Tar", "S3API", "SwiftAPI", "IAM", "ProxyRouter",
+                "HTTPServer", "S3Protocol", "Tar", "S3API", "SwiftAPI", "IAM", "ProxyRouter", "Throttling",
                 "Ring", nioCore, nioPosix, logging,
             ]),
     ],

@@ -58,9 +58,9 @@ same-responses: build-program
 	cd Tests/Integration && RINGFORT=$(CURDIR)/$(DEVELOPMENT_PROGRAM) \
 		RINGFORT_PREVIOUS=$(CURDIR)/.build/previous/build/release/ringfort ../../.venv/bin/python -m unittest releases.test_same_responses
 
-# Compiles the lower folders of Sources/Proxy without the higher ones, and each API without the other.
+# Compiles the folders of the Proxy module without those that they must not need.
 layers:
 	scripts/install-dependencies build
-	for omitted in "Gateway SwiftAPI S3API" "ContainerWorkers SwiftAPI" "ContainerWorkers S3API"; do \
-		RINGFORT_PROXY_WITHOUT="$$omitted ProxyRouter.swift" swift build --target Proxy $(FAST) || exit; \
+	for omitted in "Gate Gateway" "ContainerWorkers"; do \
+		RINGFORT_PROXY_WITHOUT="$$omitted" swift build --target Proxy $(FAST) || exit; \
 	done

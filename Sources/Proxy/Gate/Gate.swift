@@ -172,10 +172,11 @@ package struct Gate {
         var access = AccessRequest(action: action, account: name.account, bucket: name.container, key: name.object)
         access.schedulesDeletion = expires || schedulesDeletion(action)
         if version != nil, action.takesVersion { access.setVersion(try await resolve(version, of: access, &facts)) }
-        var grant = try await decision(on: access, &facts).get()
+        let grant = try await decision(on: access, &facts).get()
         try await require(others, accompanying: access, grant, facts)
         if facts.bucket == nil { try await lookUp(.bucket, for: access, &facts) }
-        if let permission = grant.objectMustGrant.take() { try await require(permission, ofObjectIn: access, facts) }
+        // The permit keeps the condition, because the object can be replaced before it is read.
+        if let permission = grant.objectMustGrant { try await require(permission, ofObjectIn: access, facts) }
         let permit = try makePermit(access, grant, facts, namedVersion: version)
         try await waitForLimits(in: permit.bucket, isWrite: action.effect != .read)
         if permit.bucket.auditsObjects { request.audit.record(accessTo: name, isWrite: action.effect != .read) }

@@ -56,9 +56,8 @@ extension ObjectName {
         guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty else {
             throw OperationError(.preconditionFailed, "\(header) header must be of the form \(example)")
         }
-        container = Array(parts[0])
-        object = Array(parts[1])
-        self.account = try account.map { text throws(OperationError) in try Self.account(text) } ?? `default`
+        let account = try account.map { text throws(OperationError) in try Self.account(text) } ?? `default`
+        self.init(account: account, container: Array(parts[0]), object: Array(parts[1]))
         guard container.count <= constraints.maxContainerNameLength, object.count <= constraints.maxObjectNameLength,
             self.account.count <= constraints.maxAccountNameLength
         else { throw OperationError(.invalid, "Name in \(header) header is too long") }

@@ -1,5 +1,6 @@
 import NIOCore
 import Proxy
+import SwiftAPI
 
 /// Listings as clients get them.
 enum ProxyBenchmarks {

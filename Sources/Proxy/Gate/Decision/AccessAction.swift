@@ -87,6 +87,8 @@ extension AccessAction {
     /// A POST in the Swift API. Each header counts as the S3 action that configures the same thing.
     package static let updateContainer = Self(nil, .acl(.write), .update)
     package static let listBucket = Self("ListBucket", .acl(.read), .read)
+    /// To list the segments of a dynamic large object in the S3 API. Policies apply to each segment.
+    static let listSegments = Self(nil, .acl(.read), .read)
     /// To learn that a key does not exist, for a reader whom a policy or an object's ACL has let in.
     static let learnOfAbsence = Self("ListBucket", .owner(or: .read))
     /// To learn that a container exists, for a reader of its objects.

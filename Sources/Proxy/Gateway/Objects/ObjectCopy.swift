@@ -80,12 +80,13 @@ package final class ObjectCopy {
         let lock = sources.objects[0].item(S3Item.encryption)
         let writer = makeWriter(metadata, place, lock: lock)
         let etag = try await etag(of: sources, target)
-        let isShared: Bool = try await request.waitWhileConnected { then in
+        // After a disconnect too, the writer decides whether it is too late to cancel.
+        let isShared: Bool? = try? await request.waitWhileConnected { then in
             guard let upload = writer.upload else { return then(true) }
             writer.onEnd = { then(true) }
             upload.share(sources.bodies, etag: etag) { then(false) }
         }
-        if isShared { return try await writer.outcome() }
+        if isShared != false { return try await writer.outcome() }
         // An early response may have named this writer's version, so it goes on unless it expects encrypted bytes.
         guard lock != nil else { return try await copyBytes(into: writer, target) }
         writer.upload?.cancel()

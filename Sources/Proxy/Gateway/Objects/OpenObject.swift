@@ -237,8 +237,9 @@ package final class OpenObject {
             separator: UInt8(ascii: "/"), maxSplits: 1, omittingEmptySubsequences: false)
         guard names.count == 2 else { throw OperationError(.conflict) }
         let prefix = Array(names[1])
+        let action: AccessAction = request.call.api == .swift ? .listBucket : .listSegments
         let table = try await request.gate.permit(
-            .listBucket, onBucket: Array(names[0]), in: head.account, conditions: ["s3:prefix": prefix]
+            action, onBucket: Array(names[0]), in: head.account, conditions: ["s3:prefix": prefix]
         ).table
         let page = try await request.wait { ListedSegments.list(loop, table, prefix: prefix, then: $0) }.get()
         guard let sum = ListedSegments.sum(page) else { throw OperationError(.unavailable) }

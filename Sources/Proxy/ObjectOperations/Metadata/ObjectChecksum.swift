@@ -88,7 +88,7 @@ package struct ChecksumKind: Equatable {
     package var algorithm: ChecksumAlgorithm
     package var isFullObject: Bool
 
-    init(_ algorithm: ChecksumAlgorithm, isFullObject: Bool) {
+    package init(_ algorithm: ChecksumAlgorithm, isFullObject: Bool) {
         self.algorithm = algorithm
         self.isFullObject = isFullObject
     }

@@ -24,9 +24,8 @@ extension ChecksumKind {
         guard let algorithm = ChecksumAlgorithm(name: name[...]) else {
             throw S3Error(.invalidRequest, "Checksum algorithm provided is unsupported.")
         }
-        self.algorithm = algorithm
         let type = head.value(of: "x-amz-checksum-type") ?? []
-        isFullObject = type.isEmpty ? Self.isFullObject(algorithm) : type.equals("FULL_OBJECT")
+        let isFullObject = type.isEmpty ? Self.isFullObject(algorithm) : type.equals("FULL_OBJECT")
         let isPossible =
             switch algorithm {
             case .crc64nvme: isFullObject
@@ -36,6 +35,7 @@ extension ChecksumKind {
         guard isPossible, type.isEmpty || isFullObject || type.equals("COMPOSITE") else {
             throw S3Error(.invalidRequest, "The checksum type can't be used with the \(algorithm.rawValue) algorithm.")
         }
+        self.init(algorithm, isFullObject: isFullObject)
     }
 }
 
