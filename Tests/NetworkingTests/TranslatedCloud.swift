@@ -30,11 +30,13 @@ final class TranslatedCloud {
 
     /// Paths that begin with `lbaas` go to the load balancer API.
     @discardableResult
-    func send(_ method: String, _ path: String, _ body: JSONValue = .null) throws -> JSONValue {
+    func send(_ method: String, _ path: String, _ body: JSONValue = .null, query: [(name: String, value: String)] = [])
+        throws -> JSONValue
+    {
         let named = Caller.Named(id: "project", name: "project")
         let caller = Caller(user: named, domain: named, scope: .project(named, domain: named), roles: ["admin"])
         let reply = try (path.hasPrefix("lbaas") ? balancing : networking).send(
-            method, ["v2.0"] + path.split(separator: "/").map { String($0) }, body: body, as: caller,
+            method, ["v2.0"] + path.split(separator: "/").map { String($0) }, query: query, body: body, as: caller,
             requestID: "request", isByService: false)
         return reply.body ?? .null
     }

@@ -20,7 +20,6 @@ struct DocumentTests {
         @Field([.range(1...9), .fixed]) var size: Int
         @Field([.maxCount(2), .each(.uuid)]) var owners: [ResourceID<Common>] = []
         @Field([.readOnly, .adminView]) var host = "here"
-        @Field(.hidden) var secret = "s"
         @Field([.omitsNil, .time(.secondsWithZone)]) var due: Moment?
     }
 
@@ -43,13 +42,13 @@ struct DocumentTests {
         ]
         #expect(thing.json(coding) == shown)
         #expect(try Thing(responseBody: shown) == thing)
-        #expect(thing.json(Coding(.response))["host"] == "here" && thing.stored["secret"] == "s")
+        #expect(thing.json(Coding(.response))["host"] == "here")
     }
 
     @Test(
         arguments: [
             ("size", 10), ("size", .null), ("mode", "slow"), ("name", "longer"), ("owners", ["x"]), ("host", "here"),
-            ("secret", "s"), ("due", "soon"), ("sizes", 1), ("is_on", 2),
+            ("due", "soon"), ("sizes", 1), ("is_on", 2),
         ] as [(String, JSONValue)])
     func aRefusalNamesTheField(_ name: String, _ value: JSONValue) throws {
         let fault = try #require(

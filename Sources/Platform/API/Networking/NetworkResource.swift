@@ -1,7 +1,7 @@
 package import PlatformKit
 
 /// A resource of the networking service. One document is its row, its view, and the request that creates or updates it.
-package protocol NetworkResource: Document {
+package protocol NetworkResource: RowDocument {
     associatedtype IDKind
 
     /// Its member in requests and responses.
@@ -28,12 +28,12 @@ extension NetworkResource {
 }
 
 /// The fields that every resource of the networking service has.
-package struct StandardAttributes: Document {
+package struct StandardAttributes: RowDocument {
     /// Empty for what belongs to the service itself.
     @Field([.plainName, .fixed, .derived]) package var projectID: String
     /// The older name of `projectID`.
     @Field([.plainName, .fixed, .derived, .unstored]) package var tenantID: String
-    @Field(.text) package var description = ""
+    @Field([.text, .writable]) package var description = ""
     @Field(.readOnly) package var tags: [String] = []
     // The columns hold times as Neutron sends them, so a list need not parse and format them.
     @Field(.readOnly) package var createdAt = ""

@@ -72,7 +72,7 @@ extension MACAddress: FieldValue {
 extension FieldOption {
     /// A UUID, which is kept in lower case.
     package static let canonicalID: Self = [.uuid, .lowercased]
-    /// An id that the service sets.
+    /// An id that the service sets and shows.
     package static let assignedID: Self = [.canonicalID, .readOnly]
     /// Of a host, domain or project: safe in OVN's options and on a command line.
     package static let plainName: Self = [.text, .word(or: ".-_")]

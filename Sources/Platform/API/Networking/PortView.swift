@@ -8,36 +8,36 @@ package struct PortView: NetworkResource {
 
     @Field(.assignedID) package var id: PortID
     @Field(.inline) package var common: StandardAttributes
-    @Field(.text) package var name = ""
-    @Field package var adminStateUp = true
+    @Field([.text, .writable]) package var name = ""
+    @Field(.writable) package var adminStateUp = true
     @Field(.readOnly) package var status = NetworkStatus.down
-    @Field(.canonicalID) package var qosPolicyID: QoSPolicyID?
+    @Field([.canonicalID, .writable]) package var qosPolicyID: QoSPolicyID?
     @Field([.canonicalID, .fixed]) package var networkID: NetworkID
     /// Null asks for a new one.
     @Field(["mac_address", .transient]) package var requestedMAC: MACAddress?
     @Field(.readOnly) package var macAddress: MACAddress
     @Field(["fixed_ips", .transient, .maxCount(64)]) package var requestedIPs: [IPRequest]?
     @Field(.readOnly) package var fixedIPs: [FixedIP] = []
-    @Field(.text) package var deviceID = ""
-    @Field(.text) package var deviceOwner = ""
-    @Field([.entries(upTo: 64), .each(.canonicalID), .derived]) package var securityGroups: [SecurityGroupID]
-    @Field(.derived) package var portSecurityEnabled: Bool
-    @Field(.entries(upTo: 10)) package var allowedAddressPairs: [AddressPair] = []
-    @Field(["extra_dhcp_opts", .entries(upTo: 30)]) package var dhcpOptions: [DHCPOption] = []
-    @Field(.plainName) package var dnsName = ""
-    @Field(.plainName) package var dnsDomain = ""
+    @Field([.text, .writable]) package var deviceID = ""
+    @Field([.text, .writable]) package var deviceOwner = ""
+    @Field([.entries(upTo: 64), .each(.canonicalID), .derived, .writable]) package var securityGroups: [SecurityGroupID]
+    @Field([.derived, .writable]) package var portSecurityEnabled: Bool
+    @Field([.entries(upTo: 10), .writable]) package var allowedAddressPairs: [AddressPair] = []
+    @Field(["extra_dhcp_opts", .entries(upTo: 30), .writable]) package var dhcpOptions: [DHCPOption] = []
+    @Field([.plainName, .writable]) package var dnsName = ""
+    @Field([.plainName, .writable]) package var dnsDomain = ""
     /// A request unbinds the port with null or an empty string.
-    @Field(["binding:host_id", .plainName, .admin, .adminView]) package var host: String? = ""
-    @Field(["binding:profile", .reads(.null, as: [:]), .smallObject, .admin, .adminView]) package var profile:
-        JSONValue = [:]
-    @Field("binding:vnic_type") package var vnicType = PortBindingView.VNICType.normal
+    @Field(["binding:host_id", .plainName, .admin, .adminView, .writable]) package var host: String? = ""
+    @Field(["binding:profile", .reads(.null, as: [:]), .smallObject, .admin, .adminView, .writable])
+    package var profile: JSONValue = [:]
+    @Field(["binding:vnic_type", .writable]) package var vnicType = PortBindingView.VNICType.normal
     @Field(["binding:vif_type", .readOnly, .adminView]) package var vifType = PortBindingView.VIFType.unbound
     /// On a network with external DHCP: what the guest was last seen with. The guest can choose it.
     @Field([.readOnly, .omitsNil]) package var observedAddress: String?
     /// The destination of a migration.
-    @Field(.hidden) package var inactiveHost: String?
+    @Field package var inactiveHost: String?
     /// Of a parent port and of subports.
-    @Field(.hidden) package var trunkID: TrunkID?
+    @Field package var trunkID: TrunkID?
     @Field(["binding:vif_details", .computed, .adminView]) package var vifDetails: PortBindingView.Details
     @Field(.computed) package var qosNetworkPolicyID: QoSPolicyID?
     @Field(.computed) package var dnsAssignment: [DNSAssignment] = []
@@ -52,9 +52,9 @@ package struct PortView: NetworkResource {
 
 extension PortView {
     /// One of its addresses.
-    package struct FixedIP: Document, Hashable {
-        @Field package var subnetID: SubnetID
-        @Field package var ipAddress: IPAddress
+    package struct FixedIP: RowDocument, Hashable {
+        @Field(.writable) package var subnetID: SubnetID
+        @Field(.writable) package var ipAddress: IPAddress
 
         package init() {}
 
@@ -83,20 +83,20 @@ extension PortView {
     }
 
     /// Further source addresses that port security admits.
-    package struct AddressPair: Document, Hashable {
-        @Field(.addressOrPrefix) package var ipAddress: String
+    package struct AddressPair: RowDocument, Hashable {
+        @Field([.addressOrPrefix, .writable]) package var ipAddress: String
         /// A request may leave it out for the port's own.
-        package var macAddress: MACAddress?
+        @Field(.writable) package var macAddress: MACAddress?
 
         package init() {}
     }
 
     /// An option that DHCP sends to this port alone.
-    package struct DHCPOption: Document {
-        @Field(["opt_name", .maxLength(64)]) package var name: String
+    package struct DHCPOption: RowDocument {
+        @Field(["opt_name", .maxLength(64), .writable]) package var name: String
         /// An update removes the option with null.
-        @Field(["opt_value", .text]) package var value: String?
-        @Field([.range(4...6), .ignoresNull]) package var ipVersion = 4
+        @Field(["opt_value", .text, .writable]) package var value: String?
+        @Field([.range(4...6), .ignoresNull, .writable]) package var ipVersion = 4
 
         package init() {}
     }
@@ -119,10 +119,10 @@ extension PortView {
     }
 
     /// A port that a trunk carries as a VLAN. A request that removes it needs only the id.
-    package struct Subport: Document {
-        @Field(.canonicalID) package var portID: PortID
-        @Field(.oneOf(["vlan"], ignoringCase: true)) package var segmentationType: String?
-        @Field(.range(1...4094)) package var segmentationID: Int?
+    package struct Subport: RowDocument {
+        @Field([.canonicalID, .writable]) package var portID: PortID
+        @Field([.oneOf(["vlan"], ignoringCase: true), .writable]) package var segmentationType: String?
+        @Field([.range(1...4094), .writable]) package var segmentationID: Int?
         /// Only the parent port's view has it.
         @Field([.computed, .omitsUnset]) package var macAddress: String?
 

@@ -31,16 +31,16 @@ package struct RouterView: NetworkResource {
 
     @Field(.assignedID) package var id: RouterID
     @Field(.inline) package var common: StandardAttributes
-    @Field(.text) package var name = ""
-    @Field package var adminStateUp = true
+    @Field([.text, .writable]) package var name = ""
+    @Field(.writable) package var adminStateUp = true
     @Field(.readOnly) package var status = NetworkStatus.active
-    @Field(.routeList) package var routes: [SubnetView.HostRoute] = []
+    @Field([.routeList, .writable]) package var routes: [SubnetView.HostRoute] = []
     @Field(["external_gateway_info", .transient]) package var requestedGateway: GatewayRequest?
     @Field(.computed) package var externalGatewayInfo: Gateway?
     @Field([.entries(upTo: 1), .fixed]) package var availabilityZoneHints: [NetworkZone] = []
     @Field(.computed) package var availabilityZones = [NetworkZone.nova]
-    @Field(.hidden) package var gatewayPortID: PortID?
-    @Field(.hidden) package var enableSnat = true
+    @Field package var gatewayPortID: PortID?
+    @Field package var enableSnat = true
 
     package init() {}
 }
@@ -84,18 +84,18 @@ package struct FloatingIPView: NetworkResource {
     @Field(.assignedID) package var id: FloatingIPID
     @Field(.inline) package var common: StandardAttributes
     @Field(.readOnly) package var status = NetworkStatus.down
-    @Field(.canonicalID) package var qosPolicyID: QoSPolicyID?
+    @Field([.canonicalID, .writable]) package var qosPolicyID: QoSPolicyID?
     @Field([.canonicalID, .fixed]) package var floatingNetworkID: NetworkID
     @Field(["floating_ip_address", .derived, .ignoresNull, .fixed, .admin]) package var address: IPAddress
     @Field([.canonicalID, .fixed, .transient]) package var subnetID: SubnetID?
-    @Field(.canonicalID) package var portID: PortID?
-    @Field("fixed_ip_address") package var fixedAddress: IPAddress?
+    @Field([.canonicalID, .writable]) package var portID: PortID?
+    @Field(["fixed_ip_address", .writable]) package var fixedAddress: IPAddress?
     @Field(.assignedID) package var routerID: RouterID?
     // There is no external DNS service to publish a name to, so only empty ones are accepted.
     @Field([.oneOf([""]), .fixed]) package var dnsName = ""
     @Field([.oneOf([""]), .fixed]) package var dnsDomain = ""
     /// Holds the address on the external network.
-    @Field([.hidden, .derived]) package var floatingPortID: PortID
+    @Field(.derived) package var floatingPortID: PortID
     @Field(.computed) package var portDetails: PortDetails?
     @Field(.computed) package var portForwardings: [PortForwardingView] = []
 
@@ -111,17 +111,17 @@ package struct PortForwardingView: NetworkResource {
 
     @Field(.assignedID) package var id: PortForwardingID
     @Field(.inline) package var common: StandardAttributes
-    @Field(["floatingip_id", .hidden, .derived]) package var floatingIPID: FloatingIPID
-    @Field package var `protocol` = Transport.tcp
+    @Field(["floatingip_id", .derived]) package var floatingIPID: FloatingIPID
+    @Field(.writable) package var `protocol` = Transport.tcp
     // A row has the first port and, for a range, the last. A view has no single port for a range.
-    @Field(.portNumber) package var externalPort: Int?
-    @Field(.hidden) package var externalLast: Int?
-    @Field([.shortTextOrInteger, .unstored]) package var externalPortRange: String?
-    @Field(.portNumber) package var internalPort: Int?
-    @Field(.hidden) package var internalLast: Int?
-    @Field([.shortTextOrInteger, .unstored]) package var internalPortRange: String?
-    @Field(["internal_port_id", .canonicalID]) package var portID: PortID
-    @Field("internal_ip_address") package var address: IPAddress
+    @Field([.portNumber, .writable]) package var externalPort: Int?
+    @Field package var externalLast: Int?
+    @Field([.shortTextOrInteger, .unstored, .writable]) package var externalPortRange: String?
+    @Field([.portNumber, .writable]) package var internalPort: Int?
+    @Field package var internalLast: Int?
+    @Field([.shortTextOrInteger, .unstored, .writable]) package var internalPortRange: String?
+    @Field(["internal_port_id", .canonicalID, .writable]) package var portID: PortID
+    @Field(["internal_ip_address", .writable]) package var address: IPAddress
 
     package init() {}
 }

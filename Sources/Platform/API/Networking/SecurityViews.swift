@@ -7,8 +7,8 @@ package struct SecurityGroupView: NetworkResource {
 
     @Field(.assignedID) package var id: SecurityGroupID
     @Field(.inline) package var common: StandardAttributes
-    @Field(.text) package var name = ""
-    @Field package var stateful = true
+    @Field([.text, .writable]) package var name = ""
+    @Field(.writable) package var stateful = true
     @Field(.readOnly) package var shared = false
     @Field(.computed) package var securityGroupRules: [SecurityGroupRuleView] = []
 
@@ -27,19 +27,19 @@ package struct SecurityGroupRuleView: NetworkResource {
 
     @Field(.assignedID) package var id: SecurityGroupRuleID
     @Field(.inline) package var common: StandardAttributes
-    @Field(.canonicalID) package var securityGroupID: SecurityGroupID
-    @Field package var direction: TrafficDirection
-    @Field package var ethertype = Ethertype.ipv4
+    @Field([.canonicalID, .writable]) package var securityGroupID: SecurityGroupID
+    @Field(.writable) package var direction: TrafficDirection
+    @Field(.writable) package var ethertype = Ethertype.ipv4
     /// A name or a number.
-    @Field(.shortTextOrInteger) package var `protocol`: String?
-    @Field package var portRangeMin: Int?
-    @Field package var portRangeMax: Int?
-    @Field(["remote_ip_prefix", .emptyIsNil, .addressOrPrefix]) package var remotePrefix: String?
+    @Field([.shortTextOrInteger, .writable]) package var `protocol`: String?
+    @Field(.writable) package var portRangeMin: Int?
+    @Field(.writable) package var portRangeMax: Int?
+    @Field(["remote_ip_prefix", .emptyIsNil, .addressOrPrefix, .writable]) package var remotePrefix: String?
     @Field(.readOnly) package var normalizedCIDR: IPPrefix?
-    @Field([.emptyIsNil, .text]) package var remoteGroupID: SecurityGroupID?
-    @Field(.canonicalID) package var remoteAddressGroupID: AddressGroupID?
+    @Field([.emptyIsNil, .text, .writable]) package var remoteGroupID: SecurityGroupID?
+    @Field([.canonicalID, .writable]) package var remoteAddressGroupID: AddressGroupID?
     /// Equal for rules that allow the same packets.
-    @Field(.hidden) package var signature = ""
+    @Field package var signature = ""
 
     package init() {}
 

@@ -1,6 +1,12 @@
 package import JSON
 package import SQL
 
+/// A document that is stored as a row or in a column, and is also a request or a view.
+///
+/// Its fields, and those of its `.inline` parts, are hidden: no response shows them, no list filters or sorts by them,
+/// and no request may name them. `.readOnly`, `.fixed`, `.writable`, `.computed` or `.transient` adds one to the API.
+package protocol RowDocument: Document {}
+
 // For a resource whose table has the fields of its API, so that one declaration serves both.
 extension Document {
     /// Reads each stored field from its column.

@@ -30,17 +30,20 @@ package final class DocumentLayout: Sendable {
         var fields: [DocumentField] = []
         var parts: [DocumentField] = []
         var unsupported: [String] = []
-        func add(_ owner: Any.Type, at start: Int, within outer: FieldDeclaration?) {
+        func add(_ owner: Any.Type, at start: Int, within outer: FieldDeclaration?, inRow: Bool) {
+            let isRow = inRow || owner is any RowDocument.Type
             _forEachField(of: owner) { label, offset, type, _ in
                 let name = MemberName.snakeCase(String(String(cString: label).trimmingPrefix("_")))
                 var declaration = outer ?? FieldDeclaration(name, [])
                 declaration.name = name
                 declaration.isInline = false
+                // Each field of a row declares its own access, whatever the `.inline` field around it says.
+                declaration.isHidden = isRow
                 let field =
                     (type as? any WrappedField.Type)?.field(declaration, at: start + offset, of: blank)
                     ?? (type as? any FieldValue.Type)?.field(declaration, at: start + offset, of: blank)
                 if let field, field.declaration.isInline {
-                    add(field.type, at: start + offset, within: field.declaration)
+                    add(field.type, at: start + offset, within: field.declaration, inRow: isRow)
                     parts.append(field)
                 } else if let field {
                     fields.append(field)
@@ -50,7 +53,7 @@ package final class DocumentLayout: Sendable {
                 return true
             }
         }
-        add(type, at: 0, within: nil)
+        add(type, at: 0, within: nil, inRow: false)
         let names = fields.enumerated().filter { !$1.declaration.holdsOthers }.flatMap { index, field in
             ([field.name] + field.declaration.aliases).map { ($0, [index]) }
         }

@@ -38,10 +38,22 @@ package struct FieldOption: Sendable, ExpressibleByArrayLiteral, ExpressibleBySt
     package static let sendsNull = Self { $0.sendsNull = true }
     /// Only administrators may give another value than the default.
     package static let admin = Self { $0.isAdminOnly = true }
-    /// No request may name it.
-    package static let readOnly = Self { $0.isReadOnly = true }
-    /// No `Update` may name it.
-    package static let fixed = Self { $0.isFixed = true }
+
+    // MARK: Access. A field of a `RowDocument` is hidden without one of these; any other is `.writable`.
+
+    /// Shown, and any request may name it.
+    package static let writable = Self { $0.isHidden = false }
+    /// Shown, but no `Update` may name it.
+    package static let fixed: Self = [.writable, Self { $0.isFixed = true }]
+    /// Shown, but no request may name it.
+    package static let readOnly = Self {
+        $0.isHidden = false
+        $0.isReadOnly = true
+    }
+    /// Only in responses.
+    package static let computed: Self = [.unstored, .readOnly]
+    /// Only in requests. A `.readOnly` field after it may have the same name, where responses have another type.
+    package static let transient: Self = [.unstored, .writable, Self { $0.isWriteOnly = true }]
 
     // MARK: In responses
 
@@ -61,14 +73,8 @@ package struct FieldOption: Sendable, ExpressibleByArrayLiteral, ExpressibleBySt
 
     /// The column that stores it, or that it selects by in a query; see `Page.Filter.add(matching:)`.
     package static func column(_ name: String) -> Self { Self { $0.column = name } }
-    /// Stored, but no part of the API.
-    package static let hidden = Self { $0.isHidden = true }
     /// Has no column.
     package static let unstored = Self { $0.isStored = false }
-    /// Only in responses.
-    package static let computed: Self = [.unstored, .readOnly]
-    /// Only in requests. A `.readOnly` field after it may have the same name, where responses have another type.
-    package static let transient: Self = [.unstored, Self { $0.isWriteOnly = true }]
 }
 
 /// What the options of a field add up to.
@@ -93,6 +99,7 @@ package struct FieldDeclaration: Sendable {
     package var isReadOnly = false
     package var isWriteOnly = false
     package var isFixed = false
+    /// No part of the API; see `RowDocument`.
     package var isHidden = false
 
     init(_ name: String, _ option: FieldOption) {

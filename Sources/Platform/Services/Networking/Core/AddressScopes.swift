@@ -7,8 +7,8 @@ struct AddressScope: NetworkResource {
 
     @Field(.assignedID) var id: AddressScopeID
     @Field(.inline) var common: StandardAttributes
-    @Field(.text) var name = ""
-    @Field(.admin) var shared = false
+    @Field([.text, .writable]) var name = ""
+    @Field([.admin, .writable]) var shared = false
     @Field([.range(4...6), .fixed]) var ipVersion: Int
 }
 

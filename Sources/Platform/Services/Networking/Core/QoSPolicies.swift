@@ -8,9 +8,9 @@ struct QoSPolicy: NetworkResource {
 
     @Field(.assignedID) var id: QoSPolicyID
     @Field(.inline) var common: StandardAttributes
-    @Field(.text) var name = ""
-    @Field(.admin) var shared = false
-    @Field var isDefault = false
+    @Field([.text, .writable]) var name = ""
+    @Field([.admin, .writable]) var shared = false
+    @Field(.writable) var isDefault = false
     @Field(.computed) var rules: [Either<BandwidthLimitRule, DSCPMarkingRule>] = []
 }
 

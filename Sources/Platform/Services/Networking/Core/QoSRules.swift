@@ -21,9 +21,9 @@ struct BandwidthLimitRule: QoSRule {
     @Field(.inline) var common: StandardAttributes
     @Field(.assignedID) var qosPolicyID: QoSPolicyID
     @Field([.computed, .omitsNil]) var type: QoSRuleType?
-    @Field(.range(BandwidthLimitRule.rates)) var maxKbps: Int
-    @Field(.range(BandwidthLimitRule.bursts)) var maxBurstKbps = 0
-    @Field var direction = TrafficDirection.egress
+    @Field([.range(BandwidthLimitRule.rates), .writable]) var maxKbps: Int
+    @Field([.range(BandwidthLimitRule.bursts), .writable]) var maxBurstKbps = 0
+    @Field(.writable) var direction = TrafficDirection.egress
 }
 
 /// Marks the packets that a port sends.
@@ -35,7 +35,7 @@ struct DSCPMarkingRule: QoSRule {
     @Field(.inline) var common: StandardAttributes
     @Field(.assignedID) var qosPolicyID: QoSPolicyID
     @Field([.computed, .omitsNil]) var type: QoSRuleType?
-    @Field(.range(0...63)) var dscpMark: Int
+    @Field([.range(0...63), .writable]) var dscpMark: Int
 
     var direction: TrafficDirection { .egress }
 }

@@ -9,16 +9,16 @@ struct SubnetPool: NetworkResource {
 
     @Field(.assignedID) var id: SubnetPoolID
     @Field(.inline) var common: StandardAttributes
-    @Field(.text) var name = ""
-    @Field(.admin) var shared = false
-    @Field(PoolPrefixes.limits) var prefixes: [IPPrefix]
+    @Field([.text, .writable]) var name = ""
+    @Field([.admin, .writable]) var shared = false
+    @Field([PoolPrefixes.limits, .writable]) var prefixes: [IPPrefix]
     @Field(.readOnly) var ipVersion: Int
-    @Field(["default_prefixlen", .range(0...128), .derived]) var defaultLength: PrefixLength
-    @Field(["min_prefixlen", .range(0...128), .derived]) var minLength: PrefixLength
-    @Field(["max_prefixlen", .range(0...128), .derived]) var maxLength: PrefixLength
-    @Field(.range(0...Int(Int32.max))) var defaultQuota: Int?
-    @Field(.admin) var isDefault = false
-    @Field(.canonicalID) var addressScopeID: AddressScopeID?
+    @Field(["default_prefixlen", .range(0...128), .derived, .writable]) var defaultLength: PrefixLength
+    @Field(["min_prefixlen", .range(0...128), .derived, .writable]) var minLength: PrefixLength
+    @Field(["max_prefixlen", .range(0...128), .derived, .writable]) var maxLength: PrefixLength
+    @Field([.range(0...Int(Int32.max)), .writable]) var defaultQuota: Int?
+    @Field([.admin, .writable]) var isDefault = false
+    @Field([.canonicalID, .writable]) var addressScopeID: AddressScopeID?
 }
 
 /// The request and the response of `add_prefixes` and `remove_prefixes`.

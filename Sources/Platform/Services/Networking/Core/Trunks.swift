@@ -8,8 +8,8 @@ struct Trunk: NetworkResource {
 
     @Field(.assignedID) var id: TrunkID
     @Field(.inline) var common: StandardAttributes
-    @Field(.text) var name = ""
-    @Field var adminStateUp = true
+    @Field([.text, .writable]) var name = ""
+    @Field(.writable) var adminStateUp = true
     @Field([.canonicalID, .fixed]) var portID: PortID
     @Field([.entries(upTo: 4094), .fixed]) var subPorts: [PortView.Subport] = []
     @Field([.computed, .omitsNil]) var status: NetworkStatus?

@@ -22,29 +22,29 @@ struct Agent: NetworkResource, Resource {
 
     @Field(.assignedID) var id: ResourceID<NetworkAgentView>
     @Field(.inline) var common: StandardAttributes
-    @Field var adminStateUp = true
+    @Field(.writable) var adminStateUp = true
     @Field(.readOnly) var host = ""
     @Field(.readOnly) var startedAt = ""
     @Field(.readOnly) var agentType = "OVN Controller Gateway agent"
     @Field(.readOnly) var availabilityZone = zone
-    @Field(.hidden) var nodeID = ""
-    @Field(.hidden) var chassis = ""
-    @Field(.hidden) var address = ""
-    @Field(.hidden) var tunnelAddress = ""
-    @Field(.hidden) var physicalNetworks: [String] = []
-    @Field(.hidden) var physicalMTUs: [Int] = []
-    @Field(.hidden) var underlayMTU: Int?
+    @Field var nodeID = ""
+    @Field var chassis = ""
+    @Field var address = ""
+    @Field var tunnelAddress = ""
+    @Field var physicalNetworks: [String] = []
+    @Field var physicalMTUs: [Int] = []
+    @Field var underlayMTU: Int?
     /// Whether it runs OVN's databases.
-    @Field(.hidden) var isCentral = false
+    @Field var isCentral = false
     /// See `HostReport.ovnServers`.
-    @Field(.hidden) var ovnServers: String?
-    @Field(.hidden) var isInMaintenance = false
-    @Field(.hidden) var downNetworks: [String] = []
+    @Field var ovnServers: String?
+    @Field var isInMaintenance = false
+    @Field var downNetworks: [String] = []
     /// `nil` until the host has said.
-    @Field(.hidden) var hasHAProxy: Bool?
+    @Field var hasHAProxy: Bool?
     /// When a node has last found it silent. Load balancers do not use it meanwhile.
-    @Field(.hidden) var unreachableAt: Int64?
-    @Field(.hidden) var heartbeat: Int64 = 0
+    @Field var unreachableAt: Int64?
+    @Field var heartbeat: Int64 = 0
 
     /// See `HostReport.isWitness`.
     var isWitness: Bool { chassis.isEmpty }

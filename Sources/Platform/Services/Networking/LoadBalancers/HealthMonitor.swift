@@ -11,13 +11,13 @@ struct HealthMonitor: LoadBalancerPart {
 
     @Field(.assignedID) var id: ResourceID<HealthMonitor>
     @Field(.inline) var basics: OctaviaAttributes
-    @Field(.hidden) var loadbalancerID: ResourceID<LoadBalancer>
+    @Field var loadbalancerID: ResourceID<LoadBalancer>
     @Field(.parentID) var poolID: ResourceID<Pool>
     @Field(.fixed) var type: BalancerPlan.Monitor.Probe
-    @Field(.range(1...86_400)) var delay: Int
-    @Field(.range(1...86_400)) var timeout: Int
-    @Field(.range(1...10)) var maxRetries: Int
-    @Field(.range(1...10, resetTo: 3)) var maxRetriesDown = 3
+    @Field([.range(1...86_400), .writable]) var delay: Int
+    @Field([.range(1...86_400), .writable]) var timeout: Int
+    @Field([.range(1...10), .writable]) var maxRetries: Int
+    @Field([.range(1...10, resetTo: 3), .writable]) var maxRetriesDown = 3
     @Field(.inline) var http: HTTPProbe
     @Field(.computed) var pools: [PartReference<Pool>] = []
 
@@ -80,7 +80,7 @@ struct HealthMonitor: LoadBalancerPart {
 }
 
 /// The request of an HTTP or HTTPS health monitor. For other monitors, all of it is null.
-struct HTTPProbe: Document {
+struct HTTPProbe: RowDocument {
     /// A string in the row, a number in views, and either in requests.
     typealias Version = Either<String, Double>
 
@@ -92,11 +92,11 @@ struct HTTPProbe: Document {
         return .first(text)
     }
 
-    @Field(["http_method", .clearable, .oneOf(methods, ignoringCase: true)]) var method: String?
-    @Field([.clearable, .maxLength(2048)]) var urlPath: String?
-    @Field([.clearable, .textOrNumber, .maxLength(64), .word(or: "-, ")]) var expectedCodes: String?
-    @Field(["http_version", .clearable, knownVersion]) var version: Version?
-    @Field([.clearableText, .word(or: ".-_:")]) var domainName: String?
+    @Field(["http_method", .clearable, .oneOf(methods, ignoringCase: true), .writable]) var method: String?
+    @Field([.clearable, .maxLength(2048), .writable]) var urlPath: String?
+    @Field([.clearable, .textOrNumber, .maxLength(64), .word(or: "-, "), .writable]) var expectedCodes: String?
+    @Field(["http_version", .clearable, knownVersion, .writable]) var version: Version?
+    @Field([.clearableText, .word(or: ".-_:"), .writable]) var domainName: String?
 
     /// Checks and completes it.
     fileprivate mutating func settle(for type: BalancerPlan.Monitor.Probe) throws {

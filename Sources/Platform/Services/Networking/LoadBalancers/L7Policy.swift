@@ -32,14 +32,14 @@ struct L7Policy: LoadBalancerPart {
 
     @Field(.assignedID) var id: ResourceID<L7Policy>
     @Field(.inline) var basics: OctaviaAttributes
-    @Field(.hidden) var loadbalancerID: ResourceID<LoadBalancer>
+    @Field var loadbalancerID: ResourceID<LoadBalancer>
     @Field(.parentID) var listenerID: ResourceID<Listener>
-    @Field var action: Action
-    @Field(.range(1...lastPosition, resetTo: lastPosition)) var position = lastPosition
-    @Field([.clearable, .canonicalID]) var redirectPoolID: ResourceID<Pool>?
-    @Field(.clearableText) var redirectURL: String?
-    @Field(.clearableText) var redirectPrefix: String?
-    @Field(["redirect_http_code", .range(301...308)]) var redirectStatus: Int?
+    @Field(.writable) var action: Action
+    @Field([.range(1...lastPosition, resetTo: lastPosition), .writable]) var position = lastPosition
+    @Field([.clearable, .canonicalID, .writable]) var redirectPoolID: ResourceID<Pool>?
+    @Field([.clearableText, .writable]) var redirectURL: String?
+    @Field([.clearableText, .writable]) var redirectPrefix: String?
+    @Field(["redirect_http_code", .range(301...308), .writable]) var redirectStatus: Int?
     @Field(["redirect_pool", .nestedRequest]) var requestedPool: Pool.Nested?
     @Field(["rules", .nestedRequest, .entries(upTo: L7Rule.maxPerPolicy)]) var requestedRules: [L7Rule] = []
     @Field(.computed) var rules: [Child<L7Rule>] = []

@@ -18,13 +18,13 @@ struct L7Rule: LoadBalancerPart {
 
     @Field(.assignedID) var id: ResourceID<L7Rule>
     @Field(.inline) var basics: OctaviaAttributes
-    @Field(.hidden) var loadbalancerID: ResourceID<LoadBalancer>
-    @Field(.hidden) var l7policyID: ResourceID<L7Policy>
-    @Field var type: BalancerPlan.Rule.Subject
-    @Field var compareType: BalancerPlan.Rule.Comparison
-    @Field(.httpToken) var key: String?
-    @Field(.text) var value: String
-    @Field(.nullIsFalse) var invert = false
+    @Field var loadbalancerID: ResourceID<LoadBalancer>
+    @Field var l7policyID: ResourceID<L7Policy>
+    @Field(.writable) var type: BalancerPlan.Rule.Subject
+    @Field(.writable) var compareType: BalancerPlan.Rule.Comparison
+    @Field([.httpToken, .writable]) var key: String?
+    @Field([.text, .writable]) var value: String
+    @Field([.nullIsFalse, .writable]) var invert = false
 
     static func prepare(_ rule: inout L7Rule, _ tx: Transaction) throws {
         let policy = try tx.get(L7Policy.self, rule.l7policyID)

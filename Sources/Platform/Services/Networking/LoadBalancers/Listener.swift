@@ -29,13 +29,13 @@ struct Listener: LoadBalancerPart {
     }
 
     /// In milliseconds.
-    struct Timeouts: Document, Equatable {
+    struct Timeouts: RowDocument, Equatable {
         private static let range = 0...31_536_000
 
-        @Field(["timeout_client_data", .range(range, resetTo: 50_000)]) var client = 50_000
-        @Field(["timeout_member_connect", .range(range, resetTo: 5000)]) var connect = 5000
-        @Field(["timeout_member_data", .range(range, resetTo: 50_000)]) var member = 50_000
-        @Field(["timeout_tcp_inspect", .range(range, resetTo: 0)]) var inspection = 0
+        @Field(["timeout_client_data", .range(range, resetTo: 50_000), .writable]) var client = 50_000
+        @Field(["timeout_member_connect", .range(range, resetTo: 5000), .writable]) var connect = 5000
+        @Field(["timeout_member_data", .range(range, resetTo: 50_000), .writable]) var member = 50_000
+        @Field(["timeout_tcp_inspect", .range(range, resetTo: 0), .writable]) var inspection = 0
     }
 
     static let name = "listener"
@@ -46,15 +46,15 @@ struct Listener: LoadBalancerPart {
     @Field(.parentID) var loadbalancerID: ResourceID<LoadBalancer>
     @Field(.protocolName(among: Transport.allCases.map(\.rawValue))) var `protocol`: Transport
     @Field([.portNumber, .fixed]) var protocolPort: Int
-    @Field(.canonicalID) var defaultPoolID: ResourceID<Pool>?
-    @Field(.range(-1...1_000_000, resetTo: -1)) var connectionLimit = -1
-    @Field(.headerSwitches) var insertHeaders: [BalancerPlan.ForwardedHeader: String] = [:]
-    @Field([.clearable, .maxCount(200)]) var allowedCIDRs: [IPPrefix]?
+    @Field([.canonicalID, .writable]) var defaultPoolID: ResourceID<Pool>?
+    @Field([.range(-1...1_000_000, resetTo: -1), .writable]) var connectionLimit = -1
+    @Field([.headerSwitches, .writable]) var insertHeaders: [BalancerPlan.ForwardedHeader: String] = [:]
+    @Field([.clearable, .maxCount(200), .writable]) var allowedCIDRs: [IPPrefix]?
     @Field(.inline) var timeouts: Timeouts
     @Field(.inline) var termination: TLSTermination
     @Field(.inline) var tls: TLSSettings
     /// Null until it has moved to HAProxy.
-    @Field(["is_proxied", .hidden]) var proxyMark: Bool?
+    @Field("is_proxied") var proxyMark: Bool?
     @Field(["default_pool", .nestedRequest]) var requestedPool: Pool.Nested?
     @Field(["l7policies", .transient, .entries(upTo: L7Policy.maxPerListener)]) var requestedPolicies: [L7Policy] = []
     @Field(.computed) var l7policies: [Child<L7Policy>] = []
@@ -173,7 +173,7 @@ struct Listener: LoadBalancerPart {
 }
 
 /// The settings that only a `TERMINATED_HTTPS` listener has.
-struct TLSTermination: Document {
+struct TLSTermination: RowDocument {
     /// Whether clients show a certificate.
     enum ClientAuthentication: String, NeutronChoice {
         case off = "NONE"
@@ -181,14 +181,14 @@ struct TLSTermination: Document {
         case mandatory = "MANDATORY"
     }
 
-    @Field(["default_tls_container_ref", .clearableText]) var identityRef: String?
-    @Field([.entries(upTo: 50), .each(.text)]) var sniContainerRefs: [String] = []
-    @Field(["client_ca_tls_container_ref", .clearableText]) var authoritiesRef: String?
-    @Field(["client_crl_container_ref", .clearableText]) var revocationsRef: String?
-    @Field(.reads(.null, as: "NONE")) var clientAuthentication = ClientAuthentication.off
-    @Field(.range(0...Int(Int32.max))) var hstsMaxAge: Int?
-    @Field(.nullIsFalse) var hstsIncludeSubdomains = false
-    @Field(.nullIsFalse) var hstsPreload = false
+    @Field(["default_tls_container_ref", .clearableText, .writable]) var identityRef: String?
+    @Field([.entries(upTo: 50), .each(.text), .writable]) var sniContainerRefs: [String] = []
+    @Field(["client_ca_tls_container_ref", .clearableText, .writable]) var authoritiesRef: String?
+    @Field(["client_crl_container_ref", .clearableText, .writable]) var revocationsRef: String?
+    @Field([.reads(.null, as: "NONE"), .writable]) var clientAuthentication = ClientAuthentication.off
+    @Field([.range(0...Int(Int32.max)), .writable]) var hstsMaxAge: Int?
+    @Field([.nullIsFalse, .writable]) var hstsIncludeSubdomains = false
+    @Field([.nullIsFalse, .writable]) var hstsPreload = false
 
     /// The default identity comes first.
     var references: [CertificateReference] {

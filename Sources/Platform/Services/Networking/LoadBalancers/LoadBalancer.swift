@@ -36,20 +36,20 @@ struct LoadBalancer: OctaviaResource {
     @Field([.canonicalID, .derived, .ignoresNull, .fixed]) var vipPortID: PortID
     @Field([.canonicalID, .derived, .ignoresNull, .fixed]) var vipSubnetID: SubnetID
     @Field([.canonicalID, .derived, .ignoresNull, .fixed]) var vipNetworkID: NetworkID
-    @Field(.hidden) var ownsPort = false
+    @Field var ownsPort = false
     /// Rises with every change that its HAProxy processes must get.
-    @Field(.hidden) var serial = 1
+    @Field var serial = 1
     @Field(["listeners", .nestedRequest, .entries(upTo: maxListeners)]) var requestedListeners: [Listener] = []
     @Field(["pools", .nestedRequest, .entries(upTo: maxListeners)]) var requestedPools: [Pool] = []
     @Field(.computed) var listeners: [Child<Listener>] = []
     @Field(.computed) var pools: [Child<Pool>] = []
     @Field(.computed) var vipVnicType = PortBindingView.VNICType.normal
     // Features of Octavia's that are left out.
-    @Field(.unstored) var flavorID: Null
-    @Field(.unstored) var availabilityZone: Null
-    @Field(.unstored) var vipQosPolicyID: Null
-    @Field([.unstored, .only([])]) var additionalVIPs: [EmptyDocument] = []
-    @Field([.unstored, .only([])]) var vipSgIDs: [SecurityGroupID] = []
+    @Field([.unstored, .writable]) var flavorID: Null
+    @Field([.unstored, .writable]) var availabilityZone: Null
+    @Field([.unstored, .writable]) var vipQosPolicyID: Null
+    @Field([.unstored, .only([]), .writable]) var additionalVIPs: [EmptyDocument] = []
+    @Field([.unstored, .only([]), .writable]) var vipSgIDs: [SecurityGroupID] = []
 
     var requestedCertificates: [CertificateReference] {
         requestedListeners.flatMap(\.requestedCertificates) + requestedPools.flatMap(\.requestedCertificates)

@@ -29,20 +29,20 @@ struct Member: LoadBalancerPart {
 
     @Field(.assignedID) var id: ResourceID<Member>
     @Field(.inline) var basics: OctaviaAttributes
-    @Field(.hidden) var loadbalancerID: ResourceID<LoadBalancer>
-    @Field(.hidden) var poolID: ResourceID<Pool>
+    @Field var loadbalancerID: ResourceID<LoadBalancer>
+    @Field var poolID: ResourceID<Pool>
     @Field(.fixed) var address: SpelledAddress
     @Field([.portNumber, .fixed]) var protocolPort: Int
     @Field([.canonicalID, .fixed]) var subnetID: SubnetID?
     /// The request has named no subnet, so responses name none: clients would take that for a change.
-    @Field(.hidden) var isSubnetInferred = false
+    @Field var isSubnetInferred = false
     /// 0 takes no new connections.
-    @Field(.range(0...256, resetTo: 1)) var weight = 1
-    @Field(.nullIsFalse) var backup = false
-    @Field(.emptyIsNil) var monitorAddress: SpelledAddress?
-    @Field([.reads(0, as: .null), .portNumber]) var monitorPort: Int?
-    @Field(.hidden) var spellings = Spellings()
-    @Field([.unstored, .only(false)]) var requestSriov = false
+    @Field([.range(0...256, resetTo: 1), .writable]) var weight = 1
+    @Field([.nullIsFalse, .writable]) var backup = false
+    @Field([.emptyIsNil, .writable]) var monitorAddress: SpelledAddress?
+    @Field([.reads(0, as: .null), .portNumber, .writable]) var monitorPort: Int?
+    @Field var spellings = Spellings()
+    @Field([.unstored, .only(false), .writable]) var requestSriov = false
     @Field(.computed) var vnicType = PortBindingView.VNICType.normal
 
     /// As in `10.0.0.5:80`. No two members of a pool have the same.

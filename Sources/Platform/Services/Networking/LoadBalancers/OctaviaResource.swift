@@ -65,14 +65,14 @@ extension LoadBalancerPart where Filters == PartFilters {
 }
 
 /// What a load balancer and all its parts have. Unlike in Neutron, null resets a value, and tags are set directly.
-struct OctaviaAttributes: Document {
-    @Field([.plainName, .ignoresNull, .derived]) var projectID: String
-    @Field([.plainName, .ignoresNull, .derived, .unstored]) var tenantID: String
-    @Field(.resettableText) var name = ""
-    @Field(.resettableText) var description = ""
+struct OctaviaAttributes: RowDocument {
+    @Field([.plainName, .ignoresNull, .derived, .writable]) var projectID: String
+    @Field([.plainName, .ignoresNull, .derived, .unstored, .writable]) var tenantID: String
+    @Field([.resettableText, .writable]) var name = ""
+    @Field([.resettableText, .writable]) var description = ""
     /// Null is false, not the default.
-    @Field(.nullIsFalse) var adminStateUp = true
-    @Field([.entries(upTo: 100), .each(.text)]) var tags: [String] = []
+    @Field([.nullIsFalse, .writable]) var adminStateUp = true
+    @Field([.entries(upTo: 100), .each(.text), .writable]) var tags: [String] = []
     @Field(.readOnly) var provisioningStatus = ProvisioningStatus.pendingCreate
     @Field(.readOnly) var operatingStatus = OperatingStatus.offline
     @Field(.readOnly) var createdAt = ""

@@ -28,12 +28,12 @@ struct Pool: LoadBalancerPart {
     @Field([.canonicalID, .fixed, .transient]) var listenerID: ResourceID<Listener>?
     @Field(.protocolName(among: BalancerPlan.Pool.Transport.allCases.map(\.rawValue)))
     var `protocol`: BalancerPlan.Pool.Transport
-    @Field("lb_algorithm") var algorithm: BalancerPlan.Pool.Algorithm
-    @Field(.clearable) var sessionPersistence: SessionPersistence?
-    @Field(.nullIsFalse) var tlsEnabled = false
-    @Field(["tls_container_ref", .clearableText]) var identityRef: String?
-    @Field(["ca_tls_container_ref", .clearableText]) var authoritiesRef: String?
-    @Field(["crl_container_ref", .clearableText]) var revocationsRef: String?
+    @Field(["lb_algorithm", .writable]) var algorithm: BalancerPlan.Pool.Algorithm
+    @Field([.clearable, .writable]) var sessionPersistence: SessionPersistence?
+    @Field([.nullIsFalse, .writable]) var tlsEnabled = false
+    @Field(["tls_container_ref", .clearableText, .writable]) var identityRef: String?
+    @Field(["ca_tls_container_ref", .clearableText, .writable]) var authoritiesRef: String?
+    @Field(["crl_container_ref", .clearableText, .writable]) var revocationsRef: String?
     @Field(.inline) var tls: TLSSettings
     @Field(["members", .nestedRequest, .entries(upTo: Member.maxPerPool)]) var requestedMembers: [Member] = []
     @Field(.computed) var members: [Child<Member>] = []
@@ -131,7 +131,7 @@ struct Pool: LoadBalancerPart {
 }
 
 /// How a client keeps reaching the same member. It is stored without its nulls.
-struct SessionPersistence: Document {
+struct SessionPersistence: RowDocument {
     /// What a client is recognized by.
     enum Kind: String, NeutronChoice {
         case sourceAddress = "SOURCE_IP"
@@ -139,10 +139,10 @@ struct SessionPersistence: Document {
         case applicationCookie = "APP_COOKIE"
     }
 
-    @Field var type: Kind
-    @Field([.httpToken, .ignoresNull, .omitsUnset]) var cookieName: String?
-    @Field([.ignoresNull, .omitsUnset]) var persistenceTimeout: Null
-    @Field([.ignoresNull, .omitsUnset]) var persistenceGranularity: Null
+    @Field(.writable) var type: Kind
+    @Field([.httpToken, .ignoresNull, .omitsUnset, .writable]) var cookieName: String?
+    @Field([.ignoresNull, .omitsUnset, .writable]) var persistenceTimeout: Null
+    @Field([.ignoresNull, .omitsUnset, .writable]) var persistenceGranularity: Null
 
     /// With every member.
     fileprivate var view: Self {

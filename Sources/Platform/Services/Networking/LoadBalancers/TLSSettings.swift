@@ -3,16 +3,17 @@ import HAProxy
 import PlatformKit
 
 /// What the TLS of listeners and pools has in common.
-struct TLSSettings: Document {
-    @Field(["tls_ciphers", .clearable, .maxLength(2048), .word(or: ":+-_!@=,")]) var ciphers: String?
+struct TLSSettings: RowDocument {
+    @Field(["tls_ciphers", .clearable, .maxLength(2048), .word(or: ":+-_!@=,"), .writable]) var ciphers: String?
     @Field([
         "tls_versions", .clearable, .maxCount(4), .each(.oneOf(HAProxyConfiguration.tlsVersions, ignoringCase: true)),
+        .writable,
     ])
     var versions: [String]?
-    @Field([.clearable, .maxCount(3), .each(.oneOf(["h2", "http/1.1", "http/1.0"], ignoringCase: true))])
+    @Field([.clearable, .maxCount(3), .each(.oneOf(["h2", "http/1.1", "http/1.0"], ignoringCase: true)), .writable])
     var alpnProtocols: [String]?
     /// The copies that `BalancerCertificates` makes, by `CertificateReference.key`.
-    @Field(.hidden) var certificates: [String: String]?
+    @Field var certificates: [String: String]?
 
     /// Checks the settings, and keeps the copies that these references need.
     mutating func settle(for references: [CertificateReference], _ tx: Transaction) throws {

@@ -8,7 +8,7 @@ struct AddressGroup: NetworkResource {
 
     @Field(.assignedID) var id: AddressGroupID
     @Field(.inline) var common: StandardAttributes
-    @Field(.text) var name = ""
+    @Field([.text, .writable]) var name = ""
     /// As text, since most reads only pass thousands of them on.
     @Field([GroupAddresses.limits, .fixed]) var addresses: [String] = []
     @Field(.readOnly) var shared = false

@@ -7,17 +7,17 @@ struct DefaultSecurityGroupRule: NetworkResource {
 
     @Field(.assignedID) var id: ResourceID<DefaultSecurityGroupRule>
     @Field(.inline) var common: StandardAttributes
-    @Field var direction: TrafficDirection
-    @Field var ethertype = SecurityGroupRuleView.Ethertype.ipv4
-    @Field(.shortTextOrInteger) var `protocol`: String?
-    @Field var portRangeMin: Int?
-    @Field var portRangeMax: Int?
-    @Field(["remote_ip_prefix", .emptyIsNil, .addressOrPrefix]) var remotePrefix: String?
+    @Field(.writable) var direction: TrafficDirection
+    @Field(.writable) var ethertype = SecurityGroupRuleView.Ethertype.ipv4
+    @Field([.shortTextOrInteger, .writable]) var `protocol`: String?
+    @Field(.writable) var portRangeMin: Int?
+    @Field(.writable) var portRangeMax: Int?
+    @Field(["remote_ip_prefix", .emptyIsNil, .addressOrPrefix, .writable]) var remotePrefix: String?
     /// `PARENT` stands for the new group itself.
-    @Field([.emptyIsNil, .oneOf(["PARENT"], ignoringCase: true)]) var remoteGroupID: String?
-    @Field(.unstored) var remoteAddressGroupID = Null()
-    @Field var usedInDefaultSG = false
-    @Field var usedInNonDefaultSG = true
+    @Field([.emptyIsNil, .oneOf(["PARENT"], ignoringCase: true), .writable]) var remoteGroupID: String?
+    @Field([.unstored, .writable]) var remoteAddressGroupID = Null()
+    @Field(.writable) var usedInDefaultSG = false
+    @Field(.writable) var usedInNonDefaultSG = true
 
     /// The request for the rule in one group.
     fileprivate func rule(in group: SecurityGroupView) -> SecurityGroupRuleView {

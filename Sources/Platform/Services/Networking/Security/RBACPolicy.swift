@@ -13,7 +13,7 @@ struct RBACPolicy: NetworkResource {
     @Field([.canonicalID, .fixed]) var objectID: String
     @Field(.fixed) var action: Action
     /// A project's id, or `*`.
-    @Field([.text, .word(or: ".-_*")]) var targetTenant: String
+    @Field([.text, .word(or: ".-_*"), .writable]) var targetTenant: String
 }
 
 extension RBACPolicy {
