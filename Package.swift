@@ -307,7 +307,23 @@ let package = Package(
                 logging, .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ]),
 
-        // Floor 5. Of these, only StoreCommands waits for Proxy to compile.
+        // Floor 5. Of these, only Node, NodeServices and StoreCommands wait for Proxy to compile. The first two compile
+        // beside VolumeExport and StoreCommands, and must not import them.
+        target(
+            "Node", "Node",
+            [
+                "Access", "Addressing", "CKernel", "ClusterMap", "Daemon", "DeviceLog", "HTTPServer", "LocalNode",
+                "Membership", "ObjectServer", "OperatorTools", "PlatformKit", "Proxy", "Ring", "Setup", "Storage",
+                "StorageWire", "Throttling", nioCore, nioPosix, logging,
+            ]),
+        target(
+            "NodeServices", "Platform/NodeServices",
+            [
+                "AMQP", "Access", "Addressing", "ClusterMap", "ControlNode", "Daemon", "HAProxy", "HTTPClient",
+                "HTTPServer", "HostNetwork", "Hypervisor", "Identity", "Images", "JSON", "KeyManager", "LocalNode",
+                "Membership", "Messaging", "Metering", "NetworkAgent", "Node", "PlatformKit", "Proxy", "Ring", "SQL",
+                "ServiceAPI", "StorageWire", nioCore, logging,
+            ]),
         target(
             "CommandKit", "Commands/Kit",
             ["LocalNode", "Throttling", "Setup", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "CKernel", arguments]),
@@ -353,6 +369,7 @@ let package = Package(
                 "Dashboard",
                 "Launch",
                 "OpenAPI", "ControlNode", "CloudBackups", "Throttling",
+                "Node", "NodeServices",
                 nioCore, nioPosix, logging, arguments,
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ],
@@ -482,6 +499,13 @@ let package = Package(
         tests("VirtualDiskTests", ["VirtualDisk", "Daemon", "Ring", nioCore]),
         tests("AlertTests", ["OperatorTools", "PlatformKit"]),
         tests("AuditLogTests", ["OperatorTools", "PlatformKit", "Access", "Daemon", "JSON", "LocalNode", logging]),
+        tests(
+            "NodeTests",
+            [
+                "Access", "ContainerServer", "Daemon", "DeviceLog", "Identity", "JSON", "LocalNode", "Membership",
+                "Metering", "Node", "NodeServices", "ObjectServer", "PlatformKit", "Proxy", "Ring", "SQL", "Storage",
+                "StorageWire", "TestDatabases", nioCore, nioPosix, logging,
+            ]),
         tests("SetupTests", ["Setup"]),
         tests("CommandTests", ["CommandKit", "LocalNode", "ClusterCommands", "CloudCommands", arguments]),
         tests("LaunchTests", ["Launch", "JSON", "PlatformKit", "ServiceAPI"]),
@@ -503,7 +527,7 @@ let package = Package(
 // services themselves.
 if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
     let unoptimized = [
-        "Sources/Platform/", "Sources/Operator/", "Sources/Commands/", "Sources/Main",
+        "Sources/Platform/", "Sources/Operator/", "Sources/Commands/", "Sources/Node", "Sources/Main",
         "Sources/Base/Messaging", "Sources/Base/AMQP", "Sources/Base/Addressing", "Tests/", "benchmarks/",
     ]
     let dataPaths: Set = ["Simulation", "DiskImages", "VolumeBackups", "VolumeExport", "ObjectClient", "PlatformKit"]

@@ -111,6 +111,8 @@ final class Member: Sendable {
         }
     }
 
+    var context: MemberContext { MemberContext(directory: directory, identity: identity, map: map, calls: calls) }
+
     /// The port for other nodes.
     var storagePort: Int { listener.port }
 
@@ -309,9 +311,9 @@ final class Member: Sendable {
         try? ClusterRings(directory.ringFiles(), hasher: identity.hasher, policies: map.map?.policies ?? [.first])
     }
 
-    func localDevices(_ map: ClusterMap) -> [StorageAssembly.Device] {
+    func localDevices(_ map: ClusterMap) -> [NodeDevice] {
         map.devices(of: self.map.nodeID).map { device in
-            StorageAssembly.Device(
+            NodeDevice(
                 id: UInt16(truncatingIfNeeded: device.id), name: device.name,
                 directory: device.path.hasPrefix("/") ? device.path : directory.file(device.path))
         }.sorted { $0.id < $1.id }

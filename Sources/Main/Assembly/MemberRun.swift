@@ -34,7 +34,7 @@ struct MemberRun {
         let audit = try parts.start("audit log") { try AuditService.start(of: member, process: process) } stop: { $0.close() }
         try member.serve(places, replication: replication, isFounding: isFounding, process: process, parts: parts)
         try parts.start("link checks") {
-            places.peerKey == nil ? [] : PeerLinkCheck(member: member, logger: process.logger).start()
+            places.peerKey == nil ? [] : PeerLinkCheck(map: member.map, logger: process.logger).start()
         } stop: { for check in $0 { check.cancel() } }
         let health = try startHealthMonitor()
         if cloudOptions != nil { try parts.start("idle trim", IdleTrim.start) { $0.cancel() } }
@@ -110,7 +110,7 @@ struct MemberRun {
         guard let cloudOptions, let health else {
             member.share(nil)
             trustOthers(proxy)
-            CloudMembership.record(nil, of: member)
+            CloudMembership.record(nil, of: member.context)
             return nil
         }
         guard let password = try ReadyLine.firstKey(in: member.directory) else {

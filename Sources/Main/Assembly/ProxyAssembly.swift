@@ -103,10 +103,12 @@ final class ProxyAssembly: Sendable {
                 return api.deliverLogs(proxy.value, all: false)
             }
         }
+        let reports = NodeReports(
+            version: Ringfort.version, directory: directory, storage: storage.map { ($0.handler, $0.registry) })
         let application = ProxyRouter(
             gateway: api, loops: loops,
             internalHandler: joins.map { joins in { @Sendable head, exchange in joins.accept(head, exchange) } },
-            reports: { [reports = NodeReports(directory: directory, storage: storage)] in reports.json($0)?.encoded },
+            reports: { reports.json($0)?.encoded },
             mayReadMetrics: { frontend.mayReadMetrics($0) }
         ) { path in
             guard path == "/metrics" else { return nil }

@@ -2,7 +2,6 @@ import Access
 import ClusterMap
 import Daemon
 import DeviceLog
-import Glibc
 import Logging
 import NIOCore
 import ObjectServer
@@ -17,18 +16,9 @@ final class StorageAssembly: Sendable {
     private let logger: Logger
     private let devices: DeviceSet
     private let services: StorageServices
-    private let registry: WorkerRegistry
-    var workerStatuses: [WorkerStatus] { registry.statuses }
+    let registry: WorkerRegistry
     func add(_ workers: [WorkerControl]) { workers.forEach(registry.add) }
     private let auditor: Auditor
-
-    struct Device: Equatable, Sendable {
-        var id: UInt16
-        var name: String
-        var directory: String
-
-        var isEmpty: Bool { access(directory + "/device.json", F_OK) != 0 }
-    }
 
     /// Opens the devices; see `DeviceSet`.
     ///
@@ -37,7 +27,7 @@ final class StorageAssembly: Sendable {
     ///   - before: the rings that the devices were placed in last, if that is known.
     ///   - isFounding: whether empty devices are those of a new cluster; else they join others that have data.
     init(
-        devices: [Device], directory: ClusterDirectory, clusterID: String, rings: CurrentRings,
+        devices: [NodeDevice], directory: ClusterDirectory, clusterID: String, rings: CurrentRings,
         nodes: any NodeDirectory, group: any EventLoopGroup, workers: WorkerPool, clock: ClockKeeper,
         replication: ReplicationTimes, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, isFounding: Bool,
         before: ClusterRings? = nil, logger: Logger, mayShard: @escaping ShardWorker.Gate
@@ -118,7 +108,7 @@ final class StorageAssembly: Sendable {
     }
 
     /// Opens what has come and closes what has gone, so that these devices are served. Blocks for some seconds at most.
-    func serve(_ wanted: [Device]) { devices.serve(wanted) }
+    func serve(_ wanted: [NodeDevice]) { devices.serve(wanted) }
 
     private static func logs(_ served: [Auditor.Device]) -> [UInt16: DeviceLog] {
         Dictionary(uniqueKeysWithValues: served.map { ($0.id, $0.log) })

@@ -26,7 +26,7 @@ final class AgentOnlyAssembly: Sendable {
     /// that are files.
     static func isPossible(_ directory: ClusterDirectory, _ hostStart: HostStart) -> Bool {
         hostStart.runsServers && (try? hostStart.settings())?.siteDatabases == nil && !HostAssembly.runsOVN(directory)
-            && !BlockStorageService.hasFiles(in: CloudAssembly.directory(directory))
+            && !BlockStorageService.hasFiles(in: CloudFiles.directory(directory))
     }
 
     init(
@@ -66,7 +66,7 @@ final class AgentOnlyAssembly: Sendable {
     var chores: [Chore] {
         [
             Chore("agent-only", everySeconds: 5) { [self] _ in
-                CloudMembership.record(nil, of: host.member)
+                CloudMembership.record(nil, of: host.member.context)
                 try publish()
             }
         ]
@@ -115,7 +115,7 @@ final class AgentOnlyAssembly: Sendable {
         var file = try MemberFile.openOrCreate(directory)
         guard !file.isAgentOnly else { return }
         try ChildProcess.run(
-            ["rm", "-rf", CloudAssembly.keys(directory), CloudAssembly.secrets(directory)], seconds: 60)
+            ["rm", "-rf", CloudFiles.keys(directory), CloudFiles.secrets(directory)], seconds: 60)
         (file.cloudDatabase, file.usesControlPlane) = (nil, true)
         try file.write(to: directory)
     }

@@ -1,5 +1,6 @@
 import Membership
 import SQL
+import AMQP
 import Access
 import BlockStorage
 import ClusterMap
@@ -72,11 +73,11 @@ final class CloudAssembly: Sendable {
         self.member = member
         self.database = database
         isOnEveryAddress = places.listensEverywhere && places.advertise == nil
-        let own = Self.directory(directory)
+        let own = CloudFiles.directory(directory)
         try ClusterDirectory.makeDirectory(own)
         chmod(own, 0o700)
-        let keys = try FernetKeys(directory: Self.keys(directory))
-        let secrets = try FernetKeys(directory: Self.secrets(directory))
+        let keys = try FernetKeys(directory: CloudFiles.keys(directory))
+        let secrets = try FernetKeys(directory: CloudFiles.secrets(directory))
         let clock = proxy.clock.forServices
         var world = World.system(clock: clock)
         world.hasOlderNodes = { [map = member.map] in map.map?.isUpgraded != true }
@@ -86,7 +87,9 @@ final class CloudAssembly: Sendable {
             pool: WorkerPool(named: "cloud", threads: Self.workerThreads, backgroundThreads: Self.hashingThreads))
         movers = try parts.start("movers", pool: WorkerPool(named: "mover", threads: Transfers.most))
         let events = try parts.start("events") {
-            try EventPost(host: places.host, world: world, logger: logger, settingsOf: proxy)
+            try EventPost(
+                host: places.host, world: world, logger: logger, broker: { [weak proxy] in proxy?.cloudBroker },
+                queues: { [weak proxy] in proxy?.cloudBrokerQueues ?? .transient })
         } stop: {
             $0.close()
         }
@@ -97,7 +100,7 @@ final class CloudAssembly: Sendable {
         let afterIdentity = parts.reserve()
         let identity = try parts.start("identity") {
             try IdentityService(
-                path: Self.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
+                path: CloudFiles.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
                 ask: { [pages] in try pages.ask($0) }, signIns: proxy.signIns,
                 trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
         } stop: {
@@ -111,7 +114,7 @@ final class CloudAssembly: Sendable {
         service.routes += removal.routes
         images = try afterIdentity.start("images") {
             try Self.openImages(
-                at: Self.database(of: "images", directory, server: database), in: directory, proxy: proxy,
+                at: CloudFiles.database(of: "images", directory, server: database), in: directory, proxy: proxy,
                 identity: identity, caller: service.caller, pages: pages, turns: turns, events: events, world: world,
                 logger: logger)
         }
@@ -131,12 +134,15 @@ final class CloudAssembly: Sendable {
             return assembly
         }
         let metering = assemblies.compactMap { ($0 as? MeteringAssembly)?.metering }
-        let accounts = ProjectAccounts(proxy, identity) {
+        let accounts = ProjectAccounts(
+            identity, users: proxy.users, clock: proxy.clock.forStore, proxy: proxy.loops[0]
+        ) {
             try member.localAccounts + metering.flatMap { try $0.projectsWithBuckets() }
         }
         removal.use(
-            assemblies.map(\.holdings) + [images.holdings, accounts.holdings, identity.holdings], accounts, context)
-        try parts.onStop("project removal") { removal.use([], nil, nil) }
+            assemblies.map(\.holdings) + [images.holdings, accounts.holdings, identity.holdings], accounts,
+            service: context.requireService)
+        try parts.onStop("project removal", removal.close)
         projectChecks = [removal.healthCheck, accounts.healthCheck]
         accountTasks = try parts.startTasks("project accounts") { try [accounts.chore].start(logger: logger) }
         let services = [service, imagesService] + assemblies.flatMap(\.services)
@@ -178,7 +184,7 @@ final class CloudAssembly: Sendable {
         caller: @escaping @Sendable (String) throws -> Caller?, pages: ServicePages, turns: Turns, events: EventPost,
         world: World, logger: Logger
     ) throws -> ImagesService {
-        let own = Self.directory(directory)
+        let own = CloudFiles.directory(directory)
         let clock = proxy.clock.forServices
         let protections = try Self.protections("\(own)/property-protections.conf", logger: logger)
         return try ImagesService(
@@ -242,8 +248,6 @@ final class CloudAssembly: Sendable {
             + (database == nil ? [] : [proxy.cloudStores.healthCheck(of: member.map.nodeID)])
     }
 
-    static func directory(_ directory: ClusterDirectory) -> String { directory.file("cloud") }
-
     /// Who may do what with which properties of images; `nil` where there is no such file.
     private static func protections(_ path: String, logger: Logger) throws -> PropertyProtections? {
         guard let text = try AtomicFile.read(path, limit: 1 << 20) else { return nil }
@@ -260,17 +264,12 @@ final class CloudAssembly: Sendable {
         }
     }
 
-    /// Where the tables of a service are: in a file, or in a schema of their own on a server.
-    static func database(of service: String, _ directory: ClusterDirectory, server: String?) -> String {
-        server.map { "\($0)#\(service)" } ?? "\(Self.directory(directory))/\(service).db"
-    }
-
     /// The same for a command that changes something in it, whether the store runs or not.
     static func identityDatabase(of data: String) throws -> String {
         let directory = ClusterDirectory(data)
         let isMember = access(directory.file("member.json"), F_OK) == 0
         let server = isMember ? try MemberFile.openOrCreate(directory).databaseForCommand : nil
-        let path = database(of: "identity", directory, server: server)
+        let path = CloudFiles.database(of: "identity", directory, server: server)
         guard server != nil || access(path, F_OK) == 0 else {
             throw CommandError(
                 "\(data) has no identity service. Start it with `ringfort up --data \(data) --cloud-port 5000`.")
@@ -284,12 +283,6 @@ final class CloudAssembly: Sendable {
     static func moveTables(_ directory: ClusterDirectory, to server: String) throws {
         try CloudTables(directory: directory, server: server).moveFromFiles()
     }
-
-    /// Where the keys of tokens are.
-    static func keys(_ directory: ClusterDirectory) -> String { "\(Self.directory(directory))/fernet-keys" }
-
-    /// Where the keys are that secrets are sealed with in the database.
-    static func secrets(_ directory: ClusterDirectory) -> String { "\(Self.directory(directory))/credential-keys" }
 
     var port: Int { listener.address.port ?? 0 }
     var clientSettings: ClientSettings {

@@ -31,7 +31,9 @@ struct CloudAttempt: Sendable {
         }
         let tables = CloudTables(directory: member.directory, server: server)
         try requireRows(tables)
-        let membership = CloudMembership(member, server: server, logger: logger)
+        let membership = CloudMembership(member.context, server: server, logger: logger) {
+            [directory = member.directory] in try CloudAssembly.moveTables(directory, to: $0)
+        }
         let database = try membership.join()
         standIn.close()
         let cloud = try CloudAssembly(

@@ -67,11 +67,11 @@ struct CloudTables: Sendable {
             (MeteringAssembly.database, MeteringService.tables),
             (MeteringAssembly.relayDatabase, EventRelay.tables),
             ("images", ImagesService.tables),
-            ("identity", IdentityService.tables(secrets: CloudAssembly.secrets(directory))),
+            ("identity", IdentityService.tables(secrets: CloudFiles.secrets(directory))),
         ]
     }
 
-    private func path(_ name: String) -> String { CloudAssembly.database(of: name, directory, server: server) }
+    private func path(_ name: String) -> String { CloudFiles.database(of: name, directory, server: server) }
 
     /// Whether the server has no cloud.
     func isEmptyServer() throws -> Bool {
@@ -81,7 +81,7 @@ struct CloudTables: Sendable {
     /// Copies each file to the server, unless that has the service's tables.
     func moveFromFiles() throws {
         for (name, tables) in all(disks: { [:] }).reversed() {
-            let file = CloudAssembly.database(of: name, directory, server: nil)
+            let file = CloudFiles.database(of: name, directory, server: nil)
             try Database.move(from: file, to: path(name), migrations: tables.migrations)
         }
     }
@@ -93,7 +93,7 @@ struct CloudTables: Sendable {
         }
         return CloudBackups(
             services: all.map { CloudBackups.Service($0.name, path: path($0.name), $0.tables) },
-            archive: try stores.archive(), scratch: "\(CloudAssembly.directory(directory))/copies",
+            archive: try stores.archive(), scratch: "\(CloudFiles.directory(directory))/copies",
             world: .system(clock: clock ?? ClockFile(directory).clock))
     }
 
@@ -109,7 +109,7 @@ struct CloudTables: Sendable {
             keys: {
                 var keys = derived
                 keys[IdentityRecovery.keyPurpose] = try IdentityRecovery.credentialKeys(
-                    in: CloudAssembly.secrets(directory))
+                    in: CloudFiles.secrets(directory))
                 return keys
             },
             targets: {

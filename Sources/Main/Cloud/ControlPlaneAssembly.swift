@@ -52,7 +52,7 @@ final class ControlPlaneAssembly: Sendable {
         let file = try MemberFile.openOrCreate(member.directory)
         let others = member.map.map?.cloudNodes(except: file.node) ?? []
         let isEstablished = others.contains { $0.controlRole != nil && $0.cloudDatabase != .sqlite }
-        let hasRows = access(CloudAssembly.database(of: "identity", member.directory, server: nil), F_OK) == 0
+        let hasRows = access(CloudFiles.database(of: "identity", member.directory, server: nil), F_OK) == 0
         // With a role, the rows are from before the move: the data directory has been restored.
         let joins =
             hasRows
@@ -60,7 +60,9 @@ final class ControlPlaneAssembly: Sendable {
             : isEstablished || others.map(\.cloudDatabase) == [.sqlite]
         state = Mutex(State(isInUse: file.usesControlPlane || joins))
         MapClusterView(member: member).serveProbes()
-        ControlCalls.serve(on: member, files: files) { [weak self] in self?.state.withLock { $0.supervisor } }
+        ControlCalls.serve(on: member.context, files: files) { [weak self] in
+            self?.state.withLock { $0.supervisor }
+        }
         // A service's store has to keep serving; `doctor` then names the packages.
         guard joins, !file.usesControlPlane, CommandEnvironment.isTyped(anyOf: CloudOptions.self) else { return }
         do { try checkRequirements() } catch {
@@ -217,7 +219,8 @@ final class ControlPlaneAssembly: Sendable {
                 guard let url = state.withLock({ $0.openedURL }) else { return }
                 try Database.follow(primary.map { ($0.host, $0.databasePort) }, at: url)
             })
-        let tasks = try (supervisor.chores + [ControlCalls.spreading(member, supervisor, logger)]).start(logger: logger)
+        let spreading = ControlCalls.spreading(member.context, supervisor, logger)
+        let tasks = try (supervisor.chores + [spreading]).start(logger: logger)
         state.withLock { ($0.supervisor, $0.tasks) = (supervisor, tasks) }
         health.watch(tasks)
         try health.add([supervisor.healthCheck])
@@ -277,7 +280,7 @@ final class ControlPlaneAssembly: Sendable {
         try cloud.whileClosed {
             // What an interrupted move has left is out of date.
             for schema in try DatabaseBackup.serviceSchemas(at: url) {
-                try Database.dropTables(at: CloudAssembly.database(of: schema, member.directory, server: url))
+                try Database.dropTables(at: CloudFiles.database(of: schema, member.directory, server: url))
             }
             try CloudAssembly.moveTables(member.directory, to: url)
             try record(url)
@@ -285,7 +288,7 @@ final class ControlPlaneAssembly: Sendable {
     }
 
     private func databaseFiles() throws -> [String] {
-        let folder = CloudAssembly.directory(member.directory)
+        let folder = CloudFiles.directory(member.directory)
         guard access(folder, F_OK) == 0 else { return [] }
         return try DirectoryListing.names(in: folder).filter { name in
             [".db", ".db-wal", ".db-shm"].contains { name.hasSuffix($0) }
@@ -294,7 +297,7 @@ final class ControlPlaneAssembly: Sendable {
 
     /// Puts the SQLite files where nothing imports them again.
     private func archiveFiles() throws {
-        let folder = CloudAssembly.directory(member.directory)
+        let folder = CloudFiles.directory(member.directory)
         for name in try databaseFiles() {
             mkdir("\(folder)/sqlite", 0o700)
             guard rename("\(folder)/\(name)", "\(folder)/sqlite/\(name)") == 0 else {

@@ -33,7 +33,7 @@ struct RotateKeysCommand: ParsableCommand {
     var json = false
 
     func run() throws {
-        let directory = CloudAssembly.keys(ClusterDirectory(data))
+        let directory = CloudFiles.keys(ClusterDirectory(data))
         do { try CloudMembership.rotateKeys(in: ClusterDirectory(data), endsTokens: force) } catch {
             throw CommandError("\(error)")
         }

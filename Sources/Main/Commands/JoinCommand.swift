@@ -172,7 +172,7 @@ struct JoinCommand: ServingCommand {
             throw CommandError("the token is for a role that this version does not know")
         }
         let node = MapNode(
-            id: member.map.nodeID, name: name ?? MemberOptions.machineName, host: places.host,
+            id: member.map.nodeID, name: name ?? MachineAddresses.machineName, host: places.host,
             storagePort: member.storagePort, apiPort: role.hasAPI ? places.port : 0, role: role,
             region: placement.region ?? 1, zone: placement.zone ?? 0)
         let client = try NodeClient(identity: member.identity)

@@ -59,13 +59,4 @@ struct MemberOptions: ParsableArguments {
         /// Where others reach the node: only this machine can when it listens everywhere and nothing else was said.
         var host: String { advertise ?? (listensEverywhere ? "127.0.0.1" : listen) }
     }
-
-    /// The name of this machine, as far as it can name a node.
-    static var machineName: String {
-        var buffer = [CChar](repeating: 0, count: 256)
-        guard gethostname(&buffer, buffer.count - 1) == 0 else { return "node" }
-        let bytes = buffer.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }
-        let name = String(decoding: bytes, as: UTF8.self).split(separator: ".").first.map(String.init) ?? "node"
-        return String(name.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-") ? $0 : "-" }.prefix(48))
-    }
 }

@@ -65,7 +65,7 @@ struct OpenIDCommand: ParsableCommand {
         let client: OpenIDClient?
         do {
             client = try OpenIDClient.use(
-                path: path, secrets: CloudAssembly.secrets(ClusterDirectory(data)), provider: provider, protocol: way,
+                path: path, secrets: CloudFiles.secrets(ClusterDirectory(data)), provider: provider, protocol: way,
                 now: WallClock.system.seconds, change: change)
         } catch let error as CommandError { throw error } catch {
             throw CommandError("the settings can't be read or written: \(error)")

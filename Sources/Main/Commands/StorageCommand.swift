@@ -55,7 +55,7 @@ struct StorageCommand: ServingCommand {
             throw CommandError("no ring in \(cluster) has a device at \(server.listen):\(port)")
         }
         let devices = here.map {
-            StorageAssembly.Device(
+            NodeDevice(
                 id: UInt16(truncatingIfNeeded: $0.id), name: $0.device, directory: "\(data)/devices/\($0.device)")
         }
         let upgrade = RingFileUpgrade(rings, nodes: nodes)

@@ -153,7 +153,7 @@ struct UpCommand: ServingCommand {
     private func found(_ member: Member, _ places: MemberOptions.Places) throws {
         let directory = member.directory
         var node = MapNode(
-            id: member.map.nodeID, name: name ?? MemberOptions.machineName, host: places.host,
+            id: member.map.nodeID, name: name ?? MachineAddresses.machineName, host: places.host,
             storagePort: member.storagePort, apiPort: places.port, role: .all, region: placement.region ?? 1,
             zone: placement.zone ?? 1)
         node.wireVersion = Int(WireVersion.spoken.upperBound.rawValue)

@@ -1,6 +1,7 @@
 import ClusterCommands
 import ClusterMap
 import Daemon
+import Dashboard
 import JSON
 import OperatorTools
 import PlatformKit

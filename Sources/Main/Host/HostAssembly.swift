@@ -55,8 +55,8 @@ final class HostAssembly: Sendable {
         let settings = try hostStart.settings()
         state = Mutex(State(settings: settings))
         link = ServiceLink(
-            HostIdentity(name: settings.name, nodeID: member.map.nodeID, address: address), member: member,
-            local: services)
+            HostIdentity(name: settings.name, nodeID: member.map.nodeID, address: address),
+            member: member.context, local: services)
         steps = HypervisorStart(monitor: health, logger: logger)
     }
 

@@ -57,7 +57,7 @@ struct HostCommand: ParsableCommand {
             return try then(hostSwitch, (bound.id, bound.mac, bound.mtu))
         }
         let networking = try NetworkingService(
-            database: CloudAssembly.database(of: NetworkingAssembly.database, directory, server: member.cloudDatabase),
+            database: CloudFiles.database(of: NetworkingAssembly.database, directory, server: member.cloudDatabase),
             nodeID: member.node,
             hostName: settings.name, logger: Logger(label: "host"))
         defer { networking.close() }

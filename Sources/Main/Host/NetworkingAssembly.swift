@@ -98,7 +98,7 @@ final class NetworkingAssembly: ServiceAssembly {
     ) throws -> PublicNetwork? {
         guard let network = try PublicNetwork.check(lan: lan, externalNetwork: externalNetwork) else { return nil }
         guard let member = try MemberFile.open(directory) else { return network }
-        let path = CloudAssembly.database(of: database, directory, server: member.cloudDatabase)
+        let path = CloudFiles.database(of: database, directory, server: member.cloudDatabase)
         guard member.cloudDatabase != nil || access(path, F_OK) == 0 else { return network }
         let networking = try NetworkingService(
             database: path, nodeID: member.node, hostName: host, logger: Logger(label: "host"))

@@ -40,7 +40,10 @@ final class MeteringAssembly: ServiceAssembly {
             $0.close()
         }
         let relay = try parts.start("relay") {
-            try EventRelay(database: context.database(Self.relayDatabase), metering: metering, context)
+            try EventRelay(
+                database: context.database(Self.relayDatabase), node: context.nodeID, metering: metering,
+                world: context.world, logger: context.logger
+            ) { [weak events = context.events] in events?.send($0) ?? false }
         } stop: {
             $0.leases.close()
         }
@@ -48,7 +51,9 @@ final class MeteringAssembly: ServiceAssembly {
         self.metering = metering
         let storeRequests = context.proxy.accountTally
         let intake = NotificationIntake(
-            proxy: context.proxy, metering: metering, leases: relay.leases, logger: context.logger)
+            metering: metering, leases: relay.leases, logger: context.logger,
+            broker: { [proxy = context.proxy] in proxy.cloudBroker },
+            queues: { [proxy = context.proxy] in proxy.cloudBrokerQueues })
         let own = [
             Chore("metering-backlog", everySeconds: 2) { try relay.catchUp(.metering, goesOn: $0) },
             Chore("broker-backlog", everySeconds: 2) { try relay.catchUp(.bus, goesOn: $0) },

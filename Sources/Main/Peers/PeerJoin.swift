@@ -81,7 +81,7 @@ struct PeerJoin {
 
     private func add(to service: MapService, _ invitation: Invitation, _ client: NodeClient) throws {
         let node = MapNode(
-            id: service.nodeID, name: name ?? MemberOptions.machineName, host: places.host,
+            id: service.nodeID, name: name ?? MachineAddresses.machineName, host: places.host,
             storagePort: places.storagePort, apiPort: places.port, role: .all, region: placement.region ?? 1,
             zone: placement.zone ?? 0)
         try service.join(

@@ -60,7 +60,7 @@ final class ServiceContext: Sendable {
     var host: HostSettings { machine.settings }
 
     /// `DIR/cloud`
-    var cloudDirectory: String { CloudAssembly.directory(directory) }
+    var cloudDirectory: String { CloudFiles.directory(directory) }
     /// Whether the tables are on PostgreSQL, where other nodes may share them.
     var isShared: Bool { server != nil }
     /// Who has a token.
@@ -80,7 +80,7 @@ final class ServiceContext: Sendable {
     }
 
     /// The path or URL of a service's database.
-    func database(_ name: String) -> String { CloudAssembly.database(of: name, directory, server: server) }
+    func database(_ name: String) -> String { CloudFiles.database(of: name, directory, server: server) }
 
     /// Another service by the first segment of its paths, such as `image`; `nil` if it has not started.
     func service(_ name: String) -> LocalService? { state.withLock { $0.services[name] } }

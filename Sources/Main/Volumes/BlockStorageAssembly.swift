@@ -60,7 +60,7 @@ final class BlockStorageAssembly: ServiceAssembly {
             HostCalls.export, revision: { $0.value.action == .check ? blockStorage.revision : nil }
         ) {
             // Attachments name the machine, which only this node knows of itself.
-            let name = $0.host.nodeID == context.nodeID ? MemberOptions.machineName : $0.host.name
+            let name = $0.host.nodeID == context.nodeID ? MachineAddresses.machineName : $0.host.name
             return try blockStorage.exports(nodeID: $0.host.nodeID, hostName: name).respond(to: $0.value)
         }
         context.calls.serveLater(BackupPiece.call) { piece, respond in

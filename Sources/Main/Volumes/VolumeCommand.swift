@@ -21,7 +21,7 @@ struct VolumeCommand: ParsableCommand {
     static func database(in directory: ClusterDirectory) throws -> String {
         _ = try directory.open()
         let server = try MemberFile.openOrCreate(directory).databaseForCommand
-        let path = CloudAssembly.database(of: BlockStorageAssembly.database, directory, server: server)
+        let path = CloudFiles.database(of: BlockStorageAssembly.database, directory, server: server)
         guard server != nil || access(path, F_OK) == 0 else {
             throw CommandError("This node has no block storage service. Start it with --cloud-port.")
         }
@@ -104,7 +104,7 @@ struct VolumeExportRequestCommand: ParsableCommand {
             }
             return try VolumeExports(
                 database: VolumeCommand.database(in: directory), nodeID: MemberFile.openOrCreate(directory).node,
-                hostName: MemberOptions.machineName
+                hostName: MachineAddresses.machineName
             ).respond(to: request)
         }
     }

@@ -2,6 +2,11 @@ import PlatformKit
 import BlockStorage
 import VolumeExport
 
+extension HostCalls {
+    /// Declared here, so that `NodeServices` does not wait for `VolumeExport` to compile.
+    static let export = Call<ExportRequest, ExportResponse>("volume.export", timeout: .seconds(20))
+}
+
 extension VolumeExports {
     /// Carries out the request of an export on the block storage tables.
     func respond(to request: ExportRequest) throws -> ExportResponse {
@@ -9,7 +14,7 @@ extension VolumeExports {
         case (.attach, let attachment):
             let export = try attach(request.volume, readOnly: request.isReadOnly, using: attachment)
             // The export may name the data directory by another path than the node does.
-            let file = export.file(in: CloudAssembly.directory(ClusterDirectory(".")))
+            let file = export.file(in: CloudFiles.directory(ClusterDirectory(".")))
             var volume = AttachedVolume(
                 id: export.volumeID, attachment: export.attachmentID, disk: export.disk?.id ?? export.volumeID,
                 policy: export.disk?.backend.policy, file: file, isReadOnly: export.isReadOnly,

@@ -1,0 +1,87 @@
+import Daemon
+import DeviceLog
+import Glibc
+import LocalNode
+package import Logging
+import Setup
+import Synchronization
+
+/// Opens one device together with its compactor's control.
+package struct DeviceOpener: Sendable {
+    /// An open device.
+    struct Opened: Sendable {
+        let log: DeviceLog
+        let compactor: WorkerControl
+    }
+
+    let clusterID: String
+    let logger: Logger
+
+    /// Bytes of old segments per second and device. Clients wait for the same commits, and garbage does no harm while
+    /// more is free than that: then the pace does not count.
+    private static let compactionPace: Int64 = 512 << 10
+
+    package init(clusterID: String, logger: Logger) {
+        self.clusterID = clusterID
+        self.logger = logger
+    }
+
+    /// Blocks, for good if the disk hangs.
+    ///
+    /// - Parameter isRetry: an empty directory is then not taken for a new disk.
+    func open(_ device: NodeDevice, _ disks: DiskRegister, isFounding: Bool, isRetry: Bool) throws -> Opened
+    {
+        if device.isEmpty {
+            try disks.checkMount(ofEmpty: device)
+            if disks.knows(device.id) {
+                guard !isRetry else {
+                    throw CommandError("it is empty or unreadable. Restart the node to use it as a new disk")
+                }
+                logger.warning(
+                    "A device is empty and is being initialized; is its disk mounted?",
+                    metadata: ["device": "\(device.name)", "directory": "\(device.directory)"])
+            }
+        }
+        try ClusterDirectory.makeDirectory(device.directory)
+        let compactor = WorkerControl(name: "compactor-\(device.name)", unit: .bytes, pace: Self.compactionPace)
+        var configuration = Configuration()
+        let models = getenv("RINGFORT_TEST_DISKS").map { String(cString: $0) }
+        let fileSystem: any FileSystem =
+            models.map { ModelledDisk(control: "\($0)/\(device.name)") } ?? POSIXFileSystem()
+        configuration.isRotational = models != nil || BlockDevice.isRotational(holding: device.directory)
+        configuration.compactionSteering = CompactionSteering(
+            begin: { compactor.beginPass(total: $0) }, advance: { compactor.advance($0, isHurried: $1) },
+            end: { compactor.endPass() })
+        let log = try DeviceLog.open(
+            directory: device.directory, identity: DeviceIdentity(clusterID: clusterID, deviceID: Int(device.id)),
+            isNewcomer: !isFounding, fileSystem: fileSystem, configuration: configuration, logger: logger)
+        return Opened(log: log, compactor: compactor)
+    }
+
+    static func reason(_ error: any Error) -> String {
+        switch error {
+        case DeviceLogError.refused(let reason), DeviceLogError.unknownFormat(let reason): reason
+        case DeviceLogError.io(let errno): "\(String(cString: strerror(errno))). Is its disk mounted?"
+        default: "\(error)"
+        }
+    }
+}
+
+/// Work on a thread of its own, which a hung disk may never give back.
+final class DiskTask<Value: Sendable>: Sendable {
+    private let outcome = Mutex<Result<Value, any Error>?>(nil)
+
+    /// - Parameter ended: rings when the result is there.
+    init(_ ended: Wakeup, _ work: @escaping @Sendable () throws -> Value) {
+        do {
+            try ServiceThread(named: "device") { [self] in
+                let result = Result(catching: work)
+                outcome.withLock { $0 = result }
+                ended.change()
+            }.detach()
+        } catch { outcome.withLock { $0 = .failure(error) } }
+    }
+
+    /// `nil` while it runs.
+    var result: Result<Value, any Error>? { outcome.withLock { $0 } }
+}

@@ -1,0 +1,354 @@
+package import Daemon
+import DeviceLog
+package import LocalNode
+package import Logging
+package import ObjectServer
+package import Storage
+import Synchronization
+
+/// Keeps a node's devices open. Whatever touches a disk runs on a thread of its own and is waited for only briefly, so
+/// the node starts, follows the map and stops with a hung one.
+///
+/// A device that is missing is tried again. One that has become read-only is reopened when it can write, and one with a
+/// damaged index to rebuild it.
+package final class DeviceSet: Sendable {
+    private typealias Opened = DeviceOpener.Opened
+
+    private struct Slot {
+        enum Phase {
+            case opening(DiskTask<Opened>)
+            case serving(Opened)
+            case closing(DiskTask<Void>)
+            case failed(any Error)
+        }
+
+        let device: NodeDevice
+        var phase: Phase
+        /// It is not opened again before this time.
+        var due = ContinuousClock.now + DeviceSet.firstPause
+        var pause = DeviceSet.firstPause
+        var reported = ""
+
+        var opened: Opened? { if case .serving(let opened) = phase { opened } else { nil } }
+        var isOpening: Bool { if case .opening(let task) = phase { task.result == nil } else { false } }
+    }
+
+    private struct State {
+        var slots: [UInt16: Slot] = [:]
+        var disks: DiskRegister
+        /// Devices that have left the map while they were being opened.
+        var abandoned: [DiskTask<Opened>] = []
+    }
+
+    /// How long a start waits for the rest once most devices are open, and how long for any.
+    private static let patience = (forFew: Duration.seconds(5), forAll: Duration.seconds(30))
+    /// How long a device may take to record its partitions.
+    private static let placementTime = Duration.seconds(20)
+    private static let (firstPause, longestPause) = (Duration.seconds(5), Duration.seconds(300))
+
+    private let opener: DeviceOpener
+    private let registry: WorkerRegistry
+    private let rings: CurrentRings
+    private let logger: Logger
+    /// Held while devices or rings change. No event loop takes it.
+    private let state: Mutex<State>
+    private let current = Mutex<[Auditor.Device]>([])
+    private let listeners = Mutex<[@Sendable ([Auditor.Device]) -> Void]>([])
+    private let ended = Wakeup()
+    private let isClosed = Atomic(false)
+
+    package init(
+        opener: DeviceOpener, registry: WorkerRegistry, directory: ClusterDirectory, rings: CurrentRings, logger: Logger
+    ) throws {
+        self.opener = opener
+        self.registry = registry
+        self.rings = rings
+        self.logger = logger
+        state = Mutex(State(disks: try DiskRegister(directory)))
+    }
+
+    package var served: [Auditor.Device] { current.withLock { $0 } }
+
+    package func onChange(_ listener: @escaping @Sendable ([Auditor.Device]) -> Void) {
+        listeners.withLock { $0.append(listener) }
+    }
+
+    // MARK: Start and stop
+
+    /// Opens the first devices, and returns those that are ready.
+    ///
+    /// - Parameter before: the rings that the devices were placed in last, if that is known.
+    /// - Throws: if all have failed, one needs another program, or a new cluster lacks one that it was given.
+    package func open(_ devices: [NodeDevice], isFounding: Bool, before: ClusterRings?) throws -> [Auditor.Device] {
+        do {
+            try state.withLock { state in
+                for device in devices {
+                    state.slots[device.id] = Slot(device: device, phase: opening(device, state, isFounding: isFounding))
+                }
+                let began = ContinuousClock.now
+                wait { [slots = state.slots] in
+                    let left = slots.values.count(where: \.isOpening)
+                    let patience = left * 2 < slots.count ? Self.patience.forFew : Self.patience.forAll
+                    return left == 0 || !isFounding && began.duration(to: .now) > patience
+                }
+                adopt(&state, after: before)
+                let failures = state.slots.values.compactMap { slot in
+                    if case .failed(let error) = slot.phase { (slot.device, error) } else { nil }
+                }
+                for (device, error) in failures {
+                    let isFatal =
+                        if case DeviceLogError.unknownFormat = error { true } else {
+                            isFounding || failures.count == devices.count
+                        }
+                    if isFatal { throw CommandError(Self.describe(device, error)) }
+                }
+                let isChanged = rings.now.differ(from: before)
+                try record(&state) { slot in
+                    if case .failed = slot.phase { true } else { isChanged && slot.opened == nil }
+                }
+                for slot in state.slots.values where slot.isOpening {
+                    logger.warning(
+                        "A device is still being opened; serving without it",
+                        metadata: ["device": "\(slot.device.name)"])
+                }
+                reportFailures(&state)
+            }
+        } catch {
+            close()
+            throw error
+        }
+        return served
+    }
+
+    /// Looks after the devices from now on. `adopted` is called when one has been opened late.
+    package func supervise(adopted: @escaping @Sendable () -> Void) throws {
+        try ServiceThread(named: "devices") { [self] in
+            while case let seen = ended.changes, !isClosed.load(ordering: .relaxed) {
+                if state.withLock({ isClosed.load(ordering: .relaxed) ? false : step(&$0) }) { adopted() }
+                ended.wait(after: seen, nanoseconds: 1_000_000_000)
+            }
+        }.detach()
+    }
+
+    /// Commits what is queued and closes the devices, except those that hang.
+    package func close() {
+        isClosed.store(true, ordering: .relaxed)
+        state.withLock { state in
+            let closing = state.slots.values.compactMap { slot in slot.opened.map { (slot.device, $0.log, close($0)) } }
+            var stuck: Set<UInt16> = []
+            var sampled = ContinuousClock.now
+            wait {
+                if sampled.duration(to: .now) >= .seconds(1) / DeviceHealth.samplesPerSecond {
+                    sampled = .now
+                    for (device, log, _) in closing {
+                        let health = log.observe()
+                        if health.isStuck || health.condition == .hung && log.isAvoided { stuck.insert(device.id) }
+                    }
+                }
+                return closing.allSatisfy { stuck.contains($0.0.id) || $0.2.result != nil }
+            }
+            for (device, _, task) in closing where task.result == nil {
+                logger.error("Stopping without closing a hung device", metadata: ["device": "\(device.name)"])
+            }
+        }
+    }
+
+    // MARK: Changes of the map
+
+    /// Opens what has come and closes what has gone.
+    package func serve(_ devices: [NodeDevice]) {
+        state.withLock { state in
+            let gone = state.slots.values.filter { !devices.contains($0.device) }
+            let new = devices.filter { state.slots[$0.id]?.device != $0 }
+            guard !gone.isEmpty || !new.isEmpty else { return }
+            for slot in gone { state.slots[slot.device.id] = nil }
+            // Nobody may find a device that is being closed.
+            publish(state)
+            let closing = gone.compactMap(\.opened).map { close($0) }
+            for slot in gone { if case .opening(let task) = slot.phase { state.abandoned.append(task) } }
+            let began = ContinuousClock.now
+            for device in new { state.slots[device.id] = Slot(device: device, phase: opening(device, state)) }
+            wait { [slots = state.slots] in
+                let isDone =
+                    closing.allSatisfy { $0.result != nil } && !new.contains { slots[$0.id]?.isOpening == true }
+                return isDone || began.duration(to: .now) > Self.patience.forFew
+            }
+            _ = step(&state)
+        }
+    }
+
+    /// Tells the devices their new partitions, and then calls `use`. One that cannot record them is closed.
+    package func place(in new: ClusterRings, then use: () throws -> Void) throws {
+        try state.withLock { state in
+            let placements = new.placements(of: Set(served.map(\.id)), after: rings.now)
+            let failures = run(on: served.map { ($0.id, $0.log) }) { try placements[$0]?.apply(to: $1) }.failures
+            for (id, error) in failures { retire(id, because: error, &state) }
+            let isChanged = new.differ(from: rings.now)
+            try record(&state) { isChanged && $0.opened == nil }
+            try use()
+        }
+    }
+
+    // MARK: Steps
+
+    /// Returns whether a device has been adopted.
+    private func step(_ state: inout State) -> Bool {
+        let before = Set(served.map { ObjectIdentifier($0.log) })
+        do {
+            adopt(&state, after: rings.now)
+            try record(&state) { _ in false }
+        } catch {
+            for device in state.slots.values.compactMap({ slot in slot.opened.map { (slot.device.id, $0.log) } })
+            where !before.contains(ObjectIdentifier(device.1)) {
+                retire(device.0, because: error, &state)
+            }
+        }
+        let new = served.filter { !before.contains(ObjectIdentifier($0.log)) }
+        for device in new {
+            logger.notice("Serving a device", metadata: ["device": "\(device.name)", "id": "\(device.id)"])
+        }
+        reportFailures(&state)
+        for (id, slot) in state.slots where slot.due <= .now {
+            switch slot.phase {
+            case .opening: continue
+            case .closing(let task) where task.result == nil: continue
+            case .closing, .failed:
+                var next = slot
+                next.phase = opening(slot.device, state, isRetry: true)
+                // A missing mount is looked for often; a device that keeps failing in service is not reopened as often.
+                if case .closing = slot.phase { next.pause = min(slot.pause * 2, Self.longestPause) }
+                next.due = .now + next.pause
+                state.slots[id] = next
+            case .serving(let opened):
+                if let reason = reasonToReopen(opened.log, state) { retire(id, because: CommandError(reason), &state) }
+            }
+        }
+        state.abandoned.removeAll { task in
+            if case .success(let opened)? = task.result { _ = close(opened) }
+            return task.result != nil
+        }
+        return !new.isEmpty
+    }
+
+    private func reasonToReopen(_ log: DeviceLog, _ state: State) -> String? {
+        let (statistics, health) = (log.recentStatistics, log.health)
+        guard health.condition == .healthy else { return nil }
+        if statistics.isReadOnly { return health.isWritable ? "its disk can write again" : nil }
+        // The rebuild takes one replica away, so the others must be there.
+        let areAllWell = state.slots.values.allSatisfy { $0.opened?.log.health.condition == .healthy }
+        return statistics.isIndexDamaged && areAllWell ? "its index is damaged and is rebuilt" : nil
+    }
+
+    private func opening(
+        _ device: NodeDevice, _ state: State, isFounding: Bool = false, isRetry: Bool = false
+    ) -> Slot.Phase {
+        .opening(
+            DiskTask(ended) { [opener, disks = state.disks] in
+                try opener.open(device, disks, isFounding: isFounding, isRetry: isRetry)
+            })
+    }
+
+    /// Places the devices that have been opened. `record` has to follow before they are served.
+    private func adopt(_ state: inout State, after before: ClusterRings?) {
+        var ready: [UInt16: Opened] = [:]
+        for (id, slot) in state.slots {
+            guard case .opening(let task) = slot.phase, let result = task.result else { continue }
+            do { ready[id] = try result.get() } catch { state.slots[id]?.phase = .failed(error) }
+        }
+        guard !ready.isEmpty else { return }
+        let placements = rings.now.placements(of: Set(ready.keys), after: before)
+        let devices = state.slots.mapValues(\.device)
+        let (entries, failures) = run(on: ready.map { ($0.key, $0.value.log) }) { [disks = state.disks] id, log in
+            var disks = disks
+            if let device = devices[id] { try disks.admit(log, as: device) }
+            try placements[id]?.apply(to: log)
+            return disks.entries[id]
+        }
+        for (id, opened) in ready {
+            if let error = failures[id] {
+                _ = close(opened)
+                state.slots[id]?.phase = .failed(error)
+            } else {
+                state.disks.entries[id] = entries[id] ?? nil
+                registry.add(opened.compactor)
+                state.slots[id]?.phase = .serving(opened)
+                state.slots[id]?.reported = ""
+            }
+        }
+    }
+
+    /// Makes durable which disks are in use and which have missed something, and then serves the open ones.
+    private func record(_ state: inout State, hasMissed: (Slot) -> Bool) throws {
+        for (id, slot) in state.slots where hasMissed(slot) { state.disks.miss(id) }
+        try state.disks.writeIfChanged()
+        publish(state)
+    }
+
+    private func retire(_ id: UInt16, because reason: any Error, _ state: inout State) {
+        guard let slot = state.slots[id], let opened = slot.opened else { return }
+        logger.warning(
+            "Closing a device, to open it again",
+            metadata: ["device": "\(slot.device.name)", "reason": "\(DeviceOpener.reason(reason))"])
+        let rest = served.filter { $0.id != id }
+        publish(rest)
+        state.slots[id]?.phase = .closing(close(opened))
+    }
+
+    private func close(_ opened: Opened) -> DiskTask<Void> {
+        // One that an operator holds would hold the closing too.
+        registry.remove(opened.compactor)
+        return DiskTask(ended) { opened.log.close() }
+    }
+
+    private func publish(_ state: State) {
+        publish(
+            state.slots.sorted { $0.key < $1.key }.compactMap { id, slot in
+                slot.opened.map { Auditor.Device(id: id, name: slot.device.name, log: $0.log) }
+            })
+    }
+
+    private func publish(_ devices: [Auditor.Device]) {
+        guard !served.elementsEqual(devices, by: { $0.log === $1.log }) else { return }
+        current.withLock { $0 = devices }
+        for listener in listeners.withLock({ $0 }) { listener(devices) }
+    }
+
+    private func reportFailures(_ state: inout State) {
+        for (id, slot) in state.slots {
+            guard case .failed(let error) = slot.phase, case let text = Self.describe(slot.device, error),
+                text != slot.reported
+            else { continue }
+            state.slots[id]?.reported = text
+            logger.error("Failed to open a device; continuing without it", metadata: ["error": "\(text)"])
+        }
+    }
+
+    private static func describe(_ device: NodeDevice, _ error: any Error) -> String {
+        "device \(device.name) (\(device.directory)): \(DeviceOpener.reason(error))"
+    }
+
+    /// Runs `work` for all devices at once. It does not wait long for one that is avoided.
+    private func run<Value: Sendable>(
+        on devices: [(UInt16, DeviceLog)], _ work: @escaping @Sendable (UInt16, DeviceLog) throws -> Value
+    ) -> (values: [UInt16: Value], failures: [UInt16: any Error]) {
+        let tasks = devices.map { id, log in (id: id, log: log, task: DiskTask(ended) { try work(id, log) }) }
+        let began = ContinuousClock.now
+        wait {
+            let time = began.duration(to: .now)
+            return tasks.allSatisfy {
+                $0.task.result != nil || time > ($0.log.isAvoided ? .seconds(1) : Self.placementTime)
+            }
+        }
+        var (values, failures): ([UInt16: Value], [UInt16: any Error]) = ([:], [:])
+        for (id, _, task) in tasks {
+            do { values[id] = try (task.result ?? .failure(CommandError("its disk does not respond"))).get() } catch {
+                failures[id] = error
+            }
+        }
+        return (values, failures)
+    }
+
+    private func wait(until isDone: () -> Bool) {
+        while case let seen = ended.changes, !isDone() { ended.wait(after: seen, nanoseconds: 100_000_000) }
+    }
+}

@@ -1,0 +1,119 @@
+package import Access
+import ClusterMap
+import Daemon
+package import KeyManager
+package import Membership
+import NIOCore
+package import Node
+package import PlatformKit
+import Proxy
+import Synchronization
+
+/// Fetches SSE-KMS keys for this node's proxy and workers, from any node that runs the key manager.
+package final class KeyLookup: Sendable {
+    /// A `KeyQuery` as it is sent.
+    package struct Request: StoredValue {
+        /// The client's name for the key if there is a project, and otherwise its id.
+        var key: String
+        package var project: String?
+        var version: Int?
+    }
+
+    /// A key, or a `KeyRefusal`.
+    package struct Response: StoredValue {
+        var id, material, refusal: String?
+        var version: Int?
+    }
+
+    package static let call = NodeCall<Request, Response>("keys.find", timeout: .seconds(4))
+
+    private let map: MapService
+    private let calls: NodeCalls
+    /// The node that has responded last.
+    private let preferred: Mutex<String>
+
+    private init(map: MapService, calls: NodeCalls) {
+        self.map = map
+        self.calls = calls
+        preferred = Mutex(map.nodeID)
+    }
+
+    package static func cache(map: MapService, calls: NodeCalls) -> ManagedKeyCache {
+        let lookup = KeyLookup(map: map, calls: calls)
+        let cache = ManagedKeyCache(use: { use(in: map) }, now: { MonotonicClock.system.nanoseconds }) {
+            lookup.fetch($0, then: $1)
+        }
+        map.eventLoop.scheduleRepeatedTask(initialDelay: .seconds(30), delay: .seconds(30)) { [weak cache] _ in
+            cache?.prune()
+        }
+        return cache
+    }
+
+    package static func use(in map: MapService) -> ManagedKeyUse {
+        map.map?.settings[Setting.kmsKeys.rawValue].flatMap { ManagedKeyUse(rawValue: $0.lowercased()) } ?? .unused
+    }
+
+    /// The key manager's side. Blocks.
+    package static func respond(to request: Request, from keys: KeyStore) throws -> Response {
+        do {
+            let key =
+                try request.project.map { try keys.key(forObjectsOf: $0, named: request.key) }
+                ?? keys.key(request.key, version: request.version)
+            return Response(
+                id: key.id, material: String(decoding: ByteText.hex(key.material), as: UTF8.self), version: key.version)
+        } catch let refusal as KeyRefusal { return Response(refusal: refusal.rawValue) }
+    }
+
+    /// Asks the preferred node, and all others too if that fails or takes a second. The first verdict counts.
+    private func fetch(_ query: KeyQuery, then: @escaping ManagedKeyCache.Completion) {
+        let message = Self.call.message(Request(query))
+        let first = preferred.withLock { $0 }
+        let others = (map.map?.nodes ?? []).filter { $0.role.hasAPI && !$0.isAgentOnly && $0.id != first }.map(\.id)
+        let result = map.eventLoop.makePromise(of: ManagedKeyCache.Response.self)
+        let state = Mutex((unasked: others, unanswered: others.count + 1))
+        @Sendable func ask(_ node: String) {
+            calls.send(message, toAny: node, timeout: Self.call.timeout) { [self] response in
+                if let verdict = response.flatMap({ try? Self.call.read($0) })?.verdict {
+                    preferred.withLock { $0 = node }
+                    return result.succeed(verdict)
+                }
+                let isLast = state.withLock { state in
+                    state.unanswered -= 1
+                    return state.unanswered == 0
+                }
+                if isLast { result.succeed(.failure(.unavailable)) } else { askOthers() }
+            }
+        }
+        @Sendable func askOthers() { for node in state.withLock({ exchange(&$0.unasked, with: []) }) { ask(node) } }
+        let timers = [
+            map.eventLoop.scheduleTask(in: .seconds(1), askOthers),
+            map.eventLoop.scheduleTask(in: TimeAmount(Self.call.timeout)) { result.succeed(.failure(.unavailable)) },
+        ]
+        result.futureResult.whenSuccess { response in
+            for timer in timers { timer.cancel() }
+            then(response)
+        }
+        ask(first)
+    }
+}
+
+extension KeyLookup.Request {
+    fileprivate init(_ query: KeyQuery) {
+        switch query {
+        case .version(let version, let id): self.init(key: id, version: version)
+        case .newest(let account, let name):
+            let project = account.starts(with: "AUTH_".utf8) ? account.dropFirst("AUTH_".count) : []
+            self.init(key: String(decoding: name, as: UTF8.self), project: String(decoding: project, as: UTF8.self))
+        }
+    }
+}
+
+extension KeyLookup.Response {
+    fileprivate var verdict: ManagedKeyCache.Response? {
+        if let refusal { return KeyRefusal(rawValue: refusal).map { .failure($0) } }
+        guard let id, let version, let bytes = material.flatMap({ ByteText.bytes(hex: Array($0.utf8)) }) else {
+            return nil
+        }
+        return ManagedKey(id: id, version: version, material: bytes).map { .success($0) }
+    }
+}

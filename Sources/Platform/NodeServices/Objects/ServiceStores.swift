@@ -1,0 +1,61 @@
+package import NIOCore
+package import PlatformKit
+package import Proxy
+import StorageWire
+import Synchronization
+
+/// The storage policies as a service uses them. Each has a container for it.
+package final class ServiceStores: BulkStores {
+    private let eventLoop: any EventLoop
+    private let loop: NIOLoopBound<ProxyLoop>
+    private let container: String
+    private let policies: @Sendable () -> [StoragePolicy]
+    private let known = Mutex<[UInt8: ServiceObjects]>([:])
+
+    /// - Parameter policies: as they are now.
+    package init(
+        _ loop: NIOLoopBound<ProxyLoop>, eventLoop: any EventLoop, container: String,
+        policies: @escaping @Sendable () -> [StoragePolicy]
+    ) {
+        self.eventLoop = eventLoop
+        self.loop = loop
+        self.container = container
+        self.policies = policies
+    }
+
+    package var places: [BulkPlace] {
+        let all = policies()
+        // A default policy with a class is the operator's choice.
+        let fast = all.contains { $0.isDefault && $0.hasClass } ? nil : all.first { $0.suitsGuests && !$0.isDeprecated }
+        return all.map { policy in
+            var place = BulkPlace(
+                number: Int(policy.index), name: policy.name, aliases: policy.aliases, isDefault: policy.isDefault,
+                isClosed: policy.isDeprecated)
+            place.isForGuests = policy == fast
+            return place
+        }
+    }
+
+    package func objects(_ place: Int) throws -> any BulkStore {
+        let policy = UInt8(clamping: place)
+        if let objects = known.withLock({ $0[policy] }) { return objects }
+        let objects = try eventLoop.submit { [loop, container] in
+            ServiceObjects(loop, container: container, policy: policy)
+        }.wait()
+        return known.withLock { known in
+            let first = known[policy] ?? objects
+            known[policy] = first
+            return first
+        }
+    }
+
+    package func first() throws -> Int? {
+        let promise = eventLoop.makePromise(of: UInt8?.self)
+        eventLoop.execute { [loop, container] in
+            OwnObjects.firstPolicy(loop.value, container: container) { found in
+                promise.completeWith(found.mapError { ServiceObjects.fault($0) })
+            }
+        }
+        return try promise.futureResult.wait().map { Int($0) }
+    }
+}

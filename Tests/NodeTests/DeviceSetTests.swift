@@ -1,0 +1,86 @@
+import Daemon
+import DeviceLog
+import LocalNode
+import ObjectServer
+import Storage
+import Synchronization
+import Testing
+
+@testable import Node
+
+final class DeviceSetTests {
+    private let scratch: Scratch
+    private let registry = WorkerRegistry()
+    private let opener = DeviceOpener(clusterID: "test", logger: silent)
+    private let set: DeviceSet
+
+    init() throws {
+        scratch = try Scratch()
+        let ring = try TestRing.make(devices: 2)
+        let rings = ClusterRings(hasher: TestRing.hasher, account: ring, container: ring, objects: [ring])
+        set = try DeviceSet(
+            opener: opener, registry: registry, directory: scratch.directory, rings: CurrentRings(rings), logger: silent
+        )
+    }
+
+    deinit {
+        registry.stop()
+        set.close()
+    }
+
+    private func device(_ id: UInt16) -> NodeDevice {
+        NodeDevice(id: id, name: "d\(id)", directory: scratch.directory.file("d\(id)"))
+    }
+
+    /// Its directory cannot be made.
+    private func broken(_ id: UInt16) throws -> NodeDevice {
+        var device = device(id)
+        try AtomicFile.write([], to: device.directory)
+        device.directory += "/below"
+        return device
+    }
+
+    @Test func aDeviceThatLeavesTheMapGoesWithItsCompactor() throws {
+        #expect(try set.open([device(0), device(1)], isFounding: true, before: nil).map(\.id) == [0, 1])
+        #expect(registry.statuses.map(\.name).sorted() == ["compactor-d0", "compactor-d1"])
+        let changes = Mutex<[[UInt16]]>([])
+        set.onChange { served in changes.withLock { $0.append(served.map(\.id)) } }
+        set.serve([device(1)])
+        set.serve([device(1)])
+        let seen = changes.withLock { $0 }
+        #expect(seen == [[1]])
+        #expect(registry.statuses.map(\.name) == ["compactor-d1"])
+    }
+
+    @Test func aNodeStartsWithoutAFailedDeviceAndRecordsThat() throws {
+        #expect(try set.open([device(0), broken(1)], isFounding: false, before: nil).map(\.id) == [0])
+        #expect(try DiskRegister(scratch.directory).entries.mapValues(\.wasAway) == [0: false, 1: true])
+    }
+
+    @Test func aNewClusterNeedsAllItsDevices() throws {
+        let devices = [device(0), try broken(1)]
+        #expect(throws: CommandError.self) { _ = try set.open(devices, isFounding: true, before: nil) }
+    }
+
+    @Test func aNodeDoesNotStartWithoutAnyDevice() throws {
+        let devices = [try broken(0), try broken(1)]
+        #expect(throws: CommandError.self) { _ = try set.open(devices, isFounding: false, before: nil) }
+    }
+
+    @Test func aDiskThatWasReplacedMeanwhileIsRefused() throws {
+        var disks = try DiskRegister(scratch.directory)
+        let log = try opener.open(device(0), disks, isFounding: true, isRetry: false).log
+        defer { log.close() }
+        try disks.admit(log, as: device(0))
+        #expect(disks.entries[0]?.generation == 1)
+        disks.entries[0]?.generation = 2
+        #expect(throws: CommandError.self) { try disks.admit(log, as: device(0)) }
+    }
+
+    @Test func aRetryDoesNotTakeAnEmptyMountPointForANewDisk() throws {
+        var disks = try DiskRegister(scratch.directory)
+        disks.entries[0] = DiskRegister.Entry(generation: 1)
+        #expect(throws: CommandError.self) { _ = try opener.open(device(0), disks, isFounding: false, isRetry: true) }
+        #expect(device(0).isEmpty)
+    }
+}
