@@ -77,7 +77,7 @@ struct VersionImport {
         let tags = try S3Failure.ignoring(501) { try source.document("Tagging", request) }
         let query = (tags?.child("TagSet")?.all("Tag") ?? []).map { tag in
             [tag.value(of: "Key"), tag.value(of: "Value")]
-                .map { ObjectKey(bytes: $0 ?? []).percentEncoded(keepingSlashes: false) }.joined(separator: "=")
+                .map { S3Escaping.component($0 ?? []) }.joined(separator: "=")
         }
         return query.isEmpty ? fields : fields + [HTTPField("x-amz-tagging", query.joined(separator: "&"))]
     }

@@ -5,54 +5,50 @@ import S3Protocol
 /// Anything unexpected is an error: a listing that only seems complete would make `sync --delete` remove files.
 struct ListingPage {
     /// Sorted by key.
-    private(set) var entries: [ObjectEntry] = []
+    let entries: [ObjectEntry]
     /// The query parameters of the next page; `nil` on the last.
-    private(set) var next: [String: String]?
-    private let isEncoded: Bool
+    let next: [S3Parameter]?
 
-    init(_ document: XMLElement, of prefix: S3Location) throws {
-        isEncoded = document.string("EncodingType") == "url"
-        entries = try document.children.compactMap { try entry($0, in: prefix.root) }
-        entries.sort { $0.location.key < $1.location.key }
+    /// - Parameter position: the `next` of the page before.
+    init(_ document: XMLElement, of prefix: S3Location, at position: [S3Parameter]) throws {
+        let page: S3ListingPage
+        do throws(S3ListingPage.Malformed) {
+            page = try S3ListingPage(document)
+            next = try page.next(after: position)
+        } catch {
+            throw S3Failure.malformed(error.reason)
+        }
+        guard page.isTruncated != nil else { throw S3Failure.malformed("it lacks IsTruncated") }
+        let bucket = prefix.root
+        let folders = page.commonPrefixes.map {
+            ObjectEntry(location: bucket.appending(ObjectKey(bytes: $0)), kind: .folder)
+        }
+        let objects = try page.rows.map { try Self.entry($0, in: bucket) }
+        entries = (objects + folders).sorted { $0.location.key < $1.location.key }
         guard entries.allSatisfy({ $0.location.key.starts(with: prefix.key) }) else {
             throw S3Failure.malformed("it lists a key outside the requested prefix")
         }
-        guard try document.required("IsTruncated") != "false" else { return }
-        if document.has("ListVersionsResult") {
-            next = ["key-marker": try key("NextKeyMarker", in: document).description]
-            next?["version-id-marker"] = document.string("NextVersionIdMarker")
-        } else {
-            next = ["continuation-token": try document.required("NextContinuationToken")]
-        }
     }
 
-    private func entry(_ row: XMLElement, in bucket: S3Location) throws -> ObjectEntry? {
-        if row.has("CommonPrefixes") {
-            return ObjectEntry(location: bucket.appending(try key("Prefix", in: row)), kind: .folder)
-        }
-        guard row.has("Contents") || row.has("Version") || row.has("DeleteMarker") else { return nil }
-        guard let time = row.value(of: "LastModified"), let modified = ObjectTime(listed: time) else {
+    private static func entry(_ row: S3ListingPage.Row, in bucket: S3Location) throws -> ObjectEntry {
+        guard let time = row.lastModified.map({ Array($0.utf8) }), let modified = ObjectTime(listed: time) else {
             throw S3Failure.malformed("it lists an object without a time")
         }
-        var entry = ObjectEntry(location: bucket.appending(try key("Key", in: row)), modified: modified)
-        if row.has("DeleteMarker") {
+        var entry = ObjectEntry(location: bucket.appending(ObjectKey(bytes: row.key)), modified: modified)
+        if row.isDeleteMarker {
             entry.kind = .deleteMarker
         } else {
-            entry.size = try ObjectEntry.size(row.required("Size"))
-            entry.etag = row.string("ETag").map(ObjectEntry.unquoted)
+            guard let size = row.size else { throw S3Failure.malformed("it lacks Size") }
+            entry.size = try ObjectEntry.size(String(size))
+            entry.etag = row.etag.map(ObjectEntry.unquoted)
         }
-        if !row.has("Contents") {
-            entry.versionID = try row.required("VersionId")
+        if let id = row.versionID {
+            guard !id.isEmpty else { throw S3Failure.malformed("it lacks VersionId") }
+            guard let isLatest = row.isLatest else { throw S3Failure.malformed("it lacks IsLatest") }
+            entry.versionID = id
             entry.milliseconds = modified.milliseconds(listed: time)
-            entry.isLatest = try row.required("IsLatest") == "true"
+            entry.isLatest = isLatest
         }
         return entry
-    }
-
-    private func key(_ name: StaticString, in element: XMLElement) throws -> ObjectKey {
-        guard let text = element.value(of: name), !text.isEmpty,
-            let key = isEncoded ? ObjectKey(urlEncoded: text) : ObjectKey(bytes: text)
-        else { throw S3Failure.malformed("it lacks a valid \(name)") }
-        return key
     }
 }

@@ -111,12 +111,12 @@ extension S3Client {
         query["prefix"] = prefix.key.description
         query["encoding-type"] = "url"
         query[versions ? "versions" : "list-type"] = versions ? "" : "2"
-        var position: [String: String] = [:]
+        var position: [S3Parameter] = []
         while true {
-            let request = S3Request("GET", prefix.root, query: query.merging(position) { _, new in new })
+            var request = S3Request("GET", prefix.root, query: query)
+            for (name, value) in position { request.query[name] = value.text }
             let page = try ListingPage(
-                document(versions ? "ListVersionsResult" : "ListBucketResult", request), of: prefix)
-            guard page.next != position else { throw S3Failure.malformed("the listing repeats a page") }
+                document(versions ? "ListVersionsResult" : "ListBucketResult", request), of: prefix, at: position)
             guard try visit(page.entries), let next = page.next else { return }
             position = next
         }

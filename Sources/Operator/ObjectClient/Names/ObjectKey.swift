@@ -1,5 +1,3 @@
-import Encoding
-
 /// An object's key, a prefix or a relative path.
 ///
 /// It holds bytes, because `String` takes the composed and decomposed forms of an accent for the same name.
@@ -14,23 +12,6 @@ package struct ObjectKey: Hashable, Comparable, Sendable, CustomStringConvertibl
 
     init(bytes: some Sequence<UInt8>) { self.bytes = Array(bytes) }
 
-    /// Decodes a name of a listing with `encoding-type=url`, in which a plus is a space.
-    init?(urlEncoded text: [UInt8]) {
-        var decoded: [UInt8] = []
-        var rest = text[...]
-        while let byte = rest.popFirst() {
-            if byte == UInt8(ascii: "%") {
-                guard let high = rest.popFirst().flatMap(ByteText.hexValue),
-                    let low = rest.popFirst().flatMap(ByteText.hexValue)
-                else { return nil }
-                decoded.append(high << 4 | low)
-            } else {
-                decoded.append(byte == UInt8(ascii: "+") ? UInt8(ascii: " ") : byte)
-            }
-        }
-        bytes = decoded
-    }
-
     package var description: String { bytes.text }
     package var isEmpty: Bool { bytes.isEmpty }
     /// Whether it is empty or ends with a slash.
@@ -44,19 +25,6 @@ package struct ObjectKey: Hashable, Comparable, Sendable, CustomStringConvertibl
     package func relative(to prefix: ObjectKey) -> ObjectKey { ObjectKey(bytes: bytes.dropFirst(prefix.bytes.count)) }
 
     func starts(with prefix: ObjectKey) -> Bool { bytes.starts(with: prefix.bytes) }
-
-    /// The form that Signature Version 4 requires in a path or, with its slashes encoded too, in a query.
-    func percentEncoded(keepingSlashes: Bool) -> String {
-        var encoded: [UInt8] = []
-        for byte in bytes {
-            if byte.isLetterOrDigit || "-._~".utf8.contains(byte) || (keepingSlashes && byte == Self.slash) {
-                encoded.append(byte)
-            } else {
-                encoded += ((byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)).utf8
-            }
-        }
-        return encoded.text
-    }
 
     static func + (left: ObjectKey, right: ObjectKey) -> ObjectKey { ObjectKey(bytes: left.bytes + right.bytes) }
 

@@ -1,4 +1,5 @@
 import LocalNode
+import S3Protocol
 
 /// A bucket and a key or prefix in it: `s3://BUCKET/KEY`. The key is literal, without wildcards or percent-encoding.
 package struct S3Location: Hashable, Sendable, CustomStringConvertible {
@@ -46,5 +47,5 @@ package struct S3Location: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension ObjectKey {
-    var encodedPath: String { percentEncoded(keepingSlashes: true) }
+    var encodedPath: String { S3Escaping.path(bytes) }
 }

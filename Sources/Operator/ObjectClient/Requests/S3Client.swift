@@ -37,12 +37,10 @@ package final class S3Client: Sendable {
     /// Returns the response's document, whose root element must be `root`.
     func document(_ root: StaticString, _ request: S3Request) throws -> XMLElement {
         try retrying {
-            var response = try sendOnce(request, body: nil)
-            // A slow request gets 200 and white space first, and may still end with an error.
-            response.body = Array(response.body.drop { $0 <= UInt8(ascii: " ") })
-            let document = try? XMLElement.parse(response.body)
-            if document?.has("Error") == true { throw S3Failure(response, signedFor: endpoint.region) }
-            guard let document, document.has(root) else { throw S3Failure.malformed("expected a \(root)") }
+            let response = try sendOnce(request, body: nil)
+            let body = S3ResponseBody(response.body)
+            if body.isError { throw S3Failure(response, signedFor: endpoint.region) }
+            guard let document = body.result(root) else { throw S3Failure.malformed("expected a \(root)") }
             return document
         }
     }

@@ -26,9 +26,7 @@ struct S3Request: Sendable {
 
     /// In the order and form that is signed.
     var encodedQuery: String {
-        query.sorted { $0.key < $1.key }
-            .map { $0.key + "=" + ObjectKey($0.value).percentEncoded(keepingSlashes: false) }
-            .joined(separator: "&")
+        S3Escaping.query(query.sorted { $0.key < $1.key }.map { ($0.key, Array($0.value.utf8)) })
     }
 
     func with(body: [UInt8]) -> S3Request {
@@ -46,9 +44,6 @@ struct S3Request: Sendable {
 }
 
 extension XMLElement {
-    /// The text of the first child with this name, unless it is empty.
-    func string(_ name: StaticString) -> String? { value(of: name).flatMap { $0.isEmpty ? nil : $0.text } }
-
     func required(_ name: StaticString) throws -> String {
         guard let text = string(name) else { throw S3Failure.malformed("it lacks \(name)") }
         return text

@@ -1,5 +1,6 @@
 import HTTPClient
 import LocalNode
+import S3Protocol
 
 /// A version with what only the Swift API knows of it. An endpoint other than Ringfort has nothing to add.
 struct StoredVersion: Sendable {
@@ -40,9 +41,9 @@ struct StoredVersion: Sendable {
     /// The target of a symlink, or the prefix of a dynamic large object's segments; `nil` in another account.
     var target: S3Location? {
         guard field("target-account") == nil, let path = field("target"),
-            let decoded = ObjectKey(urlEncoded: Array(path.utf8))
+            let decoded = S3Escaping.decoded(Array(path.utf8))
         else { return nil }
-        return try? S3Location(parsing: S3Location.scheme + decoded.description)
+        return try? S3Location(parsing: S3Location.scheme + decoded.text)
     }
 
     private func field(_ name: String) -> String? {

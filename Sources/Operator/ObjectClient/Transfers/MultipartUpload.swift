@@ -1,19 +1,6 @@
 import HTTPClient
 import S3Protocol
 
-/// A part that the endpoint has accepted.
-struct StoredPart: Sendable {
-    let etag: String
-    /// CRC32C in base64, if the endpoint keeps it.
-    let crc: String?
-}
-
-extension StoredPart {
-    init(_ element: XMLElement) throws {
-        self.init(etag: try element.required("ETag"), crc: element.string("ChecksumCRC32C"))
-    }
-}
-
 /// The requests of one multipart upload. Parts have indexes from 0 here, and numbers from 1 in S3.
 struct MultipartUpload: Sendable {
     let client: S3Client
@@ -39,32 +26,19 @@ struct MultipartUpload: Sendable {
     func storedParts() throws -> [Int: StoredPart] {
         var parts: [Int: StoredPart] = [:]
         var request = S3Request("GET", target, query: ["uploadId": id])
+        var marker = 0
         while true {
-            let page = try client.document("ListPartsResult", request)
-            let known = parts.count
-            for row in page.all("Part") {
-                guard let number = Int(try row.required("PartNumber")), 1...TransferSettings.maxParts ~= number else {
-                    throw S3Failure.malformed("a part has an impossible number")
-                }
-                parts[number - 1] = try StoredPart(row)
-            }
-            guard page.string("IsTruncated") == "true", parts.count > known else { return parts }
-            request.query["part-number-marker"] = try page.required("NextPartNumberMarker")
+            let page = StoredPartsPage(try client.document("ListPartsResult", request), after: marker)
+            for row in page.rows { parts[row.number - 1] = row.part }
+            guard let next = page.nextMarker else { return parts }
+            marker = next
+            request.query["part-number-marker"] = String(marker)
         }
     }
 
     func complete(_ parts: [StoredPart], headers: [HTTPField] = []) throws {
         let request = S3Request("POST", target, query: ["uploadId": id], headers: headers)
-        let filled = request.with(document: "CompleteMultipartUpload") { xml in
-            for (index, part) in parts.enumerated() {
-                xml.add("Part") { element in
-                    element.add("PartNumber", index + 1)
-                    element.add("ETag", Array(part.etag.utf8))
-                    if let crc = part.crc { element.add("ChecksumCRC32C", Array(crc.utf8)) }
-                }
-            }
-        }
-        _ = try client.document("CompleteMultipartUploadResult", filled)
+        _ = try client.document("CompleteMultipartUploadResult", request.with(body: StoredPart.completion(of: parts)))
     }
 
     /// For uploads that cannot be resumed: a failure leaves no parts behind.

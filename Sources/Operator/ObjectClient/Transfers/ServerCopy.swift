@@ -57,7 +57,9 @@ struct ServerCopy: Sendable {
                 request.headers = [sourceHeader] + head.entry.condition("x-amz-copy-source-if-match")
                 request.headers.append(
                     HTTPField("x-amz-copy-source-range", "bytes=\(range.lowerBound)-\(range.upperBound - 1)"))
-                let part = try StoredPart(client.document("CopyPartResult", request))
+                guard let part = try StoredPart(client.document("CopyPartResult", request)) else {
+                    throw S3Failure.malformed("it lacks ETag")
+                }
                 context.progress.advance(bytes: range.count)
                 return part
             }
@@ -78,7 +80,7 @@ extension S3Client {
         let document = try S3Failure.ignoring(501) { try self.document("Tagging", request) }
         let tags = (document?.child("TagSet")?.all("Tag") ?? []).map { tag in
             [tag.value(of: "Key"), tag.value(of: "Value")]
-                .map { ObjectKey(bytes: $0 ?? []).percentEncoded(keepingSlashes: false) }.joined(separator: "=")
+                .map { S3Escaping.component($0 ?? []) }.joined(separator: "=")
         }
         return tags.isEmpty ? [] : [HTTPField("x-amz-tagging", tags.sorted().joined(separator: "&"))]
     }

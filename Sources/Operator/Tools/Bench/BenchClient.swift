@@ -30,11 +30,8 @@ struct BenchFailure: Error, CustomStringConvertible {
 
     init(_ description: String) { self.description = description }
 
-    /// Keeps only letters, digits and dots of the endpoint's error code, which goes to a terminal.
     init(_ response: HTTPClientResponse) {
-        let code = (try? XMLElement.parse(response.body))?.value(of: "Code") ?? []
-        let printable = code.prefix(64).filter { ($0 | 32) &- 97 < 26 || $0 &- 48 < 10 || $0 == UInt8(ascii: ".") }
-        description = "\(response.status)" + (printable.isEmpty ? "" : " " + String(decoding: printable, as: UTF8.self))
+        description = "\(response.status)" + (S3ResponseBody(response.body).errorCode.map { " \($0)" } ?? "")
         status = response.status
     }
 }
@@ -60,7 +57,7 @@ final class BenchClient {
         _ method: String, key: String? = nil, query: [(name: String, value: String)] = [], headers: [HTTPField] = [],
         body: HTTPClientBody = .none, receive: (([UInt8]) throws -> Void)? = nil
     ) throws -> [UInt8] {
-        let parameters = query.map { "\($0.name)=\(Self.encoded($0.value))" }.joined(separator: "&")
+        let parameters = S3Escaping.query(query.map { ($0.name, Array($0.value.utf8)) })
         let target = "/\(bucket)" + (key.map { "/\($0)" } ?? "") + (query.isEmpty ? "" : "?\(parameters)")
         var request = try HTTPClientRequest(method, url: endpoint.url + target)
         request.headers = headers + (endpoint.sessionToken.map { [HTTPField("x-amz-security-token", $0)] } ?? [])
@@ -77,23 +74,9 @@ final class BenchClient {
 
     /// GETs a document of the bucket whose root element must be `root`.
     func document(_ root: StaticString, query: [(name: String, value: String)]) throws -> XMLElement {
-        let body = try send("GET", query: query)
-        guard let document = try? XMLElement.parse(body), document.has(root) else {
+        guard let document = S3ResponseBody(try send("GET", query: query)).result(root) else {
             throw BenchFailure("the response is not a \(root)")
         }
         return document
     }
-
-    private static func encoded(_ text: String) -> String {
-        text.utf8.map { byte -> String in
-            let isUnreserved = (byte | 32) &- 97 < 26 || byte &- 48 < 10 || "-._~".utf8.contains(byte)
-            if isUnreserved { return String(UnicodeScalar(byte)) }
-            return (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-        }.joined()
-    }
-}
-
-extension XMLElement {
-    /// The text of the first child with this name.
-    func string(_ name: StaticString) -> String? { value(of: name).map { String(decoding: $0, as: UTF8.self) } }
 }

@@ -173,23 +173,26 @@ package final class BenchRun: Sendable {
         var deleted = 0
         var firstFailure: (any Error)?
         while true {
-            let page: XMLElement
+            let document: XMLElement
             do {
                 let query = [listsVersions ? ("versions", "") : ("list-type", "2"), ("prefix", prefix)]
-                page = try client.document(
+                document = try client.document(
                     listsVersions ? "ListVersionsResult" : "ListBucketResult", query: query + markers)
             } catch {
                 guard listsVersions, markers.isEmpty, !mayKeepVersions(client) else { throw error }
                 listsVersions = false
                 continue
             }
-            let rows = page.all("Contents") + page.all("Version") + page.all("DeleteMarker")
-            let own = rows.filter { isOwn($0.string("Key") ?? "") }
+            guard let page = try? S3ListingPage(document) else { throw BenchFailure("malformed listing") }
+            let own = page.rows.filter { isOwn(String(decoding: $0.key, as: UTF8.self)) }
             let failures = try delete(own, after: deleted)
             deleted += own.count - failures.count
             firstFailure = firstFailure ?? failures.first
-            let next = Self.markers(after: page)
-            guard page.string("IsTruncated") == "true", next.map(\.value) != markers.map(\.value) else {
+            // Without the version marker, whose version may be deleted by now. The next pass finds what this skips.
+            let next = (try? page.next(after: []))?.prefix(1).map {
+                (name: $0.name, value: String(decoding: $0.value, as: UTF8.self))
+            }
+            guard let next, next.map(\.value) != markers.map(\.value) else {
                 if let firstFailure { throw firstFailure }
                 return deleted
             }
@@ -199,13 +202,14 @@ package final class BenchRun: Sendable {
 
     /// Deletes the rows of a listing, and returns the errors. Throws when so many fail in a row that the endpoint
     /// seems to be down.
-    private func delete(_ rows: [XMLElement], after deleted: Int) throws -> [any Error] {
+    private func delete(_ rows: [S3ListingPage.Row], after deleted: Int) throws -> [any Error] {
         let failures = Mutex<(all: [any Error], inARow: Int)>(([], 0))
         try forEach(rows.count, concurrency: Self.deleteConcurrency, status: { "Deleting objects: \(deleted + $0)" }) {
             client, index in
-            let version = rows[index].string("VersionId").map { [(name: "versionId", value: $0)] } ?? []
+            let key = String(decoding: rows[index].key, as: UTF8.self)
+            let version = rows[index].versionID.map { [(name: "versionId", value: $0)] } ?? []
             do {
-                try Self.delete { try client.send("DELETE", key: rows[index].string("Key"), query: version) }
+                try Self.delete { try client.send("DELETE", key: key, query: version) }
                 failures.withLock { $0.inARow = 0 }
             } catch {
                 let count = failures.withLock { failures in
@@ -230,12 +234,6 @@ package final class BenchRun: Sendable {
     private func isOwn(_ name: String) -> Bool {
         guard let number = Int(name.dropFirst(prefix.count)) else { return false }
         return name == key(number) && (0..<nextNumber.load(ordering: .relaxed)).contains(number)
-    }
-
-    /// Where the next page begins. Versions that this skips are found by the next pass.
-    private static func markers(after page: XMLElement) -> [(name: String, value: String)] {
-        if let token = page.string("NextContinuationToken") { return [("continuation-token", token)] }
-        return page.string("NextKeyMarker").map { [("key-marker", $0)] } ?? []
     }
 
     /// Tries three times; what is already gone counts as deleted.

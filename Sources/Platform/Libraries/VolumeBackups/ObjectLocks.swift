@@ -1,5 +1,5 @@
 import HTTPClient
-import XML
+import S3Protocol
 
 /// The object locks of an S3 bucket, in compliance mode. Times are seconds since 1970.
 package struct ObjectLocks: Sendable {
@@ -30,7 +30,7 @@ package struct ObjectLocks: Sendable {
 
     func end(of version: ObjectVersions.Version) throws -> Int64? {
         let response = try versions.remote.send("GET", version.target("retention"), allowsMissing: true)
-        guard let retention = S3Text.document(response.body), retention.string("Mode") == "COMPLIANCE" else {
+        guard let retention = S3ResponseBody(response.body).root, retention.string("Mode") == "COMPLIANCE" else {
             return nil
         }
         return retention.string("RetainUntilDate").flatMap(S3Text.seconds)
@@ -64,7 +64,7 @@ package struct ObjectLocks: Sendable {
 
     /// Throws unless the bucket is set up for these locks.
     func requireSupport() throws {
-        let settings = try S3Text.document(versions.remote.send("GET", "?object-lock=", allowsMissing: true).body)
+        let settings = try S3ResponseBody(versions.remote.send("GET", "?object-lock=", allowsMissing: true).body).root
         guard let settings, settings.string("ObjectLockEnabled") == "Enabled" else {
             throw BackupError.refused("The bucket does not have object lock enabled.")
         }

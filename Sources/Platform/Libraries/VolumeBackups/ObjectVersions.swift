@@ -1,5 +1,5 @@
 import HTTPClient
-import XML
+import S3Protocol
 
 /// Lists the versions in an S3 bucket.
 struct ObjectVersions: Sendable {
@@ -14,7 +14,7 @@ struct ObjectVersions: Sendable {
 
         /// The path and query of the version, or of a subresource whose name sorts before `versionId`.
         func target(_ subresource: String? = nil) -> String {
-            "/\(name)?\(subresource.map { "\($0)=&" } ?? "")versionId=\(S3Text.escaped(id.utf8))"
+            "/\(name)?\(subresource.map { "\($0)=&" } ?? "")versionId=\(S3Escaping.component(Array(id.utf8)))"
         }
     }
 
@@ -41,29 +41,19 @@ struct ObjectVersions: Sendable {
     /// Goes on while `body` returns true. Names that no backup can have are left out.
     func forEachPage(prefix: String, after marker: String = "", _ body: ([Version]) throws -> Bool) throws {
         let invalid = BackupError.refused("The backup target returned an invalid listing of versions.")
-        var position = (key: Array(marker.utf8), version: [UInt8]())
+        var position: [S3Parameter] = marker.isEmpty ? [] : [("key-marker", Array(marker.utf8))]
         for _ in 0..<Self.maxPages {
-            // In the order that the signature needs.
-            let query = [
-                ("key-marker", position.key), ("prefix", Array(prefix.utf8)), ("version-id-marker", position.version),
-            ].filter { !$1.isEmpty }.map { "\($0)=\(S3Text.escaped($1))&" }
-            let response = try remote.send("GET", "?encoding-type=url&\(query.joined())versions=")
-            guard let page = S3Text.document(response.body), page.has("ListVersionsResult") else { throw invalid }
-            let entries = page.children.filter { $0.has("Version") || $0.has("DeleteMarker") }
-            let versions = try entries.compactMap { entry -> Version? in
-                guard let key = entry.value(of: "Key").map(S3Text.unescaped), let id = entry.string("VersionId"),
-                    let time = entry.string("LastModified").flatMap(S3Text.seconds)
-                else { throw invalid }
-                let name = String(decoding: key, as: UTF8.self)
+            var query: [S3Parameter] = [("versions", [])] + position
+            if !prefix.isEmpty { query.append(("prefix", Array(prefix.utf8))) }
+            guard let page = try remote.listing("ListVersionsResult", query) else { throw invalid }
+            let versions = try page.rows.compactMap { row -> Version? in
+                guard let id = row.versionID, let time = row.lastModified.flatMap(S3Text.seconds) else { throw invalid }
+                let name = String(decoding: row.key, as: UTF8.self)
                 guard ObjectName.isValid(name) else { return nil }
-                return Version(
-                    name: name, id: id, isMarker: entry.has("DeleteMarker"), writtenAt: time,
-                    size: entry.string("Size").flatMap { Int($0) })
+                return Version(name: name, id: id, isMarker: row.isDeleteMarker, writtenAt: time, size: row.size)
             }
-            guard try body(versions), page.string("IsTruncated") == "true" else { return }
-            guard let key = page.value(of: "NextKeyMarker").map(S3Text.unescaped) else { break }
-            let next = (key, page.value(of: "NextVersionIdMarker") ?? [])
-            guard next != position else { break }
+            guard try body(versions), page.isTruncated == true else { return }
+            guard let next = try? page.next(after: position) else { break }
             position = next
         }
         throw invalid

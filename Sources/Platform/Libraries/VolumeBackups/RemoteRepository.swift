@@ -3,6 +3,7 @@ import Encoding
 import Glibc
 import HTTPClient
 import JSON
+import S3Protocol
 import Synchronization
 
 /// Backups at an S3 or Swift endpoint. Object names need no percent-encoding, apart from slashes in a query.
@@ -48,28 +49,24 @@ final class RemoteRepository: BackupRepository {
     }
 
     func list(prefix: String, after marker: String) throws -> [RepositoryEntry] {
-        let (prefix, marker) = (prefix.replacing("/", with: "%2F"), marker.replacing("/", with: "%2F"))
         if endpoint.api == .s3 {
-            var position = marker.isEmpty ? ("", "") : ("", "&start-after=\(marker)")
+            let query: [S3Parameter] = [("list-type", Array("2".utf8)), ("prefix", Array(prefix.utf8))]
+            var position: [S3Parameter] = marker.isEmpty ? [] : [("start-after", Array(marker.utf8))]
             for _ in 0..<Self.maxEmptyPages {
-                // In the order that the signature needs. Our keys hold nothing that XML escapes.
-                let body = try send("GET", "?\(position.0)list-type=2&prefix=\(prefix)\(position.1)").body
-                let tags = String(decoding: body, as: UTF8.self).split(separator: "<")
-                guard tags.contains(where: { $0.hasPrefix("ListBucketResult") }) else {
+                guard let page = try listing("ListBucketResult", query + position) else {
                     throw BackupError.refused("The backup target did not return an S3 listing.")
                 }
-                let keys = Self.values(of: "Key", in: tags)
-                guard keys.isEmpty, Self.values(of: "IsTruncated", in: tags) == ["true"] else {
-                    let sizes = Self.values(of: "Size", in: tags)
-                    return keys.indices.map {
-                        RepositoryEntry(name: keys[$0], size: sizes.count == keys.count ? Int(sizes[$0]) : nil)
+                guard page.rows.isEmpty, page.isTruncated == true else {
+                    return page.rows.map {
+                        RepositoryEntry(name: String(decoding: $0.key, as: UTF8.self), size: $0.size)
                     }
                 }
-                guard let token = Self.values(of: "NextContinuationToken", in: tags).first else { break }
-                position = ("continuation-token=\(Self.queryValue(xml: token))&", "")
+                guard let next = try? page.next(after: position) else { break }
+                position = next
             }
             throw BackupError.refused("The backup target returned an invalid listing.")
         } else {
+            let (prefix, marker) = (prefix.replacing("/", with: "%2F"), marker.replacing("/", with: "%2F"))
             let body = try send("GET", "?format=json&limit=1000&marker=\(marker)&prefix=\(prefix)").body
             if body.isEmpty { return [] }
             let invalid = BackupError.refused("The backup target did not return a Swift listing.")
@@ -81,13 +78,11 @@ final class RemoteRepository: BackupRepository {
         }
     }
 
-    private static func values(of element: String, in tags: [Substring]) -> [String] {
-        tags.filter { $0.hasPrefix(element + ">") }.map { String($0.dropFirst(element.count + 1)) }
-    }
-
-    private static func queryValue(xml text: String) -> String {
-        let entities = [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&apos;", "'"), ("&amp;", "&")]
-        return S3Text.escaped(entities.reduce(text) { $0.replacing($1.0, with: $1.1) }.utf8)
+    /// Requests a page of an S3 listing. `nil` if the response is not a valid `root`.
+    func listing(_ root: StaticString, _ query: [S3Parameter]) throws -> S3ListingPage? {
+        // Others' keys in the bucket may have characters that XML cannot carry.
+        let body = try send("GET", "?encoding-type=url&" + S3Escaping.query(query)).body
+        return S3ResponseBody(body).result(root).flatMap { try? S3ListingPage($0) }
     }
 
     /// `target` is what follows the bucket in the URL.
@@ -122,7 +117,8 @@ final class RemoteRepository: BackupRepository {
 
     /// MinIO reports a missing retention with status 400.
     private static func isMissing(_ response: HTTPClientResponse) -> Bool {
-        response.status == 404 ? code(response) != "NoSuchBucket" : code(response) == "NoSuchObjectLockConfiguration"
+        let code = S3ResponseBody(response.body).errorCode
+        return response.status == 404 ? code != "NoSuchBucket" : code == "NoSuchObjectLockConfiguration"
     }
 
     private func request(_ method: String, _ target: String, body: [UInt8]?) throws -> HTTPClientRequest {
@@ -201,20 +197,13 @@ final class RemoteRepository: BackupRepository {
         return EVP_Digest(bytes, bytes.count, &digest, nil, EVP_md5(), nil) == 1 ? digest : nil
     }
 
-    /// Only the code of an S3 error, because the rest can repeat the access key. Empty if there is none.
-    private static func code(_ response: HTTPClientResponse) -> String {
-        let tags = String(decoding: response.body.prefix(4096), as: UTF8.self).split(separator: "<")
-        return String(
-            (values(of: "Code", in: tags).first ?? "").filter { $0.isASCII && ($0.isLetter || $0.isNumber) }.prefix(64))
-    }
-
+    /// Keeps only the code of an S3 error, because the rest can repeat the access key.
     private static func failure(_ response: HTTPClientResponse, _ operation: String) -> BackupError {
-        let code = code(response)
-        let message =
-            "The backup target responded to \(operation) with status \(response.status)\(code.isEmpty ? "" : " (\(code))")."
-        let isPassing =
-            [408, 429, 498, 500, 502, 503, 504].contains(response.status)
-            || ["RequestTimeout", "OperationAborted", "BadDigest"].contains(code)
+        let body = S3ResponseBody(response.body)
+        let code = body.errorCode.map { " (\($0))" } ?? ""
+        let message = "The backup target responded to \(operation) with status \(response.status)\(code)."
+        // Swift's rate limiter responds with 498.
+        let isPassing = response.status == 498 || body.isTemporaryFailure(status: response.status)
         return isPassing ? .unavailable(message) : .refused(message)
     }
 }

@@ -7,6 +7,7 @@ import HTTPServer
 import JSON
 import NIOCore
 import PlatformKit
+import S3Protocol
 
 /// Calls this node's public APIs with the user's token, for one request to the dashboard.
 ///
@@ -227,7 +228,7 @@ final class APIClient {
             return names.flatMap { name in holders.compactMap { $0[name]?.string } }.first
         }
         let text = String(decoding: body.prefix(4096), as: UTF8.self)
-        return text.hasPrefix("<") ? xmlText(of: "Message", in: text) : text.isEmpty ? nil : text
+        return text.hasPrefix("<") ? S3ResponseBody(body).errorMessage : text.isEmpty ? nil : text
     }
 
     private static func message(for status: UInt16) -> String {
@@ -237,12 +238,5 @@ final class APIClient {
         case 409: "It is not empty, or it is in use."
         default: "The request was refused: \(HTTPStatus(rawValue: status).reason)."
         }
-    }
-
-    /// The content of the first element with this name in a response of the S3 API.
-    static func xmlText(of name: String, in document: String) -> String? {
-        guard let start = document.firstRange(of: "<\(name)>")?.upperBound else { return nil }
-        let entities = [("&lt;", "<"), ("&gt;", ">"), ("&quot;", "\""), ("&apos;", "'"), ("&amp;", "&")]
-        return entities.reduce(String(document[start...].prefix { $0 != "<" })) { $0.replacing($1.0, with: $1.1) }
     }
 }

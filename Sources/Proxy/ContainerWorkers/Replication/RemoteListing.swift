@@ -7,7 +7,7 @@ final class RemoteListing {
 
     private let bucket: RemoteBucket
     private let prefix: [UInt8]
-    private var markers: [(name: String, value: [UInt8])]? = []
+    private var markers: [S3Parameter]? = []
     /// The last key of a page, which the next page may continue.
     private var partial: Key?
 
@@ -35,36 +35,23 @@ final class RemoteListing {
     }
 
     private func read(_ document: XMLElement) -> Result<[Key], ReplicationFailure> {
-        guard document.has("ListVersionsResult") else { return .failure(.invalidResponse) }
-        let isEncoded = document.value(of: "EncodingType")?.equals("url") ?? false
-        func decoded(_ text: [UInt8]) -> [UInt8] {
-            guard isEncoded else { return text }
-            var key: [UInt8] = []
-            PercentEncoding.decode(text, plusIsBlank: true, into: &key)
-            return key
+        guard document.has("ListVersionsResult"), let page = try? S3ListingPage(document) else {
+            return .failure(.invalidResponse)
         }
         var found: [[UInt8]: [RemoteVersion]] = partial.map { [$0.key: $0.versions] } ?? [:]
-        for entry in document.children where entry.has("Version") || entry.has("DeleteMarker") {
-            guard let key = entry.value(of: "Key"), let id = entry.value(of: "VersionId") else {
-                return .failure(.invalidResponse)
-            }
-            let isMarker = entry.has("DeleteMarker")
-            found[decoded(key), default: []].append(
+        for row in page.rows {
+            guard let id = row.versionID else { return .failure(.invalidResponse) }
+            found[row.key, default: []].append(
                 RemoteVersion(
-                    id: String(decoding: id, as: UTF8.self), isMarker: isMarker,
-                    isLatest: entry.value(of: "IsLatest")?.equals("true") ?? false,
-                    etag: isMarker ? "" : RemoteVersion.etag(entry.value(of: "ETag"))))
+                    id: id, isMarker: row.isDeleteMarker, isLatest: row.isLatest ?? false,
+                    etag: row.isDeleteMarker ? "" : RemoteVersion.etag(row.etag.map { Array($0.utf8) })))
         }
         var keys = found.map { (key: $0.key, versions: $0.value) }.sorted { $0.key.lexicographicallyPrecedes($1.key) }
-        guard document.value(of: "IsTruncated")?.equals("true") ?? false else {
+        guard page.isTruncated == true else {
             (markers, partial) = (nil, nil)
             return .success(keys)
         }
-        var next = [(name: "key-marker", value: decoded(document.value(of: "NextKeyMarker") ?? []))]
-        if let id = document.value(of: "NextVersionIdMarker"), !id.isEmpty { next.append(("version-id-marker", id)) }
-        guard !next[0].value.isEmpty, next.map(\.value) != markers?.map(\.value) else {
-            return .failure(.invalidResponse)
-        }
+        guard let next = try? page.next(after: markers ?? []) else { return .failure(.invalidResponse) }
         (markers, partial) = (next, keys.popLast())
         guard partial?.versions.count ?? 0 <= Self.maxVersions else {
             return .failure(

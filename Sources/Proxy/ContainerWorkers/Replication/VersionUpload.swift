@@ -1,5 +1,4 @@
 import HTTPClient
-import NIOCore
 import S3Protocol
 
 /// Streams one version to a remote, whole or as a multipart upload that a later attempt resumes. Bound to its event loop.
@@ -38,8 +37,8 @@ final class VersionUpload {
     private let replica: ReplicaDescription?
     private let record: Recorder
     private let completion: ReplicationCallback<Copy>
-    /// Of the parts that the remote has, by their number.
-    private var etags: [Int: [UInt8]] = [:]
+    /// The parts that the remote has, by their number.
+    private var stored: [Int: StoredPart] = [:]
 
     private static let maxUploadIDLength = 1024
 
@@ -117,49 +116,38 @@ final class VersionUpload {
         bucket.fetch(RemoteBucket.Request(method: "GET", key: key, query: query)) { [self] result in
             // The upload is gone, or the key may not list its parts.
             if case .failure(let failure) = result, failure.kind == .refused {
-                etags = [:]
+                stored = [:]
                 return create()
             }
             result.orFail(completion) { document, _ in
-                var last = marker
-                for part in document.all("Part") {
-                    guard let number = part.value(of: "PartNumber")?.decimal.map({ Int(clamping: $0) }),
-                        (1...layout.parts.count).contains(number)
-                    else { continue }
-                    last = max(last, number)
-                    let isWhole = part.value(of: "Size")?.decimal == UInt64(layout.parts[number - 1].range.count)
-                    if isWhole { etags[number] = part.value(of: "ETag") }
+                let page = StoredPartsPage(document, after: marker)
+                for row in page.rows where row.number <= layout.parts.count {
+                    let isWhole = row.size == layout.parts[row.number - 1].range.count
+                    if isWhole { stored[row.number] = StoredPart(etag: row.part.etag) }
                 }
-                let hasMore = last > marker && document.value(of: "IsTruncated")?.equals("true") == true
-                if hasMore { listParts(of: upload, after: last) } else { sendPart(1, of: upload) }
+                if let next = page.nextMarker { listParts(of: upload, after: next) } else { sendPart(1, of: upload) }
             }
         }
     }
 
     private func sendPart(_ first: Int, of upload: [UInt8]) {
-        guard let number = (first..<layout.parts.count + 1).first(where: { etags[$0] == nil }) else {
+        guard let number = (first..<layout.parts.count + 1).first(where: { stored[$0] == nil }) else {
             return complete(upload)
         }
         let query = [(name: "partNumber", value: Array("\(number)".utf8)), (name: "uploadId", value: upload)]
         put(number - 1, RemoteBucket.Request(method: "PUT", key: key, query: query)) { [self] response in
-            guard let etag = response.bytes(of: "ETag") else { return completion(.failure(.invalidResponse)) }
-            etags[number] = etag
+            guard let etag = response.header("ETag") else { return completion(.failure(.invalidResponse)) }
+            stored[number] = StoredPart(etag: etag)
             sendPart(number + 1, of: upload)
         }
     }
 
     private func complete(_ upload: [UInt8]) {
-        var xml = XMLWriter("CompleteMultipartUpload")
-        for (number, etag) in etags.sorted(by: { $0.key < $1.key }) {
-            xml.add("Part") { xml in
-                xml.add("PartNumber", number)
-                xml.add("ETag", etag)
-            }
-        }
+        let parts = stored.sorted { $0.key < $1.key }.map(\.value)
         let request = RemoteBucket.Request(
             method: "POST", key: key, query: [("uploadId", upload)],
             headers: replica?.headers ?? headers.filter { $0.name.elementsEqual(ReplicaOrigin.header.utf8) },
-            body: .document(Array(xml.finish().readableBytesView)), makesVersion: true)
+            body: .document(StoredPart.completion(of: parts)), makesVersion: true)
         bucket.fetch(request) { [self] result in
             completion(
                 result.flatMap { document, response in copy(in: response, etag: document.value(of: "ETag")) })

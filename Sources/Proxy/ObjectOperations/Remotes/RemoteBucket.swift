@@ -11,7 +11,7 @@ package final class RemoteBucket {
         var method: String
         /// Empty for the bucket itself.
         var key: [UInt8] = []
-        var query: [(name: String, value: [UInt8])] = []
+        var query: [S3Parameter] = []
         var headers: [MetadataItem] = []
         var body = Body.none
         /// Whether a second copy of the request would make a second version.
@@ -117,10 +117,10 @@ package final class RemoteBucket {
     func fetch(_ request: Request, then: @escaping ReplicationCallback<(XMLElement, HTTPClientResponse)>) {
         send(request) { result in
             result.orFail(then) { response in
-                let body = Array(response.body.drop { $0 <= 32 })
-                guard let document = try? XMLElement.parse(body) else { return then(.failure(.invalidResponse)) }
-                guard !document.has("Error") else {
-                    return then(.failure(ReplicationFailure(status: response.status, body: body)))
+                let body = S3ResponseBody(response.body)
+                guard let document = body.root else { return then(.failure(.invalidResponse)) }
+                guard !body.isError else {
+                    return then(.failure(ReplicationFailure(status: response.status, body: response.body)))
                 }
                 then(.success((document, response)))
             }
@@ -171,11 +171,8 @@ package final class RemoteBucket {
 
     private func head(of request: Request) -> OutboundRequest.Head {
         var target = Array("/\(name)".utf8)
-        if !request.key.isEmpty { target += [UInt8(ascii: "/")] + PercentEncoding.encoded(request.key) }
-        for (index, parameter) in request.query.enumerated() {
-            target += Array("\(index == 0 ? "?" : "&")\(parameter.name)=".utf8)
-            target += PercentEncoding.encoded(parameter.value).replacing([UInt8(ascii: "/")], with: Array("%2F".utf8))
-        }
+        if !request.key.isEmpty { target += "/\(S3Escaping.path(request.key))".utf8 }
+        if !request.query.isEmpty { target += "?\(S3Escaping.query(request.query))".utf8 }
         var headers = request.headers + [MetadataItem("Host", remote.server.authority)]
         if case .document(let bytes) = request.body { headers.append(.contentMD5(BodyDigest.md5(bytes))) }
         let signed = signer.sign(

@@ -33,7 +33,6 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
     private static let keyCodes: Set<String> = [
         "KeyTooLongError", "XMinioInvalidObjectName", "XMinioInvalidResourceName",
     ]
-    private static let maxCodeLength = 64
 
     init(_ kind: Kind, _ summary: String) {
         self.kind = kind
@@ -62,9 +61,8 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
 
     /// Keeps only the code of an error document, because the rest can repeat the access key.
     init(status: Int, body: [UInt8]) {
-        let text = (try? XMLElement.parse(body))?.value(of: "Code") ?? []
-        let letters = text.filter { ASCII.isLetter($0) || ASCII.isDigit($0) }.prefix(Self.maxCodeLength)
-        let code = String(decoding: letters, as: UTF8.self)
+        let error = S3ResponseBody(body)
+        let code = error.errorCode ?? ""
         let isAboutObject = (400..<500).contains(status) && ![401, 408, 429].contains(status) || status == 501
         self.init(
             isAboutObject && !Self.generalCodes.contains(code) ? .refused : .unavailable,
@@ -72,7 +70,7 @@ package struct ReplicationFailure: Error, Equatable, Sendable, CustomStringConve
         self.code = code
         self.status = status
         // Ringfort reports a full quota as `EntityTooLarge`, and a quota can be raised.
-        let message: [UInt8] = (try? XMLElement.parse(body))?.value(of: "Message") ?? []
+        let message: [UInt8] = Array((error.errorMessage ?? "").utf8)
         let words: [ArraySlice<UInt8>] = message.split(whereSeparator: { !ASCII.isLetter($0) })
         let isQuota = words.contains(where: { $0.elementsEqual("quota".utf8) })
         isFinal = !isQuota && Self.finalCodes.contains(code) && status < 500 || refusesKey

@@ -2,6 +2,7 @@ import HTTPClient
 import HTTPServer
 import JSON
 import PlatformKit
+import S3Protocol
 
 /// Streams objects between the browser and the store. Large ones go up as S3 multipart uploads.
 struct ObjectTransfers {
@@ -57,18 +58,19 @@ struct ObjectTransfers {
         let path = "\(s3Path)?uploadId=\(RequestTarget.encoded(request.query["upload"] ?? ""))"
         switch request.query["step"] {
         case "begin":
-            let document = try page.api.json("POST", s3Path + "?uploads", headers: typeHeader).plain
+            let body = S3ResponseBody(try page.api.send("POST", s3Path + "?uploads", headers: typeHeader).body)
             return .json([
-                "upload": JSONValue(APIClient.xmlText(of: "UploadId", in: document)),
+                "upload": JSONValue(body.root?.string("UploadId")),
                 "created_key": .bool(page.api.hasCreatedKey),
             ])
         case "complete":
             let tags = (request.form["etags"] ?? "").split(separator: ",").map { $0.filter(\.isHexDigit) }
-            let parts = tags.enumerated().map { "<Part><PartNumber>\($0 + 1)</PartNumber><ETag>\($1)</ETag></Part>" }
-            let body = "<CompleteMultipartUpload>\(parts.joined())</CompleteMultipartUpload>"
-            // A slow completion reports its failure in a response with status 200.
-            let document = try page.api.json("POST", path, body: .string(body)).plain
-            if let message = APIClient.xmlText(of: "Message", in: document) { throw Fault(503, message) }
+            let parts = String(
+                decoding: StoredPart.completion(of: tags.map { StoredPart(etag: String($0)) }), as: UTF8.self)
+            let body = S3ResponseBody(try page.api.send("POST", path, body: .string(parts)).body)
+            guard body.result("CompleteMultipartUploadResult") != nil else {
+                throw Fault(503, body.errorMessage ?? "The upload could not be completed.")
+            }
         case "abort": try page.api.json("DELETE", path)
         default: throw Fault.invalid("The step is begin, complete or abort.")
         }
