@@ -152,7 +152,7 @@ let package = Package(
             ["Ring", "Daemon", "StorageWire", "DeviceLog", nioCore, nioPosix, logging]),
         target(
             "ObjectServer", "ObjectServer",
-            ["Ring", "Daemon", "StorageWire", "DeviceLog", "ErasureCoding", nioCore, nioPosix, logging]),
+            ["Ring", "Daemon", "StorageWire", "DeviceLog", "ErasureCoding", "Throttling", nioCore, nioPosix, logging]),
         target("VirtualDisk", "VirtualDisk", ["Cryptography", "CCrypto", "Daemon", "Ring", nioCore]),
         target("NBD", "NBD", [nioCore, nioPosix, logging]),
         target("Hypervisor", "Platform/Host/Hypervisor", [nioCore]),
@@ -208,7 +208,7 @@ let package = Package(
             "Metering", "Platform/Services/Metering",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "SQL", "HTTPClient", "PlatformKit", "Hypervisor",
-                "ServiceAPI", "CCrypto", nioCore, logging,
+                "ServiceAPI", "Throttling", "CCrypto", nioCore, logging,
             ]),
         target(
             "Databases", "Platform/Services/Databases",
@@ -219,7 +219,7 @@ let package = Package(
         target(
             "Compute", "Platform/Services/Compute",
             [
-                "JSON", "Encoding", "Daemon", "SQL", "Patterns", "PlatformKit", "ServiceAPI",
+                "JSON", "Encoding", "Daemon", "SQL", "Patterns", "PlatformKit", "ServiceAPI", "Throttling",
                 "Addressing", "Hypervisor", "HostNetwork", "DiskImages", "Cryptography", "CCrypto", nioCore, logging,
             ]),
 
@@ -297,7 +297,7 @@ let package = Package(
             "OperatorTools", "Operator/Tools",
             [
                 "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Membership",
-                "HTTPClient", "S3Protocol", "SQL", "PlatformKit", "Tar", "Mail", nioCore, logging,
+                "HTTPClient", "S3Protocol", "SQL", "PlatformKit", "Tar", "Mail", "Throttling", nioCore, logging,
             ]),
         target(
             "VolumeExport", "Platform/Host/VolumeExport",
@@ -481,7 +481,7 @@ let package = Package(
                 logging,
             ]),
         tests("DeviceLogTests", ["DeviceLog", "Daemon", "Ring", nioCore, logging]),
-        tests("HTTPClientTests", ["HTTPClient", "Daemon"]),
+        tests("HTTPClientTests", ["HTTPClient", "Access", "Daemon"]),
         tests("S3ProtocolTests", ["S3Protocol", "Access", "XML", nioCore]),
         tests("HTTPServerTests", ["HTTPServer", nioCore, nioPosix, logging]),
         tests(
@@ -515,7 +515,7 @@ let package = Package(
             "ProxyTests",
             [
                 "Proxy", "AMQP", "Access", "Daemon", "StorageWire", "DeviceLog", "ObjectServer", "ContainerServer",
-                "HTTPServer", "S3Protocol", "Tar", "S3API", "SwiftAPI", "IAM", "ProxyRouter", "Throttling",
+                "HTTPServer", "S3Protocol", "Tar", "S3API", "SwiftAPI", "IAM", "ProxyRouter", "Throttling", "HTTPClient",
                 "Ring", nioCore, nioPosix, logging,
             ]),
     ],

@@ -5,6 +5,7 @@ package import Logging
 package import ObjectServer
 package import Storage
 import Synchronization
+import Throttling
 
 /// Keeps a node's devices open. Whatever touches a disk runs on a thread of its own and is waited for only briefly, so
 /// the node starts, follows the map and stops with a hung one.
@@ -25,8 +26,8 @@ package final class DeviceSet: Sendable {
         let device: NodeDevice
         var phase: Phase
         /// It is not opened again before this time.
-        var due = ContinuousClock.now + DeviceSet.firstPause
-        var pause = DeviceSet.firstPause
+        var due = ContinuousClock.now + DeviceSet.backoff.first
+        var pause = DeviceSet.backoff.first
         var reported = ""
 
         var opened: Opened? { if case .serving(let opened) = phase { opened } else { nil } }
@@ -44,7 +45,7 @@ package final class DeviceSet: Sendable {
     private static let patience = (forFew: Duration.seconds(5), forAll: Duration.seconds(30))
     /// How long a device may take to record its partitions.
     private static let placementTime = Duration.seconds(20)
-    private static let (firstPause, longestPause) = (Duration.seconds(5), Duration.seconds(300))
+    private static let backoff = Backoff(first: Duration.seconds(5), limit: .seconds(300))
 
     private let opener: DeviceOpener
     private let registry: WorkerRegistry
@@ -216,7 +217,7 @@ package final class DeviceSet: Sendable {
                 var next = slot
                 next.phase = opening(slot.device, state, isRetry: true)
                 // A missing mount is looked for often; a device that keeps failing in service is not reopened as often.
-                if case .closing = slot.phase { next.pause = min(slot.pause * 2, Self.longestPause) }
+                if case .closing = slot.phase { next.pause = Self.backoff.delay(following: slot.pause) }
                 next.due = .now + next.pause
                 state.slots[id] = next
             case .serving(let opened):

@@ -3,6 +3,7 @@ import NIOCore
 import Ring
 import StorageWire
 import Synchronization
+import Throttling
 
 /// A conditional write that a device has waited for in vain.
 ///
@@ -17,10 +18,9 @@ final class GivenUpWrite {
     private let key: ObjectKey
     private let timestamp: Timestamp
     private let eventLoop: any EventLoop
-    private var pause = firstPause
+    private var pause = backoff.first
 
-    private static let firstPause = TimeAmount.milliseconds(500)
-    private static let longestPause = TimeAmount.seconds(60)
+    private static let backoff = Backoff(first: TimeAmount.milliseconds(500), limit: .seconds(60))
     private static let timeout = TimeAmount.seconds(3)
     /// So many are followed at once. Of others the device forgets the oldest after a while.
     private static let most = 10_000
@@ -58,7 +58,7 @@ final class GivenUpWrite {
 
     private func later(_ action: @escaping () -> Void) {
         eventLoop.assumeIsolated().scheduleTask(in: pause, action)
-        pause = min(.nanoseconds(pause.nanoseconds * 2), Self.longestPause)
+        pause = Self.backoff.delay(following: pause)
     }
 
     private func askOthers() {

@@ -1,4 +1,5 @@
 import AMQP
+import HTTPClient
 import Testing
 
 @testable import Proxy
@@ -12,14 +13,13 @@ import Testing
         #expect(try targets("") == nil)
         let targets = try #require(
             try targets("thumbs=https://hooks.example.com/in/?to=a%20b token=s3cret; all=http://[::1]:9000"))
-        func webhook(_ name: String) -> NotificationTargets.Webhook? {
+        func webhook(_ name: String) -> Webhook? {
             if case .webhook(let webhook)? = targets[Array(name.utf8)]?.way { webhook } else { nil }
         }
-        let thumbs = try #require(webhook("thumbs"))
-        #expect(thumbs.url.isEncrypted && thumbs.url.authority == "hooks.example.com")
-        #expect(thumbs.path == Array("/in/?to=a%20b".utf8) && thumbs.token == Array("s3cret".utf8))
-        let all = try #require(webhook("all"))
-        #expect(all.url.port == 9000 && all.path == Array("/".utf8) && all.token == nil)
+        let thumbs = try Webhook("https://hooks.example.com/in/?to=a%20b", token: "s3cret")
+        let all = try Webhook("http://[::1]:9000/", token: nil)
+        #expect(webhook("thumbs") == thumbs)
+        #expect(webhook("all") == all)
         #expect(targets[Array("other".utf8)] == nil)
     }
 

@@ -2,6 +2,7 @@ import Glibc
 import HTTPClient
 import S3Protocol
 import Synchronization
+import Throttling
 
 /// Sends signed requests to one endpoint and retries temporary failures. It blocks; any number of threads may use it.
 package final class S3Client: Sendable {
@@ -12,8 +13,7 @@ package final class S3Client: Sendable {
     private let hasResponded = Atomic(false)
     private let hasEchoedChecksum = Atomic(false)
 
-    private static let firstPause = Duration.milliseconds(200)
-    private static let maxPause = Duration.seconds(10)
+    private static let backoff = Backoff(first: Duration.milliseconds(200), limit: .seconds(10))
 
     /// - Parameter deadline: for all requests together. With one, nothing is retried.
     package init(_ endpoint: S3Endpoint, deadline: ContinuousClock.Instant? = nil) {
@@ -53,12 +53,12 @@ package final class S3Client: Sendable {
 
     /// Repeats `attempt` after temporary failures, with exponential backoff and jitter.
     func retrying<Value>(exceptAfter finalStatus: Int? = nil, _ attempt: () throws -> Value) throws -> Value {
-        var pause = Self.firstPause
+        var pause = Self.backoff.first
         for _ in 1..<(deadline == nil ? endpoint.maxAttempts : 1) {
             do { return try attempt() } catch  where isTemporary(error) {
                 if let failure = error as? S3Failure, failure.status == finalStatus { throw failure }
                 usleep(UInt32(pause / .microseconds(1) * Double.random(in: 0.5...1)))
-                pause = min(pause * 2, Self.maxPause)
+                pause = Self.backoff.delay(following: pause)
             }
         }
         return try attempt()

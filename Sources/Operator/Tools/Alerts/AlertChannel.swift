@@ -32,6 +32,8 @@ package struct AlertChannel: StoredValue {
     private static let timeout = Duration.seconds(20)
     private static let maxRecipients = 20
     private static let maxWebhookBytes = 4096
+    private static let policy = Webhook.Policy(
+        addresses: .all, timeout: timeout, maxResponseBytes: 16 << 20, headers: [HTTPField("Connection", "close")])
 
     /// Without `mail`, it is a webhook. Throws if a value is invalid.
     package init(name: String, url: String, secret: String?, mail: MailSettings?) throws {
@@ -50,7 +52,7 @@ package struct AlertChannel: StoredValue {
             for address in mail.recipients + [mail.sender] { _ = try MailAddress(address) }
             _ = try server(mail)
         } else {
-            _ = try request()
+            _ = try webhook()
         }
     }
 
@@ -58,14 +60,14 @@ package struct AlertChannel: StoredValue {
 
     /// Without a webhook's path, which is often its secret.
     package var destination: String {
-        mail.map { "\($0.recipients.joined(separator: ", ")) through \(url)" } ?? HTTPURL(url)?.authority ?? "-"
+        mail.map { "\($0.recipients.joined(separator: ", ")) through \(url)" } ?? (try? webhook())?.description ?? "-"
     }
 
     /// Blocks until it is accepted, the time is up, or `client` is closed.
     func send(_ message: AlertMessage, from origin: AlertMessage.Origin, client: HTTPClient) throws {
         guard let mail else {
-            let response = try client.send(request(), body: .bytes(message.json(origin).encoded))
-            guard response.isSuccess else { throw CommandError("\(destination) has responded with \(response.status)") }
+            let status = try webhook().post(message.json(origin).encoded, Self.policy, through: client)
+            guard status.isDelivered else { throw CommandError("\(destination) has responded with \(status.code)") }
             return
         }
         let letter = try MailMessage(
@@ -78,18 +80,9 @@ package struct AlertChannel: StoredValue {
         try SMTPServer(url: url, usesTLS: !mail.isPlaintext, user: mail.user, password: secret)
     }
 
-    private func request() throws -> HTTPClientRequest {
-        guard url.utf8.count <= Self.maxWebhookBytes, let target = HTTPURL(url) else {
-            throw CommandError(
-                "a webhook is an http or https URL of up to \(Self.maxWebhookBytes) bytes, without a user or password")
+    private func webhook() throws -> Webhook {
+        do { return try Webhook(url, token: secret, maxBytes: Self.maxWebhookBytes) } catch {
+            throw CommandError(error.description)
         }
-        var headers = [HTTPField("Content-Type", "application/json"), HTTPField("Connection", "close")]
-        if let secret {
-            guard secret.utf8.count <= Self.maxWebhookBytes, secret.utf8.allSatisfy({ 33..<127 ~= $0 }) else {
-                throw CommandError("a token has up to \(Self.maxWebhookBytes) ASCII characters, and no spaces")
-            }
-            headers.append(HTTPField("Authorization", "Bearer \(secret)"))
-        }
-        return HTTPClientRequest("POST", target, headers: headers, deadline: .now + Self.timeout)
     }
 }

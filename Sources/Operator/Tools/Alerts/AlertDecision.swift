@@ -1,4 +1,5 @@
 import PlatformKit
+import Throttling
 
 /// Decides what each channel has to be sent. It counts rounds, so it needs no clock.
 struct AlertDecision {
@@ -17,7 +18,8 @@ struct AlertDecision {
     /// Of open alerts, in each project. Members can cause some kinds, which must not crowd out the others.
     static let maxPerCheck = 50
     private static let maxAlerts = 400
-    private static let maxPauseRounds = 20
+    /// In rounds.
+    private static let backoff = Backoff(first: 1, limit: 20)
 
     mutating func observe(_ observation: Observation, _ state: AlertState) {
         round += 1
@@ -48,8 +50,8 @@ struct AlertDecision {
             message.raised.append(alert)
         }
         guard !message.isEmpty else { return nil }
-        let attempts = retries[channel.id]?.attempts ?? 0
-        retries[channel.id] = (attempts + 1, round + min(1 << min(attempts, 8), Self.maxPauseRounds))
+        let attempts = (retries[channel.id]?.attempts ?? 0) + 1
+        retries[channel.id] = (attempts, round + Self.backoff.delay(afterFailures: attempts))
         return message
     }
 

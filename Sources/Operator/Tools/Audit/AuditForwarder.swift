@@ -11,6 +11,8 @@ struct AuditForwarder: Sendable {
 
     private static let maxBytes = 256 << 10
     private static let timeoutSeconds = 5
+    private static let policy = Webhook.Policy(
+        addresses: .all, timeout: .seconds(30), maxResponseBytes: 1 << 20, contentType: "application/x-ndjson")
     /// The facility "log audit" and the severity "informational" (RFC 5424 6.2.1).
     private static let priority = 13 * 8 + 6
 
@@ -36,13 +38,9 @@ struct AuditForwarder: Sendable {
     private func send(_ lines: [AuditLine], to destination: AuditSettings.Destination, node: String) throws {
         guard !lines.isEmpty else { return }
         switch destination {
-        case .webhook(let url, let token):
-            var headers = [HTTPField("Content-Type", "application/x-ndjson")]
-            if let token { headers.append(HTTPField("Authorization", "Bearer \(token)")) }
-            var request = HTTPClientRequest("POST", url, headers: headers, deadline: .now + .seconds(30))
-            request.maxResponseBytes = 1 << 20
-            let response = try client.send(request, body: .bytes(lines.reduce(into: []) { $0 += $1.bytes }))
-            guard response.isSuccess else { throw CommandError("it responded with status \(response.status)") }
+        case .webhook(let webhook):
+            let status = try webhook.post(lines.reduce(into: []) { $0 += $1.bytes }, Self.policy, through: client)
+            guard status.isDelivered else { throw CommandError("it responded with status \(status.code)") }
         case .syslog(let host, let port, let isTCP):
             let origin = String(decoding: node.utf8.filter { $0 > 32 && $0 < 127 }.prefix(255), as: UTF8.self)
             let messages = lines.map { line in

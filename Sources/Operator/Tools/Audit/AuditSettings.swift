@@ -6,7 +6,7 @@ package struct AuditSettings: Equatable, Sendable {
     /// Where records are forwarded to.
     enum Destination: Equatable, Sendable, CustomStringConvertible {
         case syslog(host: String, port: Int, isTCP: Bool)
-        case webhook(HTTPURL, token: String?)
+        case webhook(Webhook)
 
         init?(_ text: String) {
             guard text.utf8.allSatisfy({ $0 >= 32 && $0 < 127 }) else { return nil }
@@ -22,15 +22,16 @@ package struct AuditSettings: Equatable, Sendable {
                 return
             }
             let token = words.dropFirst().first.flatMap { $0.wholeValue(after: "token=") }
-            guard let url = HTTPURL(first), words.count == (token == nil ? 1 : 2) else { return nil }
-            self = .webhook(url, token: token)
+            guard words.count == (token == nil ? 1 : 2), let webhook = try? Webhook(first, token: token) else {
+                return nil
+            }
+            self = .webhook(webhook)
         }
 
-        /// Without a webhook's path, which may be its secret.
         var description: String {
             switch self {
             case .syslog(let host, let port, _): "syslog at \(Quoting.authority(host, port))"
-            case .webhook(let url, _): "the webhook at \(url.authority)"
+            case .webhook(let webhook): "the webhook at \(webhook)"
             }
         }
     }

@@ -1,5 +1,6 @@
 import Glibc
 import HTTPClient
+import Throttling
 
 /// A GET that is repeated after a passing failure, and continues where it broke off. Blocks.
 final class ResumingDownload {
@@ -20,6 +21,7 @@ final class ResumingDownload {
     private static let maxFirstAttempts = 3
     /// In a row, with less than `minProgress` bytes between them. The pauses add up to half a minute.
     private static let maxFailures = 7
+    private static let backoff = Backoff(first: Duration.milliseconds(250), limit: .seconds(16))
     private static let minProgress: Int64 = 1 << 20
 
     /// Returns when the head of a response is there, whatever its status.
@@ -96,7 +98,7 @@ final class ResumingDownload {
     }
 
     private static func pause(after failures: Int, _ client: HTTPClient) {
-        let end = ContinuousClock.now + .milliseconds(125 << failures)
+        let end = ContinuousClock.now + backoff.delay(afterFailures: failures)
         while ContinuousClock.now < end, !client.isClosed { usleep(50_000) }
     }
 }

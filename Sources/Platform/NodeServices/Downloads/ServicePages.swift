@@ -77,10 +77,10 @@ package final class ServicePages: WebPages, ImageDownloads {
 
     /// Posts JSON to a user's webhook, under the address rules of downloads, and returns the status.
     package func post(_ body: [UInt8], to url: HTTPURL, requestID: String) throws -> Int {
-        let headers = [HTTPField("Content-Type", "application/json"), HTTPField("X-OpenStack-Request-ID", requestID)]
-        var request = HTTPClientRequest("POST", url, headers: headers, deadline: .now + Self.providerTimeout)
-        request.allowsAddress = { [allowed = allowedNetworks()] in AddressRange.isPublic($0, orIn: allowed) }
-        return try client.open(request, body: .bytes(body)).head.status
+        let policy = Webhook.Policy(
+            addresses: .publicOrIn(allowedNetworks()), timeout: Self.providerTimeout, maxResponseBytes: nil,
+            headers: [HTTPField("X-OpenStack-Request-ID", requestID)])
+        return try Webhook(url).post(body, policy, through: client).code
     }
 
     private func reportingImportFailure<Value>(

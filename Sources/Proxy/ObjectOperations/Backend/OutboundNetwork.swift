@@ -29,11 +29,12 @@ package struct OutboundReply {
 
 extension OutboundNetwork {
     /// - Parameter body: `nil` if it has broken off.
-    func send(_ head: OutboundRequest.Head, _ body: [UInt8]?, completion: @escaping HTTPDispatcher.Completion) {
+    func send(_ request: HTTPClientRequest, _ body: [UInt8]?, completion: @escaping HTTPDispatcher.Completion) {
         let broken = HTTPClientError(.unreachable, "the connection has failed")
         guard let body else { return completion(.failure(broken)) }
-        let fields = head.fields.map { ObjectHead.Header(name: $0.name, value: $0.value) }
-        send(OutboundMessage(method: head.method, target: head.path, fields: fields, body: body)) { reply in
+        let fields = request.headers.map { ObjectHead.Header(name: $0.name, value: $0.value) }
+        let target = request.url.path + (request.url.query.map { "?\($0)" } ?? "")
+        send(OutboundMessage(method: request.method, target: Array(target.utf8), fields: fields, body: body)) { reply in
             guard let reply else { return completion(.failure(broken)) }
             let headers = reply.fields.map { HTTPField(name: $0.name, value: $0.value) }
             completion(.success(HTTPClientResponse(status: reply.status, headers: headers, body: reply.body)))

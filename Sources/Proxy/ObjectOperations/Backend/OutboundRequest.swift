@@ -38,20 +38,35 @@ final class OutboundRequest {
     private static let maxResponseBytes = 1 << 20
 
     /// Starts the request. `completion` is called once, and never before this returns.
-    init(
+    convenience init(
         _ head: Head, body: Body, timeout: Duration? = nil, on eventLoop: any EventLoop,
+        completion: @escaping (Outcome) -> Void
+    ) {
+        self.init(Self.request(head, timeout: timeout), body: body, on: eventLoop, completion: completion)
+    }
+
+    /// Starts a request that is already built, such as a webhook's.
+    convenience init(
+        _ request: HTTPClientRequest, body: [UInt8], on eventLoop: any EventLoop,
+        completion: @escaping (Outcome) -> Void
+    ) {
+        self.init(.success(request), body: .bytes(body), on: eventLoop, completion: completion)
+    }
+
+    private init(
+        _ built: Result<HTTPClientRequest, HTTPClientError>, body: Body, on eventLoop: any EventLoop,
         completion: @escaping (Outcome) -> Void
     ) {
         self.completion = completion
         let bound = NIOLoopBound(self, eventLoop: eventLoop)
         let complete: HTTPDispatcher.Completion = { outcome in eventLoop.execute { bound.value.complete(outcome) } }
-        let origin = "\(head.server.isEncrypted ? "https" : "http")://\(head.server.authority)"
-        guard let url = HTTPURL(origin + String(decoding: head.path, as: UTF8.self)) else {
-            complete(.failure(HTTPClientError(.invalidRequest, "the URL at \(origin) is not valid")))
+        let request: HTTPClientRequest
+        do { request = try built.get() } catch {
+            complete(.failure(error))
             return
         }
         if let network = eventLoop as? any OutboundNetwork {
-            let send = { (body: [UInt8]?) in network.send(head, body, completion: complete) }
+            let send = { (body: [UInt8]?) in network.send(request, body, completion: complete) }
             switch body {
             case .none: send([])
             case .bytes(let bytes): send(bytes)
@@ -63,11 +78,6 @@ final class OutboundRequest {
             complete(.failure(HTTPClientError(.unreachable, "the HTTP client's thread could not be started")))
             return
         }
-        var request = HTTPClientRequest(
-            head.method, url, headers: head.fields.map { HTTPField(name: $0.name, value: $0.value) },
-            deadline: timeout.map { .now + $0 })
-        request.maxResponseBytes = Self.maxResponseBytes
-        request.isRepeatable = head.isRepeatable
         let content: HTTPDispatcher.Body
         switch body {
         case .none: content = .none
@@ -76,6 +86,19 @@ final class OutboundRequest {
             content = .streamed(length: length) { eventLoop.execute { bound.value.onPause?(false) } }
         }
         call = dispatcher.send(request, body: content, completion: complete)
+    }
+
+    private static func request(_ head: Head, timeout: Duration?) -> Result<HTTPClientRequest, HTTPClientError> {
+        let origin = "\(head.server.isEncrypted ? "https" : "http")://\(head.server.authority)"
+        guard let url = HTTPURL(origin + String(decoding: head.path, as: UTF8.self)) else {
+            return .failure(HTTPClientError(.invalidRequest, "the URL at \(origin) is not valid"))
+        }
+        var request = HTTPClientRequest(
+            head.method, url, headers: head.fields.map { HTTPField(name: $0.name, value: $0.value) },
+            deadline: timeout.map { .now + $0 })
+        request.maxResponseBytes = maxResponseBytes
+        request.isRepeatable = head.isRepeatable
+        return .success(request)
     }
 
     func write(_ chunk: ByteBuffer) {

@@ -55,7 +55,7 @@ package final class EventCourier {
     /// Seconds from an event until nobody is on the way with it any more: those in the queue, those for a connection and those for an answer.
     static let patience: Int64 = 25
     private static let longestWait = TimeAmount.seconds(5)
-    private static let requestTimeout = Duration.seconds(15)
+    private static let policy = Webhook.Policy(addresses: .all, timeout: .seconds(15), maxResponseBytes: 1 << 20)
     private static let rest = TimeAmount.seconds(5)
     private static let maximumLines = 1000
     private static let mostCopies = 16
@@ -119,19 +119,13 @@ package final class EventCourier {
         }
     }
 
-    private func post(_ line: Line, _ delivery: Delivery, _ webhook: NotificationTargets.Webhook) {
-        var fields = [MetadataItem("Content-Type", "application/json")]
-        if let token = webhook.token {
-            fields.append(MetadataItem(name: Array("Authorization".utf8), value: Array("Bearer ".utf8) + token))
-        }
-        let head = OutboundRequest.Head(method: "POST", server: webhook.url, path: webhook.path, fields: fields)
-        _ = OutboundRequest(head, body: .bytes(delivery.record), timeout: Self.requestTimeout, on: eventLoop) {
-            [self] outcome in
-            switch outcome.map(\.status) {
-            case .success(200..<300): end(line, delivery, .taken)
-            case .success(let status) where (400..<500).contains(status) && status != 408 && status != 429:
-                end(line, delivery, .refused("the response status is \(status)"))
-            case .success(let status): end(line, delivery, .away("the response status is \(status)"))
+    private func post(_ line: Line, _ delivery: Delivery, _ webhook: Webhook) {
+        _ = OutboundRequest(webhook.request(Self.policy), body: delivery.record, on: eventLoop) { [self] outcome in
+            switch outcome.map({ Webhook.Status($0.status) }) {
+            case .success(let status) where status.isDelivered: end(line, delivery, .taken)
+            case .success(let status):
+                let reason = "the response status is \(status.code)"
+                end(line, delivery, status.isRefusal ? .refused(reason) : .away(reason))
             case .failure(let error) where error.kind == .unreachable:
                 end(line, delivery, .away("the endpoint is unreachable, or has no valid certificate for that name"))
             case .failure: end(line, delivery, .away("no response was received"))

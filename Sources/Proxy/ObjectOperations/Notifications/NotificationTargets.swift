@@ -1,4 +1,5 @@
 import AMQP
+import HTTPClient
 
 /// Where events of buckets can be sent, by the names that their owners give in ARNs.
 package struct NotificationTargets: Sendable {
@@ -10,15 +11,6 @@ package struct NotificationTargets: Sendable {
     enum Way: Hashable, Sendable {
         case webhook(Webhook)
         case broker(Broker)
-    }
-
-    struct Webhook: Hashable, Sendable {
-        /// Its path does not count.
-        var url: StoreURL
-        /// With the query, as it was typed.
-        var path: [UInt8]
-        /// Shown as `Authorization: Bearer`.
-        var token: [UInt8]?
     }
 
     /// A message broker (AMQP).
@@ -58,8 +50,9 @@ package struct NotificationTargets: Sendable {
         let isBroker = pair[1].hasPrefix("amqp://") || pair[1].hasPrefix("amqps://")
         let options = try options(words.dropFirst(), of: name, isBroker ? ["exchange", "key"] : ["token"])
         guard isBroker else {
-            var webhook = try webhook(Array(pair[1].utf8), of: name)
-            webhook.token = options["token"].map { Array($0.utf8) }
+            guard !pair[1].utf8.contains(UInt8(ascii: "#")),
+                let webhook = try? Webhook(String(pair[1]), token: options["token"])
+            else { throw SettingError("\(name) of notifications.targets has no URL such as https://host/hook") }
             return Target(name: Array(name.utf8), way: .webhook(webhook))
         }
         guard let address = BrokerAddress(String(pair[1])) else {
@@ -84,13 +77,6 @@ package struct NotificationTargets: Sendable {
             options[pair[0]] = pair[1]
         }
         return options
-    }
-
-    private static func webhook(_ text: [UInt8], of name: String) throws(SettingError) -> Webhook {
-        guard let page = WebPage(text) else {
-            throw SettingError("\(name) of notifications.targets has no URL such as https://host/hook")
-        }
-        return Webhook(url: page.place, path: page.path)
     }
 
     package subscript(name: [UInt8]) -> Target? { targets[name] }

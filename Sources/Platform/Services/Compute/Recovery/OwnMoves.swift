@@ -2,6 +2,7 @@ import PlatformKit
 import SQL
 import ServiceAPI
 import Synchronization
+import Throttling
 
 /// Moves servers on the service's own initiative. It uses the API, so owners see the usual actions and events.
 final class OwnMoves: Sendable {
@@ -11,7 +12,7 @@ final class OwnMoves: Sendable {
     /// Before a server for which no host was found is looked at again.
     private static let searchPause = 10 * Moment.second
     /// After a move that has failed. It doubles with each failure in a row.
-    private static let (firstPause, longestPause) = (15 * Moment.second, 1800 * Moment.second)
+    private static let backoff = Backoff(first: 15 * Moment.second, limit: 1800 * Moment.second)
 
     private let context: Context
     private let searchedAt = Mutex<[ServerID: Int64]>([:])
@@ -43,9 +44,7 @@ final class OwnMoves: Sendable {
         let failures = try context.read { try Self.migrations(of: server, in: $0) }.prefix {
             $0.status == .error && $0.userID == Self.user
         }
-        if let last = failures.first,
-            now - last.updatedAt < min(Self.firstPause << (failures.count - 1), Self.longestPause)
-        {
+        if let last = failures.first, now - last.updatedAt < Self.backoff.delay(afterFailures: failures.count) {
             return false
         }
         guard try Self.obstacle(to: server, context) != nil else { return true }

@@ -3,6 +3,7 @@ import Logging
 import PlatformKit
 import SQL
 import ServiceAPI
+import Throttling
 
 /// An action of an alarm that has not been carried out yet.
 struct Delivery: Record {
@@ -19,6 +20,8 @@ struct Actions: Sendable {
     let database: Database
     let configuration: MeteringConfiguration
     let logger: Logger
+
+    private static let backoff = Backoff(first: 2 * Int.second, limit: 128 * Int.second, factor: 4)
 
     /// Throws if an action is not supported. For a stack's `trust+` URL, returns the signed URL of the same resource,
     /// which is looked up with the caller's rights.
@@ -56,14 +59,14 @@ struct Actions: Sendable {
         while lease.isHeld, case let round = try due(), !round.isEmpty {
             for var delivery in round {
                 guard goesOn() else { return }
-                let status = send(delivery)
+                let status = Webhook.Status(send(delivery))
                 delivery.attempts += 1
-                delivery.dueAt = configuration.world.time + (Int.second << (2 * delivery.attempts - 1))
-                let isRetried = (status >= 500 || status == 429) && delivery.attempts < Limits.deliveryAttempts
-                if status >= 300, !isRetried {
+                delivery.dueAt = configuration.world.time + Self.backoff.delay(afterFailures: delivery.attempts)
+                let isRetried = status.isTemporary && delivery.attempts < Limits.deliveryAttempts
+                if !status.isDelivered, !isRetried {
                     logger.warning(
                         "An alarm's action failed",
-                        metadata: ["alarm": "\(delivery.body.alarmID)", "status": "\(status)"])
+                        metadata: ["alarm": "\(delivery.body.alarmID)", "status": "\(status.code)"])
                 }
                 try database.write(locking: []) { try isRetried ? delivery.update(in: $0) : delivery.delete(in: $0) }
             }
