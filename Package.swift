@@ -522,6 +522,11 @@ let package = Package(
     swiftLanguageModes: [.v6]
 )
 
+// With this the proxy's handlers do not check their executor at each call, which would cost a GET a tenth more.
+for target in package.targets where ["Proxy", "S3API", "SwiftAPI"].contains(target.name) {
+    target.swiftSettings?.append(.enableUpcomingFeature("NonisolatedNonsendingByDefault"))
+}
+
 // The development build (scripts/build) is the release configuration with less to optimize, which takes most of a
 // build's time. It optimizes the code that handles data and the services' kit, and not the tests, the commands or the
 // services themselves.
@@ -535,7 +540,7 @@ if Context.environment["RINGFORT_DEVELOPMENT_BUILD"] != nil {
     for target in package.targets where target.swiftSettings != nil {
         let handlesData = dataPaths.contains(target.name) || !unoptimized.contains { target.path?.hasPrefix($0) == true }
         let isOptimized = handlesData && !inWork.contains(target.name)
-        target.swiftSettings = settings + [.unsafeFlags(["-enable-testing", isOptimized ? "-O" : "-Onone"])]
+        target.swiftSettings?.append(.unsafeFlags(["-enable-testing", isOptimized ? "-O" : "-Onone"]))
         if ["Identity", "Main"].contains(target.name) {
             target.swiftSettings?.append(.define("RINGFORT_DEVELOPMENT_BUILD"))
         }

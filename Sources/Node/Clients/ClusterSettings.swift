@@ -19,10 +19,11 @@ package struct ClusterSettings: Equatable, Sendable {
     package var hosts: [String] {
         let lists = [Setting.hostNamesDomains, .bucketDomains, .websiteDomains].map { values[$0.rawValue] ?? "" }
         let virtualIP = [values[Setting.cloudVirtualIP.rawValue]].compactMap { $0 }
-        return virtualIP + lists.joined(separator: ",").split { $0 == "," || $0 == " " }.flatMap { domain -> [String] in
-            let name = domain.hasPrefix(".") ? String(domain.dropFirst()) : String(domain)
-            return [name, "*." + name]
-        }
+        return virtualIP
+            + lists.joined(separator: ",").split { $0 == "," || $0 == " " }.flatMap { domain -> [String] in
+                let name = domain.hasPrefix(".") ? String(domain.dropFirst()) : String(domain)
+                return [name, "*." + name]
+            }
     }
 }
 

@@ -29,8 +29,7 @@ package struct DeviceOpener: Sendable {
     /// Blocks, for good if the disk hangs.
     ///
     /// - Parameter isRetry: an empty directory is then not taken for a new disk.
-    func open(_ device: NodeDevice, _ disks: DiskRegister, isFounding: Bool, isRetry: Bool) throws -> Opened
-    {
+    func open(_ device: NodeDevice, _ disks: DiskRegister, isFounding: Bool, isRetry: Bool) throws -> Opened {
         if device.isEmpty {
             try disks.checkMount(ofEmpty: device)
             if disks.knows(device.id) {

@@ -27,6 +27,11 @@ extension Gate {
         return try await lookup.container(name, in: entry.account)
     }
 
+    /// The same without waiting, if it is the requester's own and is cached.
+    package func cachedBucket(named name: [UInt8]) -> ContainerFacts? {
+        requester.home.flatMap { lookup.cachedContainer(name, in: $0) }
+    }
+
     /// Enters a bucket of the S3 API, or an object in it.
     ///
     /// - Parameter isForm: whether the signature is still to come; call `requirePayer` after it.

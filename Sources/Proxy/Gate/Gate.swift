@@ -84,6 +84,30 @@ package struct Gate {
         _ action: AccessAction, version: VersionChoice? = nil, with others: [AccessAction] = [],
         upload: [UInt8]? = nil, length: UInt64 = 0
     ) async throws -> ObjectPermit {
+        if version == nil, others.isEmpty, let permit = try admitWithoutWaiting(action) { return permit }
+        return try await admitWithLookups(action, version: version, with: others, upload: upload, length: length)
+    }
+
+    /// Most requests need no lookup and no turn, and each async call would cost them 300 instructions.
+    @inline(never)
+    private func admitWithoutWaiting(_ action: AccessAction) throws -> ObjectPermit? {
+        let access = try accessToPath(action)
+        if request.bucket == nil { request.bucket = lookup.cachedContainer(access.bucket ?? [], in: access.account) }
+        guard let bucket = request.bucket, bucket.policy == nil, requester.user?.policies == nil, !hasLimits,
+            !bucket.hasPreparation || request.isRead
+        else { return nil }
+        var facts = AccessFacts(bucket: bucket)
+        guard let grant = try (try? AccessDecision.decide(access, self, &facts))?.get() else { return nil }
+        request.grant = grant
+        request.matchBudget = nil
+        try request.checkConnected()
+        return try makePermit(access, grant, facts, namedVersion: nil)
+    }
+
+    @inline(never)
+    private func admitWithLookups(
+        _ action: AccessAction, version: VersionChoice?, with others: [AccessAction], upload: [UInt8]?, length: UInt64
+    ) async throws -> ObjectPermit {
         var facts = factsOfPath
         var access = try accessToPath(action)
         access.upload = upload
@@ -132,9 +156,6 @@ package struct Gate {
     private func admit(_ access: AccessRequest, with others: [AccessAction] = [], _ facts: inout AccessFacts)
         async throws -> Grant
     {
-        if access.key != nil, facts.bucket == nil, let name = access.bucket {
-            facts.bucket = lookup.cachedContainer(name, in: access.account).map { .some($0) }
-        }
         let grant = try await decide(access, &facts)
         if !others.isEmpty { try await require(others, accompanying: access, grant, facts) }
         if access.key != nil, facts.bucket == nil {

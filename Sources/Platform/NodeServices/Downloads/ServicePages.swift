@@ -30,7 +30,8 @@ package final class ServicePages: WebPages, ImageDownloads {
     }
 
     func download<Result>(
-        _ request: ImageDownload, _ take: (_ length: Int64?, _ next: @escaping () throws -> ByteBuffer?) throws -> Result
+        _ request: ImageDownload,
+        _ take: (_ length: Int64?, _ next: @escaping () throws -> ByteBuffer?) throws -> Result
     ) throws -> Result {
         guard request.isFromCatalog else { return try downloadForUser(request.address, token: request.token, take) }
         var outgoing = try Self.downloadRequest(request.address)

@@ -6,7 +6,10 @@ import StorageWire
 /// The one stage of rate limits: those on requests and bytes (`RequestThrottle`), then OpenStack's (`RateLimits`).
 extension Gate {
     /// False for most requests.
-    var hasLimits: Bool { request.loop.settings != nil || request.bucket?.trafficLimit != nil }
+    var hasLimits: Bool {
+        request.loop.settings?.traffic != nil || request.loop.settings?.rateLimits != nil
+            || request.bucket?.trafficLimit != nil
+    }
 
     /// Waits for the limits on what the path names.
     func waitForLimits() async throws {

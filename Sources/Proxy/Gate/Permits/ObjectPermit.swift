@@ -50,6 +50,7 @@ package final class ObjectPermit {
     }
     /// Whether the requester acts as the account's owner, or a policy has allowed the action.
     package var isOwner: Bool { grant.isOwner }
+    var isUnconditional: Bool { grant.isUnconditional }
     /// The listing of the bucket.
     package var table: TableTarget {
         TableTarget(cluster: loop.cluster, account: target.account, container: target.container)

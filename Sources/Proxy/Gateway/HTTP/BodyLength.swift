@@ -1,3 +1,5 @@
+import HTTPServer
+
 /// How long the body of a PUT is said to be.
 package enum BodyLength: Equatable, Sendable {
     case known(UInt64)
@@ -5,7 +7,8 @@ package enum BodyLength: Equatable, Sendable {
     case chunked
 
     /// - Throws: 411 without either, 413 beyond the largest object, 400 for a bad number, 501 for another coding.
-    package init(_ headers: some HeaderFields, constraints: Constraints) throws(OperationError) {
+    @specialized(where Fields == RequestHead)
+    package init<Fields: HeaderFields>(_ headers: Fields, constraints: Constraints) throws(OperationError) {
         if let coding = headers.value(of: "transfer-encoding"), !coding.isEmpty {
             guard coding.trimmed.equalsIgnoringCase("chunked") else {
                 throw OperationError(

@@ -31,7 +31,8 @@ package struct Preconditions: Sendable {
     private var ifRange: [UInt8]?
 
     /// Dates that cannot be parsed are ignored.
-    package init(_ headers: some HeaderFields) {
+    @specialized(where Fields == RequestHead)
+    package init<Fields: HeaderFields>(_ headers: Fields) {
         headers.forEachField { name, value in
             // All four names begin alike, which most other names do not.
             guard name.count >= 8, ASCII.lower(name[0]) == UInt8(ascii: "i"), name[2] == UInt8(ascii: "-") else {

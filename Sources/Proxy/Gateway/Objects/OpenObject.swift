@@ -78,6 +78,7 @@ extension Gate {
 /// An object that is being read. Its replicas are released with it.
 ///
 /// A reader calls `follow`, `resolve` and `unlock`, in this order, and then `send`s or copies it.
+@usableFromInline
 package final class OpenObject {
     package let permit: ObjectPermit
     package var options: ReadOptions
@@ -89,6 +90,8 @@ package final class OpenObject {
     package var view: ObjectView
     /// Holds `read` after a link was followed.
     private var linked: LinkedRead?
+    /// Whether it has plain bytes of its own, and its permit has no condition.
+    private let isSimple: Bool
 
     private static let damagedManifest = StorageFailure(.corrupt, "a manifest can't be read")
 
@@ -100,6 +103,7 @@ package final class OpenObject {
         self.reply = reply
         self.read = read
         self.options = options
+        isSimple = head.isPlain && head.item(S3Item.encryption) == nil && permit.isUnconditional
         view = ObjectView(head)
     }
 
@@ -118,7 +122,29 @@ package final class OpenObject {
     /// Goes on to the key's current version, and to the target of a symlink. False if there is none.
     ///
     /// - Parameter reportsPlace: whether the response says where that has led, even if it fails.
+    @inlinable
     package func follow(reportsPlace: Bool = false) async throws -> Bool {
+        isReady ? true : try await followLinks(reportsPlace: reportsPlace)
+    }
+
+    /// Finds out what a large object stands for, and applies the permit's condition on the object's own ACL.
+    @inlinable
+    package func resolve() async throws {
+        if !isReady { try await resolveManifest() }
+    }
+
+    /// Makes an encrypted body readable, and checks the client's key.
+    @inlinable
+    package func unlock() async throws {
+        if !isReady { try await unlockBody() }
+    }
+
+    /// True of most objects, which then cost no async calls.
+    @usableFromInline
+    var isReady: Bool { isSimple && options.customerKey == nil }
+
+    @usableFromInline
+    func followLinks(reportsPlace: Bool) async throws -> Bool {
         guard !head.isPlain, head.currentVersion != nil || head.link != nil && !options.wantsLink else { return true }
         let linked = LinkedRead(
             loop, wanted: options.wanted, newest: options.wantsNewest, walk: LinkWalk(stopsAtLinks: options.wantsLink),
@@ -137,8 +163,8 @@ package final class OpenObject {
         return true
     }
 
-    /// Finds out what a large object stands for.
-    package func resolve() async throws {
+    @usableFromInline
+    func resolveManifest() async throws {
         try permit.confirm(head)
         guard !head.isPlain else { return }
         if head.isStaticManifest {
@@ -148,8 +174,8 @@ package final class OpenObject {
         }
     }
 
-    /// Makes an encrypted body readable, and checks the client's key.
-    package func unlock() async throws {
+    @usableFromInline
+    func unlockBody() async throws {
         // Clients send HEAD before they delete, which must work without the key manager's key.
         if options.customerKey == nil,
             head.item(S3Item.encryption) == nil || !options.wantsBody && head.bodyLock?.keyID != nil

@@ -169,10 +169,10 @@ extension ProxyRequest {
     /// Like `wait`, but throws `ClientDisconnected` as soon as the client is gone. The caller ends the operation.
     package func waitWhileConnected<Value>(_ start: (_ then: @escaping (Value) -> Void) -> Void) async throws -> Value {
         try checkConnected()
-        let waiter = Waiter<Value>(loop.executor)
+        let waiter = Waiter<Value?>(loop.executor, nil)
         waiter.next = suspensions
         suspensions = waiter
-        start(waiter.finish)
+        start { waiter.finish(.some($0)) }
         if !waiter.isOver { await withUnsafeContinuation { waiter.continuation = $0 } }
         remove(waiter)
         guard let value = waiter.value.take(), !isGone else { throw ClientDisconnected() }

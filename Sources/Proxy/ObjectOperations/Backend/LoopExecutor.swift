@@ -24,6 +24,7 @@ final class LoopExecutor: TaskExecutor, @unchecked Sendable {
     }
 
     /// Starts a task. Called from another task, it begins when that one suspends; otherwise at once.
+    @inline(__always)
     func spawn(_ work: @escaping () async -> Void) {
         nonisolated(unsafe) let work = work
         runJobs { _ = Task(executorPreference: self) { await work() } }
@@ -33,8 +34,8 @@ final class LoopExecutor: TaskExecutor, @unchecked Sendable {
     ///
     /// The callback has to be called, or the task never ends. Further calls are ignored.
     func wait<Value>(_ start: (_ then: @escaping (Value) -> Void) -> Void) async -> Value {
-        let waiter = Waiter<Value>(self)
-        start(waiter.finish)
+        let waiter = Waiter<Value?>(self, nil)
+        start { waiter.finish(.some($0)) }
         while true {
             if let value = waiter.value.take() { return value }
             await withUnsafeContinuation { waiter.continuation = $0 }
@@ -97,12 +98,19 @@ class Suspension {
 }
 
 /// A `Suspension` with the callback's value.
+///
+/// `Value` is the optional itself: otherwise each release would look up the optional's type at run time.
 final class Waiter<Value>: Suspension {
-    var value: Value?
+    var value: Value
+
+    init(_ executor: LoopExecutor, _ empty: Value) {
+        value = empty
+        super.init(executor)
+    }
 
     func finish(_ value: Value) {
         guard !isOver else { return }
-        self.value = .some(value)
+        self.value = value
         resume()
     }
 }

@@ -26,7 +26,9 @@ package enum MetadataTarget {
 /// Metadata names as they are stored and sent: each letter after something that is no letter is upper case, as Python's
 /// `title()` makes it.
 package enum MetadataName {
-    package static func canonical(_ name: some Collection<UInt8>) -> [UInt8] {
+    @specialized(where Name == UnsafeRawBufferPointer)
+    @specialized(where Name == [UInt8])
+    package static func canonical<Name: Collection<UInt8>>(_ name: Name) -> [UInt8] {
         var canonical = [UInt8]()
         canonical.reserveCapacity(name.count)
         var follows = false

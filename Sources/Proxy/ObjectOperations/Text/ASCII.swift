@@ -1,9 +1,12 @@
 /// Tests and conversions of ASCII text in bytes, without locale.
+@usableFromInline
 package enum ASCII {
+    @inlinable
     package static func isDigit(_ byte: UInt8) -> Bool {
         byte &- 48 < 10
     }
 
+    @inlinable
     package static func lower(_ byte: UInt8) -> UInt8 {
         byte &- 65 < 26 ? byte | 32 : byte
     }
@@ -12,15 +15,18 @@ package enum ASCII {
         byte &- 97 < 26 ? byte & 0xDF : byte
     }
 
+    @inlinable
     package static func isLetter(_ byte: UInt8) -> Bool {
         (byte | 32) &- 97 < 26
     }
 
+    @inlinable
     static func isBlank(_ byte: UInt8) -> Bool {
         byte == 32 || byte &- 9 < 5
     }
 
     /// Whether no byte has its top bit set.
+    @usableFromInline
     static func isASCII(_ text: UnsafeRawBufferPointer) -> Bool {
         var index = 0
         var bits: UInt64 = 0
@@ -35,6 +41,7 @@ package enum ASCII {
         return bits & 0x8080_8080_8080_8080 == 0
     }
 
+    @inlinable
     package static func hexValue(_ byte: UInt8) -> UInt8? {
         if isDigit(byte) { return byte &- 48 }
         let letter = (byte | 32) &- 97
@@ -44,6 +51,7 @@ package enum ASCII {
 
 extension Collection<UInt8> {
     /// Whether these bytes are `text`, both in any case of ASCII letters.
+    @inlinable
     package func equalsIgnoringCase(_ text: StaticString) -> Bool {
         guard count == text.utf8CodeUnitCount else { return false }
         var expected = text.utf8Start
@@ -55,16 +63,19 @@ extension Collection<UInt8> {
     }
 
     /// Whether these bytes begin with `text`, both in any case of ASCII letters.
+    @inlinable
     package func hasPrefixIgnoringCase(_ text: StaticString) -> Bool {
         count >= text.utf8CodeUnitCount && prefix(text.utf8CodeUnitCount).equalsIgnoringCase(text)
     }
 
     /// Whether these bytes are exactly `text`.
+    @inlinable
     package func equals(_ text: StaticString) -> Bool {
         count == text.utf8CodeUnitCount && text.withUTF8Buffer { elementsEqual($0) }
     }
 
     /// The value of one or more decimal digits and nothing else. Saturates, so that a huge number exceeds every limit.
+    @inlinable
     package var decimal: UInt64? {
         guard !isEmpty else { return nil }
         var value: UInt64 = 0
@@ -88,12 +99,14 @@ extension Collection<UInt8> {
     }
 
     /// Whether OpenStack Swift takes this value for true (`config_true_value`).
+    @inlinable
     package var isTrueValue: Bool {
         equalsIgnoringCase("true") || equals("1") || equalsIgnoringCase("yes") || equalsIgnoringCase("on")
             || equalsIgnoringCase("t") || equalsIgnoringCase("y")
     }
 
     /// Whether the bytes are well-formed UTF-8.
+    @inlinable
     package var isUTF8: Bool {
         if withRawBytes({ ASCII.isASCII($0) }) { return true }
         return String(validating: self, as: UTF8.self) != nil
@@ -103,13 +116,13 @@ extension Collection<UInt8> {
 /// Names of headers are compared with many others, and many begin alike: these look at the end first.
 extension UnsafeRawBufferPointer {
     /// Whether these bytes are `text`, both in any case of ASCII letters.
-    @inline(__always)
+    @inlinable @inline(__always)
     package func equalsIgnoringCase(_ text: StaticString) -> Bool {
         count == text.utf8CodeUnitCount && hasPrefixIgnoringCase(text)
     }
 
     /// Whether these bytes begin with `text`, both in any case of ASCII letters.
-    @inline(__always)
+    @inlinable @inline(__always)
     package func hasPrefixIgnoringCase(_ text: StaticString) -> Bool {
         var index = text.utf8CodeUnitCount
         guard count >= index else { return false }
@@ -123,6 +136,7 @@ extension UnsafeRawBufferPointer {
 
 extension BidirectionalCollection<UInt8> {
     /// Without blanks at both ends.
+    @inlinable
     package var trimmed: SubSequence {
         guard let first = firstIndex(where: { !ASCII.isBlank($0) }),
             let last = lastIndex(where: { !ASCII.isBlank($0) })
@@ -144,7 +158,7 @@ extension RangeReplaceableCollection<UInt8> {
 
 extension Collection<UInt8> {
     /// The bytes as raw memory, copied only when they are not contiguous.
-    @inline(__always)
+    @inlinable @inline(__always)
     package func withRawBytes<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
         if let result = withContiguousStorageIfAvailable({ body(UnsafeRawBufferPointer($0)) }) { return result }
         return Array(self).withUnsafeBytes(body)

@@ -21,7 +21,11 @@ package enum PercentEncoding {
         }
     }
 
-    package static func decoded(_ text: some Collection<UInt8>) -> [UInt8] {
+    @specialized(where Text == Slice<UnsafeRawBufferPointer>)
+    @specialized(where Text == UnsafeRawBufferPointer)
+    @specialized(where Text == [UInt8])
+    @specialized(where Text == ArraySlice<UInt8>)
+    package static func decoded<Text: Collection<UInt8>>(_ text: Text) -> [UInt8] {
         var output = [UInt8]()
         output.reserveCapacity(text.count)
         decode(text, into: &output)
@@ -29,7 +33,9 @@ package enum PercentEncoding {
     }
 
     /// Everything but unreserved characters and `/` encoded, as Python's `quote`.
-    package static func encoded(_ bytes: some Collection<UInt8>) -> [UInt8] {
+    @specialized(where Bytes == [UInt8])
+    @specialized(where Bytes == ArraySlice<UInt8>)
+    package static func encoded<Bytes: Collection<UInt8>>(_ bytes: Bytes) -> [UInt8] {
         var output = [UInt8]()
         output.reserveCapacity(bytes.count)
         for byte in bytes {

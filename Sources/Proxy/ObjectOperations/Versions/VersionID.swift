@@ -9,7 +9,9 @@ package struct VersionID: Hashable, Sendable {
     package init(_ timestamp: Timestamp) { self.timestamp = timestamp }
 
     /// `nil` for what is no timestamp.
-    package init?(parsing text: some Collection<UInt8>) {
+    @specialized(where Text == [UInt8])
+    @specialized(where Text == ArraySlice<UInt8>)
+    package init?<Text: Collection<UInt8>>(parsing text: Text) {
         let parts = text.split(separator: UInt8(ascii: "_"), maxSplits: 1, omittingEmptySubsequences: false)
         let numbers = parts[0].split(separator: UInt8(ascii: "."), maxSplits: 1, omittingEmptySubsequences: false)
         guard let seconds = numbers[0].decimal, seconds <= 9_999_999_999 else { return nil }
@@ -64,7 +66,8 @@ package enum VersionName {
     static func isOne(_ name: [UInt8]) -> Bool { name.count > digits + 2 && name[0] == 0 && name[1] != 0 }
 
     /// `nil` for any other name.
-    package static func decode(_ name: some Collection<UInt8>) -> (object: [UInt8], id: VersionID)? {
+    @specialized(where Name == [UInt8])
+    package static func decode<Name: Collection<UInt8>>(_ name: Name) -> (object: [UInt8], id: VersionID)? {
         let name = Array(name)
         guard name.count > digits + 2, name[0] == 0, name[name.count - digits - 1] == 0,
             let number = name.suffix(digits).decimal

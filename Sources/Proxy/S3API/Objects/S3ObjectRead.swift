@@ -15,6 +15,7 @@ enum S3ObjectRead {
     }
 
     /// Opens the object, or fails with the reason why there is none.
+    @inline(__always)
     static func open(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> OpenObject {
         let options = try options(of: request)
         var relocations = 0

@@ -98,6 +98,7 @@ final class S3Route: Sendable {
     // MARK: Running
 
     /// Takes the request through the gate to its handler.
+    @inline(__always)
     func run(_ request: ProxyRequest, _ call: S3Call) async throws -> ProxyResponse {
         let gate = request.gate
         switch handler {
@@ -117,10 +118,13 @@ final class S3Route: Sendable {
             let bucket = try await enterBucket(request, call)
             let upload = call.parameters.value(of: "uploadId").map { Array($0) }
             let createsObject = action.effect == .create && upload == nil
+            let namesVersion = action.takesVersion && call.parameters.contains("versionId")
             let permit = try await gate.admitObject(
-                action, version: action.takesVersion ? call.version : nil,
+                action, version: namesVersion ? (try? call.version) ?? .unversioned : nil,
                 with: createsObject ? S3NewObject.actions(of: request, in: bucket) : [], upload: upload,
                 length: createsObject || upload != nil ? call.announcedLength(request.head) : 0)
+            // An invalid version is reported only to those who have access.
+            if namesVersion { _ = try call.version }
             return try await handler(request, permit)
         }
     }
@@ -130,10 +134,12 @@ final class S3Route: Sendable {
         return home
     }
 
+    @inline(__always)
     private func enterBucket(_ request: ProxyRequest, _ call: S3Call) async throws -> ContainerFacts {
-        guard let bucket = try await request.gate.bucket(named: call.address.bucket ?? []) else {
-            throw OperationError(.notFound)
-        }
+        let name = call.address.bucket ?? []
+        var found = request.gate.cachedBucket(named: name)
+        if found == nil { found = try await request.gate.bucket(named: name) }
+        guard let bucket = found else { throw OperationError(.notFound) }
         call.bucketForCORS = bucket
         try request.gate.enter(bucket, key: call.address.key, isForm: isForm)
         if bucket.hasVersions, let origin = request.head.value(of: "x-ringfort-origin"),

@@ -74,6 +74,7 @@ final class SwiftCall: APICall {
         }
     }
 
+    @inline(__always)
     private func handle(_ request: ProxyRequest, _ endpoint: GatewayEndpoint) async throws -> ProxyResponse {
         let head = request.head
         let sync = request.settings?.sync.flatMap {

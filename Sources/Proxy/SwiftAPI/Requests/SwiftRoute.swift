@@ -57,6 +57,7 @@ final class SwiftRoute: Sendable {
     }
 
     /// Takes the request through the gate to its handler.
+    @inline(__always)
     func run(_ request: ProxyRequest, _ call: SwiftCall) async throws -> ProxyResponse {
         let gate = request.gate
         switch handler {
