@@ -450,6 +450,33 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.relay(keeps_ids=False)
         self.send_nothing_that_is_denied()
 
+    def change_nothing_that_is_denied(self):
+        self.put("tagged")
+        self.put("undeleted")
+        marker = self.bucket.delete_object(Key="undeleted")["VersionId"]
+        self.drain()
+        denied = {"Effect": "Deny", "Principal": "*", "Action": "s3:GetObjectVersionForReplication", "Resource": "*"}
+        self.bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": [denied]}))
+        # The worker reads the bucket's settings each second.
+        time.sleep(1.5)
+        tags = [{"Key": "a", "Value": "1"}]
+        self.bucket.put_object_tagging(Key="tagged", Tagging={"TagSet": tags})
+        self.bucket.delete_object(Key="undeleted", VersionId=marker)
+        self.await_problem("a policy denies")
+        time.sleep(1)
+        self.assertEqual((self.copy.get_object_tagging(Key="tagged")["TagSet"], list(current(self.copy))), ([], ["tagged"]))
+        self.bucket.delete_bucket_policy()
+        self.drain()
+        self.assertEqual((self.copy.get_object_tagging(Key="tagged")["TagSet"], len(current(self.copy))), (tags, 2))
+
+    def test_later_deny_holds_changes_for_a_ringfort(self):
+        self.replicate()
+        self.change_nothing_that_is_denied()
+
+    def test_later_deny_holds_changes_for_another_store(self):
+        self.relay(keeps_ids=False)
+        self.change_nothing_that_is_denied()
+
     def test_a_replica_gets_the_default_key_of_its_bucket(self):
         default = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "theirs"}}
         self.copy.put_bucket_encryption(ServerSideEncryptionConfiguration={"Rules": [default]})

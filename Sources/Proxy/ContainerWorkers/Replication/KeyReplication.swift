@@ -86,6 +86,7 @@ final class KeyReplication {
     /// Runs while the receipts are still there, so that an interrupted attempt is repeated.
     private func deleteIfRevived(then: @escaping Done) {
         guard history.isPurged else { return then(.success(())) }
+        if let refusal = link.refusal(toChange: key) { return then(.failure(refusal)) }
         RemoteListing.versions(of: key, in: bucket, claimed: history.claimed) { [self] result in
             result.orFail(then) { remote in
                 guard history.isRevived(in: remote) else { return then(.success(())) }
@@ -102,9 +103,13 @@ final class KeyReplication {
         guard bucket.isOpen() else { return then(.failure(RemoteBucket.closed)) }
         let next: Done = { [self] in $0.orFail(then) { link.loop.turns.take { [self] in takeSteps(then: then) } } }
         switch step {
-        case .send(let version) where version.isImpliedMarker: sendMarker(version, version.intent, then: next)
+        case .send(let version) where version.isImpliedMarker:
+            if let refusal = link.refusal(toChange: key) { return then(.failure(refusal)) }
+            sendMarker(version, version.intent, then: next)
         case .send(let version): read(version, next) { [self] in send(version, $0, then: next) }
-        case .update(let version): read(version, next) { [self] in update(version, $0, then: next) }
+        case .update(let version):
+            if let refusal = link.refusal(toChange: key, version.id) { return then(.failure(refusal)) }
+            read(version, next) { [self] in update(version, $0, then: next) }
         case .deleteReplaced(let id, var receipt):
             let copy = receipt.replaced
             receipt.replaced = ""

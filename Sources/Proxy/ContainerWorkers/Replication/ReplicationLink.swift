@@ -98,6 +98,12 @@ struct ReplicationLink {
     /// What policies forbid the rules' author to read.
     var denials: RuleDenials { RuleDenials(.replication, of: facts.head, policy: facts.policy, loop) }
 
+    /// Why a change to what the remote has of a key must wait. Tags do not count, so that a copy follows those that
+    /// close it.
+    func refusal(toChange key: [UInt8], _ version: VersionID? = nil) -> ReplicationFailure? {
+        denials.denial(toRead: key, version: version, tags: nil).map { ReplicationFailure($0, hasCopy: true) }
+    }
+
     func origin(of version: VersionID) -> String { ReplicaOrigin.text(bucket: facts.hash, version: version) }
 
     /// The rules for a key, the highest priority first.

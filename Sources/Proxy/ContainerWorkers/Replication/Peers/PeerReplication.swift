@@ -258,6 +258,11 @@ final class PeerReplication {
         KeyState.read(link.loop, peer.target) { [self] result in
             result.mapError(ReplicationFailure.init).orFail(then) { state in
                 let receipt = history.orphans[id] ?? history.versions.last { $0.id == id }?.receipt
+                if let refusal = link.refusal(toChange: peer.key, id) {
+                    // The deletion of a version that was never sent must not fill the backlog.
+                    let mayBeThere = receipt.map { !$0.isDenied } ?? peer.bucket.replicatesBack
+                    return then(mayBeThere ? .failure(refusal) : .success(()))
+                }
                 // Not the original of an earlier release's replica: that release deletes surplus copies itself.
                 var description = peer.description(of: receipt?.state == .copied ? receipt?.copyID ?? id : id)
                 // The request that deleted it may not have restored the pointer yet.

@@ -37,7 +37,7 @@ final class PeerTransfer {
         // A copy that is there follows its source's tags, also those that close it.
         let tags = sendsBytes && !object.isMarker ? object.tagSet : nil
         if let denial = peer.link.denials.denial(toRead: peer.key, version: version.id, tags: tags) {
-            return fail(ReplicationFailure(denial, hasCopy: hasCopy))
+            return fail(ReplicationFailure(denial, hasCopy: hasCopy || object.isReplica))
         }
         peer.bucket.readEncryption(if: headers.isEncrypted) { [self] result in
             result.orFail(completion) { transfer(sendsBytes: sendsBytes) }
