@@ -486,6 +486,7 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.put("s3", ServerSideEncryption="AES256")
         self.drain()
         self.assertEqual([self.copy.head_object(Key=key).get("SSEKMSKeyId") for key in ("kms", "s3")], ["theirs"] * 2)
+        self.assertEqual([report["lacks_kms_key"] for report in self.reports()], [False])
 
     def test_the_sender_asks_for_the_default_key(self):
         default = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "aws:kms", "KMSMasterKeyID": "theirs"}}
@@ -514,6 +515,8 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.assertEqual(
             [self.copy.head_object(Key=key)["ServerSideEncryption"] for key in ("s3", "kms")], ["AES256"] * 2
         )
+        eventually(lambda: [report["lacks_kms_key"] for report in self.reports()] == [True], "the status says so")
+        self.assertIn("replication-without-key", self.findings())
         keyed = rule(self.name, self.name)
         keyed["Destination"]["EncryptionConfiguration"] = {"ReplicaKmsKeyID": "theirs"}
         replicate(self.bucket, keyed)

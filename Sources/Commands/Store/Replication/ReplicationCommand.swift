@@ -31,10 +31,11 @@ struct ReplicationCommand: ParsableCommand {
                     report.problem.isEmpty ? activity : report.problem,
                     report.failed > 0 ? "\(report.failedText) key(s) failed, such as \(report.failedExample)" : nil,
                 ].compactMap { $0 }
+                let warning = report.lacksKey ? "; has replicas of SSE-KMS objects without SSE-KMS" : ""
                 print(
                     report.bucket.padded(32), report.destination.padded(32), report.backlogText.padded(8),
                     Terminal.duration(report.lagSeconds).padded(8),
-                    states.isEmpty ? "up to date" : states.joined(separator: "; "))
+                    (states.isEmpty ? "up to date" : states.joined(separator: "; ")) + warning)
             }
         }
 
@@ -45,6 +46,7 @@ struct ReplicationCommand: ParsableCommand {
                 JSONMember("backlog", .integer(report.backlog)),
                 JSONMember("lag_seconds", .integer(Int(report.lagSeconds))),
                 JSONMember("failed_keys", .integer(report.failed)),
+                JSONMember("lacks_kms_key", .bool(report.lacksKey)),
                 JSONMember("scanning", .bool(report.isScanning)),
                 JSONMember("problem", report.problem.isEmpty ? .null : .string(report.problem)),
             ])

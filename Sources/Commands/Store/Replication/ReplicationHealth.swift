@@ -11,8 +11,10 @@ package enum ReplicationHealth {
     package static func examine(map: ClusterMap, data: String) throws -> [Finding] {
         guard map.settings.keys.contains(where: { $0.hasPrefix(Remote.settingPrefix) }) else { return [] }
         return try ReplicationClient(data: data).reports().flatMap { report in
-            [finding(for: report, data: Quoting.shell(data)), failure(in: report, data: Quoting.shell(data))]
-                .compactMap { $0?.about(["\(report.bucket) to \(report.destination)"]) }
+            [
+                finding(for: report, data: Quoting.shell(data)), failure(in: report, data: Quoting.shell(data)),
+                lostKey(in: report),
+            ].compactMap { $0?.about(["\(report.bucket) to \(report.destination)"]) }
         }
     }
 
@@ -24,6 +26,16 @@ package enum ReplicationHealth {
                     fix: "Fix the other problems first.")
             ]
         }
+    }
+
+    private static func lostKey(in report: ReplicationReport) -> Finding? {
+        guard report.lacksKey else { return nil }
+        return .note(
+            "replication-without-key",
+            "Bucket \(report.bucket) has SSE-KMS objects whose replicas at \(report.destination) are stored without "
+                + "SSE-KMS, so no key can be disabled to lock them.",
+            fix: "Give the remote bucket a default SSE-KMS key, or the rule a ReplicaKmsKeyID. That protects later "
+                + "replicas only.")
     }
 
     private static func failure(in report: ReplicationReport, data: String) -> Finding? {

@@ -245,6 +245,7 @@ final class KeyReplication {
         let upload = VersionUpload(
             bucket, key: key, body,
             headers: headers.all(origin: link.origin(of: version.id), encryption: encryption),
+            losesKey: headers.losesKey(with: encryption),
             record: { [self] id, recorded in
                 intent.upload = id
                 store(intent, of: version.id, then: recorded)

@@ -201,7 +201,7 @@ final class ReplicationLane {
                 share.lease.maintain(
                     hasWork: share.hasWork || now < share.activeUntil || running.values.contains { $0 === share },
                     problem: retries.problem,
-                    failed: share.failedKeys, isScanning: share.isScanning
+                    failed: share.failedKeys, isScanning: share.isScanning, lacksKey: bucket?.lacksKey == true
                 ) { [self] result in
                     // A shard without a majority must not stop the others.
                     guard case .failure(let failure) = result, shares.count > 1 else { return next(result) }

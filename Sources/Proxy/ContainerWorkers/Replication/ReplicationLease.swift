@@ -24,6 +24,8 @@ final class ReplicationLease {
         /// See `FailedKeys`.
         var failed = 0
         var failedExample = ""
+        /// See `RemoteBucket.lacksKey`. It stays set, because such a replica stays as it is.
+        var lacksKey = false
     }
 
     private let loop: ProxyLoop
@@ -69,10 +71,11 @@ final class ReplicationLease {
 
     /// Takes or renews the lease if there is work or news, unless another node has it.
     func maintain(
-        hasWork: Bool, problem: String, failed: FailedKeys, isScanning: Bool, then: @escaping ReplicationCallback<Void>
+        hasWork: Bool, problem: String, failed: FailedKeys, isScanning: Bool, lacksKey: Bool,
+        then: @escaping ReplicationCallback<Void>
     ) {
         let began = loop.eventLoop.now
-        if let renewed, problem == record.problem, isScanning == record.isScanning,
+        if let renewed, problem == record.problem, isScanning == record.isScanning, record.lacksKey || !lacksKey,
             failed.count == record.failed || isScanning && failed.count < record.failed,
             !hasWork || began < renewed + Self.renewalInterval
         {
@@ -101,6 +104,7 @@ final class ReplicationLease {
                 next.expires = now + Self.durationSeconds
                 next.problem = problem
                 next.isScanning = isScanning
+                next.lacksKey = lacksKey || last?.lacksKey == true
                 (next.failed, next.failedExample) = (failed.count, failed.example)
                 // After a start, the earlier count stands until the scan has made a new one.
                 if isScanning, let last, last.failed > failed.count {
@@ -151,6 +155,7 @@ extension ReplicationLease.Record {
             JSONMember("holder", .integer(holder)), JSONMember("expires", .integer(Int(expires))),
             JSONMember("problem", .string(problem)), JSONMember("scanning", .bool(isScanning)),
             JSONMember("failed", .integer(failed)), JSONMember("failed_example", .string(failedExample)),
+            JSONMember("lacks_key", .bool(lacksKey)),
         ])
         return ByteBuffer(bytes: json.encoded)
     }
@@ -165,6 +170,7 @@ extension ReplicationLease.Record {
         self.init(
             account: account, bucket: bucket, destination: RemoteDestination(remote: remote, bucket: remoteBucket),
             holder: holder, expires: Int64(expires), problem: problem, isScanning: json["scanning"] == .bool(true),
-            failed: json["failed"]?.integer ?? 0, failedExample: json["failed_example"]?.string ?? "")
+            failed: json["failed"]?.integer ?? 0, failedExample: json["failed_example"]?.string ?? "",
+            lacksKey: json["lacks_key"] == .bool(true))
     }
 }

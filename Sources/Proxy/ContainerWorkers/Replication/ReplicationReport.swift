@@ -19,6 +19,8 @@ package struct ReplicationReport: Sendable {
     /// Keys with a version that was given up or lacks its lock, counted up to `maxFailed`; and one of them with its reason.
     package var failed: Int
     package var failedExample: String
+    /// Whether the remote has stored the replica of an SSE-KMS object without SSE-KMS.
+    package var lacksKey: Bool
 
     package static let maxBacklog = ReplicationLink.maxCounted
     package static let maxFailed = FailedKeys.maxCount
@@ -126,5 +128,6 @@ package struct ReplicationReport: Sendable {
         isScanning = leases.contains { $0?.isScanning ?? true }
         failed = min(Self.maxFailed, records.reduce(0) { $0 + min(max(0, $1.failed), Self.maxFailed) })
         failedExample = records.first { $0.failed > 0 }?.failedExample ?? ""
+        lacksKey = records.contains(where: \.lacksKey)
     }
 }

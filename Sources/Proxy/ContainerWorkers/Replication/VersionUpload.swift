@@ -35,6 +35,8 @@ final class VersionUpload {
     private let headers: [MetadataItem]
     /// For a peer.
     private let replica: ReplicaDescription?
+    /// See `ReplicaHeaders.losesKey`.
+    private let losesKey: Bool
     private let record: Recorder
     private let completion: ReplicationCallback<Copy>
     /// The parts that the remote has, by their number.
@@ -44,7 +46,7 @@ final class VersionUpload {
 
     init(
         _ bucket: RemoteBucket, key: [UInt8], _ body: VersionBody, headers: [MetadataItem],
-        replica: ReplicaDescription? = nil, record: @escaping Recorder,
+        replica: ReplicaDescription? = nil, losesKey: Bool, record: @escaping Recorder,
         completion: @escaping ReplicationCallback<Copy>
     ) {
         self.bucket = bucket
@@ -53,6 +55,7 @@ final class VersionUpload {
         layout = body.layout
         self.headers = headers
         self.replica = replica
+        self.losesKey = losesKey
         self.record = record
         self.completion = completion
     }
@@ -66,7 +69,11 @@ final class VersionUpload {
     }
 
     private func copy(in response: HTTPClientResponse, etag: [UInt8]?) -> Result<Copy, ReplicationFailure> {
-        Copy.of(response, key: key, etag: etag, isNull: replica?.id.isNull ?? false)
+        // The remote may have applied a default key that we cannot read.
+        if losesKey, response.header("x-amz-server-side-encryption")?.hasPrefix("aws:kms") != true {
+            bucket.lacksKey = true
+        }
+        return Copy.of(response, key: key, etag: etag, isNull: replica?.id.isNull ?? false)
     }
 
     private func replicaHeaders(_ ciphertext: Ciphertext?) -> [MetadataItem] {

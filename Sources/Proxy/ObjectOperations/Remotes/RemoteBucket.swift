@@ -38,6 +38,8 @@ package final class RemoteBucket {
     private(set) var replicatesBack = false
     /// Its default encryption if that is SSE-KMS, as of the last `readEncryption`.
     private(set) var encryption: RemoteEncryption?
+    /// Whether it has stored the replica of an SSE-KMS object without SSE-KMS.
+    var lacksKey = false
     private var encryptionExpiry = NIODeadline.distantPast
     private let loop: ProxyLoop
     private let name: String

@@ -88,7 +88,14 @@ struct ReplicaHeaders {
     func encryptionHeaders(keyID: [UInt8]?, bucketDefault: RemoteEncryption?) -> [MetadataItem] {
         guard let encryption else { return [] }
         if case .named = encryption, let keyID { return RemoteEncryption(method: "aws:kms", keyID: keyID).headers }
+        // `aws:kms` without a key is no stronger at a Ringfort, and at Amazon it locks out readers of other accounts.
         return (bucketDefault ?? RemoteEncryption(method: "AES256")).headers
+    }
+
+    /// Whether the version is under a key of its owner, and these `encryptionHeaders` ask for none.
+    func losesKey(with requested: [MetadataItem]) -> Bool {
+        guard case .named(let name)? = encryption, name != Encryption.ownKeyName else { return false }
+        return requested.first?.value.starts(with: "aws:kms".utf8) != true
     }
 }
 

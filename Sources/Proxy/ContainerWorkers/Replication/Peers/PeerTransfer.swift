@@ -93,6 +93,7 @@ final class PeerTransfer {
         let encryption = encrypts ? headers.encryptionHeaders(keyID: keyID, bucketDefault: peer.bucket.encryption) : []
         VersionUpload(
             peer.bucket, key: peer.key, body, headers: headers.attributes + encryption, replica: description,
+            losesKey: headers.losesKey(with: encryption),
             record: { [self] id, recorded in
                 upload = id
                 peer.link.store(Receipt(state: .sending, upload: id), of: peer.key, version.id, then: recorded)
