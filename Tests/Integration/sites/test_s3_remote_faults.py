@@ -516,7 +516,7 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
             [self.copy.head_object(Key=key)["ServerSideEncryption"] for key in ("s3", "kms")], ["AES256"] * 2
         )
         eventually(lambda: [report["lacks_kms_key"] for report in self.reports()] == [True], "the status says so")
-        self.assertIn("replication-without-key", self.findings())
+        self.assertIn("replication-without-key", ringfort("doctor", "--json", "--data", self.here.data, check=False).stdout)
         keyed = rule(self.name, self.name)
         keyed["Destination"]["EncryptionConfiguration"] = {"ReplicaKmsKeyID": "theirs"}
         replicate(self.bucket, keyed)
