@@ -26,6 +26,8 @@ package final class ObjectCopy {
     private var writer: ObjectWriter?
     private var stream: (any BodyStream)?
     private var running: RunningChecksum?
+    /// The client has been told the version of `writer`, so no other writer may take its place.
+    private var isAnnounced = false
 
     /// A segment has stronger encryption than the copy, which has to begin again. That happens twice at most.
     private struct WeakerThanSegment: Error {
@@ -35,6 +37,8 @@ package final class ObjectCopy {
     private var request: ProxyRequest { permit.request }
     private var loop: ProxyLoop { permit.loop }
     private static let tooLarge = OperationError(.tooLarge, "Your request is too large.")
+    private static let tooLateToEncrypt = OperationError(
+        .conflict, "A segment of the source needs stronger encryption. Repeat the copy, and name its encryption.")
 
     /// - Parameter source: resolved and unlocked.
     package init(_ source: OpenObject, to permit: ObjectPermit) {
@@ -42,8 +46,12 @@ package final class ObjectCopy {
         self.permit = permit
     }
 
-    /// The version that it makes, once that is known.
-    package var pendingVersion: VersionID? { writer?.pendingVersion }
+    /// The version that it makes, once that is known. From then on the copy makes that version or fails.
+    package func announceVersion() -> VersionID? {
+        guard let version = writer?.pendingVersion else { return nil }
+        isAnnounced = true
+        return version
+    }
 
     package func run(_ metadata: ObjectMetadata) async throws -> StoredObject {
         let size = range.map { UInt64($0.count) } ?? source.view.size ?? 0
@@ -56,6 +64,7 @@ package final class ObjectCopy {
             do {
                 return try await attempt(metadata, to: target)
             } catch let weaker as WeakerThanSegment {
+                guard !isAnnounced else { throw Self.tooLateToEncrypt }
                 target = target.protecting(weaker.segment, isPart: part != nil)
             }
         }
@@ -90,6 +99,7 @@ package final class ObjectCopy {
         // An early response may have named this writer's version, so it goes on unless it expects encrypted bytes.
         guard lock != nil else { return try await copyBytes(into: writer, target) }
         writer.upload?.cancel()
+        guard !isAnnounced else { throw OperationError(.unavailable) }
         return try await copyBytes(into: makeWriter(metadata, place), target)
     }
 

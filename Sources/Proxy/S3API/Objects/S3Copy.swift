@@ -172,7 +172,8 @@ private final class CopyReply {
     }
 
     func keepAlive() {
-        S3KeepAlive.start(request, pendingVersion: isPart ? nil : { self.copy?.pendingVersion }, addHeaders: addHeaders)
+        S3KeepAlive.start(
+            request, pendingVersion: isPart ? nil : { self.copy?.announceVersion() }, addHeaders: addHeaders)
     }
 
     func makeCopy(of source: OpenObject, to permit: ObjectPermit) -> ObjectCopy {

@@ -10,7 +10,7 @@ final class S3KeepAlive {
     static let interval = TimeAmount.seconds(10)
 
     private let request: ProxyRequest
-    private let pendingVersion: (() -> VersionID?)?
+    let pendingVersion: (() -> VersionID?)?
     private let addHeaders: (inout ResponseHeaders) -> Void
     private var timer: Scheduled<Void>?
     private var hasWaitedForVersion = false
@@ -19,7 +19,7 @@ final class S3KeepAlive {
     /// Runs until the handler ends.
     ///
     /// - Parameters:
-    ///   - pendingVersion: for a request that creates an object, its version once that is known.
+    ///   - pendingVersion: for a request that creates an object, its version once that is known. That one is sent.
     ///   - addHeaders: those of the response, as far as they are known.
     static func start(
         _ request: ProxyRequest, pendingVersion: (() -> VersionID?)? = nil,
@@ -54,12 +54,13 @@ final class S3KeepAlive {
     }
 
     private func schedule() {
+        timer?.cancel()
         timer = request.exchange.eventLoop.assumeIsolated().scheduleTask(in: Self.interval) { [weak self] in
             self?.beat()
         }
     }
 
-    private func beat() {
+    func beat() {
         guard !request.hasResponded, request.exchange.isActive else { return }
         schedule()
         guard !hasBegun else { return request.exchange.write(ByteBuffer(string: " ")) }
