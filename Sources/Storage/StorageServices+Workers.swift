@@ -98,6 +98,24 @@ extension StorageServices {
             timestamps: surroundings.timestamps, keys: surroundings.objectKeys, source: source)
     }
 
+    static func rules(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
+    ) -> RuleWorker {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) { device, first in
+            let pages = RuleWorker.items.map {
+                containers.containers(on: device, from: first, withItem: $0, limit: 64, eventLoop: eventLoop)
+            }
+            // A bucket can come more than once, which does no harm.
+            return EventLoopFuture.whenAllSucceed(pages, on: eventLoop).map { pages in
+                (tables: pages.flatMap { $0.tables }, next: pages.compactMap { $0.next }.min())
+            }
+        }
+        return RuleWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, source: source)
+    }
+
     static func sharder(
         of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings
     ) -> ShardWorker {

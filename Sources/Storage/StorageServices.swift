@@ -53,6 +53,7 @@ package final class StorageServices: Sendable {
     private let lifecycle: LifecycleWorker
     private let notifications: NotificationWorker
     private let inventory: InventoryWorker
+    private let rules: RuleWorker
     private let sharder: ShardWorker
     private let containers: ContainerServer
     package let bucketReplication: ReplicationWorker
@@ -168,6 +169,7 @@ package final class StorageServices: Sendable {
         inventory = Self.inventory(of: containers, rings, times, surroundings)
         bucketReplication = Self.bucketReplication(of: containers, rings, times, surroundings)
         sharder = Self.sharder(of: containers, rings, times, surroundings)
+        rules = Self.rules(of: containers, rings, times, surroundings)
         self.containers = containers
         containers.use { [sharder] in sharder.forward($0) }
         reporter = AccountReporter(server: containers, nodes: nodes, eventLoop: group.next(), logger: logger) {
@@ -186,6 +188,7 @@ package final class StorageServices: Sendable {
         notifications.use(settings, subjects: known)
         lifecycle.use(settings, subjects: known)
         inventory.use(settings, subjects: known)
+        rules.use(known)
         bucketReplication.use(settings, subjects: known)
     }
 
@@ -194,7 +197,7 @@ package final class StorageServices: Sendable {
         [
             updater.control, replicator.control, tableReplicator.control, expirer.control, reaper.control, sync.control,
             sweeper.control, lifecycle.control, notifications.control, inventory.control, bucketReplication.control,
-            sharder.control,
+            sharder.control, rules.control,
         ]
     }
 
@@ -212,6 +215,7 @@ package final class StorageServices: Sendable {
         lifecycle.start()
         notifications.start()
         inventory.start()
+        rules.start()
         bucketReplication.start()
         sharder.start()
         if startsBehind {
@@ -240,6 +244,7 @@ package final class StorageServices: Sendable {
         lifecycle.stop()
         notifications.stop()
         inventory.stop()
+        rules.stop()
         bucketReplication.stop()
         sharder.stop()
         containers.use(forwarder: nil)

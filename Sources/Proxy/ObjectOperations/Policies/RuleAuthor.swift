@@ -4,7 +4,7 @@ import S3Protocol
 package import StorageWire
 
 /// The kinds of bucket configuration by which the store later reads, writes or deletes objects.
-package enum RuleKind: String {
+package enum RuleKind: String, CaseIterable {
     case replication, inventory, lifecycle, logging
 
     /// The bucket's item that holds the authors; see `Documentation/formats/bucket-configuration.md`.
@@ -15,7 +15,7 @@ package enum RuleKind: String {
 package struct RuleAuthor: Equatable {
     /// `nil` for an anonymous request.
     var identity: Identity?
-    /// Whether the user's own policies had a `Deny`. Deleting the user must not lift it.
+    /// Whether the user's own policies had a `Deny`, then or since. Deleting the user must not lift it.
     var hadDenials = false
     var sessionPolicies: [[UInt8]] = []
     var claims: Session.Claims = [:]

@@ -1,0 +1,68 @@
+import Access
+package import Daemon
+package import NIOCore
+import S3Protocol
+package import StorageWire
+
+/// Looks at every bucket that has a rule, also while the rule has nothing to do.
+package final class RuleWorker: @unchecked Sendable {
+    // Unchecked: everything happens on the event loop of `walk`.
+
+    /// A bucket with a rule has one of these among its metadata.
+    package static let items = [S3Item.replication, S3Item.lifecycle, InventoryWorker.item, S3Item.logging]
+
+    package let control = WorkerControl(name: "bucket-rules", unit: .objects)
+    private let walk: ContainerWalk
+
+    /// - Parameter interval: from the end of a pass to the next one.
+    package init(
+        eventLoop: any EventLoop, workers: WorkerPool, interval: TimeAmount, timestamps: TimestampSource,
+        source: TableSource
+    ) {
+        walk = ContainerWalk(
+            control, eventLoop: eventLoop, workers: workers, interval: interval, timestamps: timestamps,
+            limits: StoreLimits(), source: source)
+    }
+
+    package func start() {
+        walk.eventLoop.execute { [self] in walk.start { [self] in visit($0, $1) } }
+    }
+
+    package func stop() { walk.eventLoop.execute { [self] in walk.stop() } }
+
+    package func use(_ subjects: PolicySubjects?) { walk.use(subjects) }
+
+    private func visit(_ bucket: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
+        guard let head = state.head else { return walk.eventLoop.makeSucceededVoidFuture() }
+        let loop = walk.loop
+        let now = loop.timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond
+        let steps = RuleKind.allCases.map { kind in
+            Self.noteDenials(kind, of: head, loop) {
+                loop.policySubjects?.subject(of: $0, now: now).hasPolicies == true
+            }
+        }
+        return EventLoopFuture.andAllComplete(steps, on: walk.eventLoop)
+    }
+
+    /// Sets `RuleAuthor.hadDenials` for authors who have got a `Deny` since. After a failure the next pass does it.
+    static func noteDenials(
+        _ kind: RuleKind, of head: TableHead, _ loop: ProxyLoop, hasDenials: (Identity) -> Bool
+    ) -> EventLoopFuture<Void> {
+        let known = RuleAuthors(kind, of: head)
+        var authors = known
+        for (id, author) in known.byID where author.identity.map(hasDenials) == true {
+            authors.byID[id]?.hadDenials = true
+        }
+        guard authors != known, let value = CompressedItem.stored(authors.stored),
+            let item = head.metadata.first(where: { $0.name == kind.authorsItem })
+        else { return loop.eventLoop.makeSucceededVoidFuture() }
+        let promise = loop.eventLoop.makePromise(of: Void.self)
+        // Dated just after the item, so that a configuration that is put meanwhile keeps its own author.
+        TableChanges.update(
+            loop, TableTarget(cluster: loop.cluster, account: head.account, container: head.container), creates: false,
+            policy: UpdateTable.anyPolicy, metadata: [ObjectHead.Header(name: item.name, value: value)],
+            at: item.timestamp.next
+        ) { _, _ in promise.succeed() }
+        return promise.futureResult
+    }
+}
