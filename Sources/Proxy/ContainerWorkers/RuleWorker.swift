@@ -41,7 +41,25 @@ package final class RuleWorker: @unchecked Sendable {
                 loop.policySubjects?.subject(of: $0, now: now).hasPolicies == true
             }
         }
-        return EventLoopFuture.andAllComplete(steps, on: walk.eventLoop)
+        return EventLoopFuture.andAllComplete(steps + [checkLog(of: bucket, head)], on: walk.eventLoop)
+    }
+
+    /// Proxies deliver access logs, and have no worker that could report a `Deny`.
+    private func checkLog(of bucket: TableTarget, _ head: TableHead) -> EventLoopFuture<Void> {
+        guard let logging = head.logging else { return walk.eventLoop.makeSucceededVoidFuture() }
+        let (loop, promise) = (walk.loop, walk.eventLoop.makePromise(of: Void.self))
+        if let denial = RuleDenials.denial(toLog: head, loop) { walk.note(denial, bucket) }
+        let target = TableTarget(cluster: loop.cluster, account: logging.account, container: logging.bucket)
+        TableRead.run(loop, target) { [walk] outcome in
+            if case .state(let state) = outcome, state.isLive,
+                state.head?.verdict(onLog: logging, ofBucket: head.container, account: head.account) == .denied
+            {
+                let text = "s3:PutObject in \(target.path) to logging.s3.amazonaws.com, which delivers access logs"
+                walk.note(RuleDenial(action: "PutObject", text: RuleDenial.prefix + text), bucket)
+            }
+            promise.succeed()
+        }
+        return promise.futureResult
     }
 
     /// Sets `RuleAuthor.hadDenials` for authors who have got a `Deny` since. After a failure the next pass does it.

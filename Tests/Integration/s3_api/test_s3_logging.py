@@ -21,6 +21,9 @@ class LoggingTests(S3TestCase):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
+        cls.store.stop()
+        cls.store.arguments += ["--replicate-every", "1"]
+        cls.store.start()
         ringfort("settings", "set", "--data", cls.store.data, "s3.log-seconds", "1")
 
     def setUp(self):
@@ -100,6 +103,10 @@ class LoggingTests(S3TestCase):
         self.assertRegex(key, rf"^AUTH_admin/us-east-1/{self.name}/\d{{4}}/\d\d/\d\d/\d{{4}}-\d\d-\d\d-\d\d-\d\d-\d\d-[0-9A-F]+$")
 
     def test_a_deny_stops_the_log(self):
+        def denials():
+            found = json.loads(ringfort("doctor", "--json", "--data", self.store.data, check=False).stdout)["findings"]
+            return "".join(finding["message"] for finding in found if finding["check"] == "rule-denied")
+
         def deny(bucket, principal, action, resource, **more):
             statement = {"Effect": "Deny", "Principal": principal, "Action": action, "Resource": resource, **more}
             bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": [statement]}))
@@ -118,10 +125,15 @@ class LoggingTests(S3TestCase):
         self.put("hidden")
         # Longer than a log waits for its delivery.
         time.sleep(3)
+        eventually(lambda: "s3:ListBucket" in denials(), "doctor names the author's Deny", pause=0.3)
         self.log()
         self.put("shown")
         eventually(lambda: "shown" in [line["key"] for line in self.lines()], "the owner's log is delivered")
         self.assertNotIn("hidden", [line["key"] for line in self.lines()])
+        deny(self.logs, {"Service": "logging.s3.amazonaws.com"}, "s3:PutObject", "*")
+        eventually(lambda: "s3:PutObject" in denials(), "doctor names the target's Deny", pause=0.3)
+        self.logs.delete_bucket_policy()
+        eventually(lambda: not denials(), "doctor is content", pause=0.3)
 
     def test_a_stop_loses_nothing(self):
         self.allow()

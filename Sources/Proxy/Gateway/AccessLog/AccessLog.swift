@@ -137,9 +137,7 @@ extension Gateway {
             let source = TableTarget(cluster: loop.cluster, account: batch.key.account, container: batch.key.bucket)
             TableRead.run(loop, source) { outcome in
                 guard case .state(let state) = outcome else { return endOrRetry("the logged bucket cannot be read") }
-                // A log shows the names of objects.
-                let denials = state.head.map { RuleDenials(.logging, of: $0, policy: $0.bucketPolicy, loop) }
-                if let denial = denials?.denial(of: ["ListBucket"], values: ["s3:prefix": []]) {
+                if let logged = state.head, let denial = RuleDenials.denial(toLog: logged, loop) {
                     return end(denial.text)
                 }
                 ObjectUpload.store(loop, target, batch.text, type: "text/plain", then: endOrRetry)

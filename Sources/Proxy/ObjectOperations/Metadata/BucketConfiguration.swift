@@ -82,6 +82,12 @@ extension TableHead {
     ///
     /// Source: Amazon S3 User Guide, "Permissions for log delivery".
     package func takesLog(_ logging: LoggingConfiguration, ofBucket bucket: [UInt8], account source: [UInt8]) -> Bool {
+        verdict(onLog: logging, ofBucket: bucket, account: source) == .allowed
+    }
+
+    func verdict(onLog logging: LoggingConfiguration, ofBucket bucket: [UInt8], account source: [UInt8])
+        -> PolicyVerdict
+    {
         let list = item(S3Item.accessControlList).map { counting(AccessControlList(stored: $0)) }
         let isGranted = list?.grants.contains { grant in
             grant.grantee == .logDelivery && (grant.permission == .write || grant.permission == .fullControl)
@@ -90,7 +96,7 @@ extension TableHead {
         let verdict = verdict(
             on: "logging.s3.amazonaws.com", put: logging.prefix, for: bucket, of: source,
             ignoring: isGranted == true ? { RuleDenials.describesRequest($0, false) } : nil)
-        return verdict == .allowed || verdict == .silent && isGranted == true
+        return verdict == .silent && isGranted == true ? .allowed : verdict
     }
 
     /// Whether the policy of this bucket lets a part of the store put objects there for another bucket.

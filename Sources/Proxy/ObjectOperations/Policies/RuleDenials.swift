@@ -171,6 +171,14 @@ struct RuleDenials {
         return values
     }
 
+    // MARK: Access logs
+
+    /// A log shows the names of objects.
+    static func denial(toLog bucket: TableHead, _ loop: ProxyLoop) -> RuleDenial? {
+        RuleDenials(.logging, of: bucket, policy: bucket.bucketPolicy, loop)
+            .denial(of: ["ListBucket"], values: ["s3:prefix": []])
+    }
+
     // MARK: Inventories
 
     /// Another account's bucket admits the service by its policy, so there the author is not the writer.
