@@ -28,9 +28,7 @@ package struct ClusterSettings: Equatable, Sendable {
 }
 
 extension ClusterMap {
-    package var proxySettings: ClusterSettings {
-        ClusterSettings(values: settings, proxies: nodes.count(where: \.role.hasAPI))
-    }
+    package var proxySettings: ClusterSettings { .init(values: settings, proxies: nodes.count(where: \.role.hasAPI)) }
 
     package var auditSettings: AuditSettings {
         get throws {

@@ -27,11 +27,15 @@ package struct S3ListingPage: Sendable {
     package let isTruncated: Bool?
     private let document: XMLElement
     private let isEncoded: Bool
+    private let alwaysDecodes: Bool
 
-    /// - Parameter document: a `ListBucketResult` or a `ListVersionsResult`.
-    package init(_ document: XMLElement) throws(Malformed) {
+    /// - Parameters:
+    ///   - document: a `ListBucketResult` or a `ListVersionsResult`.
+    ///   - alwaysDecodes: for a caller whose keys have no `%` or `+`. Some endpoints encode keys without saying so.
+    package init(_ document: XMLElement, alwaysDecodes: Bool = false) throws(Malformed) {
         self.document = document
-        isEncoded = document.string("EncodingType") == "url"
+        self.alwaysDecodes = alwaysDecodes
+        isEncoded = alwaysDecodes || document.string("EncodingType") == "url"
         isTruncated = document.string("IsTruncated").flatMap { Bool($0) }
         for element in document.children {
             if element.has("CommonPrefixes") {
@@ -49,7 +53,12 @@ package struct S3ListingPage: Sendable {
         guard isTruncated == true else { return nil }
         var next: [S3Parameter]
         if document.has("ListVersionsResult") {
-            next = [("key-marker", try key("NextKeyMarker", in: document))]
+            // Ceph leaves the marker unencoded, which shows if it is the last key as it is.
+            guard let marker = document.value(of: "NextKeyMarker"), !marker.isEmpty else {
+                throw Malformed(reason: "it lacks a valid NextKeyMarker")
+            }
+            let isPlain = !isEncoded || marker == rows.last?.key
+            next = [("key-marker", isPlain ? marker : S3Escaping.decoded(marker) ?? marker)]
             if let id = document.string("NextVersionIdMarker") { next.append(("version-id-marker", Array(id.utf8))) }
         } else {
             guard let token = document.string("NextContinuationToken") else {
@@ -74,7 +83,8 @@ package struct S3ListingPage: Sendable {
     }
 
     private func key(_ name: StaticString, in element: XMLElement) throws(Malformed) -> [UInt8] {
-        guard let text = element.value(of: name), !text.isEmpty, let key = isEncoded ? S3Escaping.decoded(text) : text
+        guard let text = element.value(of: name), !text.isEmpty,
+            let key = isEncoded ? S3Escaping.decoded(text) ?? (alwaysDecodes ? text : nil) : text
         else { throw Malformed(reason: "it lacks a valid \(name)") }
         return key
     }

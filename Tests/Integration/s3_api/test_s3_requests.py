@@ -490,12 +490,18 @@ class RateLimitTests(RequestTestCase):
         self.assertRefused("AccessDenied", other.list_buckets)
 
     def test_a_slow_copy_keeps_the_connection_alive(self):
-        self.put("o", b"slow")
+        client = self.store.client()
+        self.assertEqual(client("PUT", "/limited", headers={"X-Container-Meta-Rate-Limit-Requests": "1"}).status, 201)
+        self.assertEqual(client("PUT", "/limited/o", b"slow").status, 201)
         patient = connect(self.store, retries={"total_max_attempts": 1})
         self.addCleanup(patient.close)
-        # The copy waits for its destination's turn, which comes after the first keep-alive is due.
-        self.set("rate-limit.container", "0:0.08")
-        copied = patient.copy_object(Bucket=self.name, Key="copy", CopySource=f"{self.name}/o")
+        # The copy waits for its source behind these readers, until after the first keep-alive is due.
+        readers = [self.enterContext(raw.Connection(self.store.port, timeout=60)) for _ in range(18)]
+        for reader in readers:
+            reader.sendall(raw.request("GET", f"{client.account}/limited/o", [f"X-Auth-Token: {client.token}"]))
+        for reader in readers[:2]:
+            self.assertEqual(reader.answer()[0], 200)
+        copied = patient.copy_object(Bucket=self.name, Key="copy", CopySource="limited/o")
         self.assertEqual(copied["ResponseMetadata"]["HTTPHeaders"].get("transfer-encoding"), "chunked")
         self.assertEqual(copied["CopyObjectResult"]["ETag"], f'"{hashlib.md5(b"slow").hexdigest()}"')
         self.assertEqual(self.get("copy"), b"slow")

@@ -23,6 +23,12 @@ import Testing
         #expect(targets[Array("other".utf8)] == nil)
     }
 
+    @Test func whatAnEarlierReleaseHasStoredStillOpens() throws {
+        let targets = try #require(try targets("a=http://[10.0.0.5]:8080/in; b=http://[::1::2]/"))
+        #expect(targets[Array("a".utf8)]?.way == .webhook(try Webhook("http://10.0.0.5:8080/in", token: nil)))
+        #expect(targets[Array("b".utf8)]?.way == .webhook(nil))
+    }
+
     @Test(arguments: [
         ("a=amqp://mq", "guest guest mq 5672 / false  a"),
         ("a=amqps://u%40x:p%2F@mq:99/events exchange=e key=k.l", "u@x p/ mq 99 events true e k.l"),

@@ -44,6 +44,14 @@ import Testing
         #expect(encoded.commonPrefixes == [bytes("b/")])
     }
 
+    @Test(arguments: [("50% off", "50%25+off"), ("a+b", "a%2Bb")])
+    func aMarkerThatIsNotEncodedIsKept(marker: String, encoded: String) throws {
+        let listing = try page(
+            "<EncodingType>url</EncodingType><IsTruncated>true</IsTruncated><NextKeyMarker>\(marker)</NextKeyMarker>"
+                + "<Version><Key>\(encoded)</Key><VersionId>1</VersionId></Version>", root: "ListVersionsResult")
+        #expect(try listing.next(after: [])?.map(\.value) == [bytes(marker)])
+    }
+
     @Test func aTruncatedListingMustAdvance() throws {
         let truncated = "<IsTruncated>true</IsTruncated>"
         let markers = "<NextKeyMarker>k</NextKeyMarker><NextVersionIdMarker>v</NextVersionIdMarker>"

@@ -82,7 +82,7 @@ final class RemoteRepository: BackupRepository {
     func listing(_ root: StaticString, _ query: [S3Parameter]) throws -> S3ListingPage? {
         // Others' keys in the bucket may have characters that XML cannot carry.
         let body = try send("GET", "?encoding-type=url&" + S3Escaping.query(query)).body
-        return S3ResponseBody(body).result(root).flatMap { try? S3ListingPage($0) }
+        return S3ResponseBody(body).result(root).flatMap { try? S3ListingPage($0, alwaysDecodes: true) }
     }
 
     /// `target` is what follows the bucket in the URL.

@@ -22,7 +22,13 @@ final class IAMCall: APICall {
 
     var api: API { .s3 }
 
-    func handle(_ request: ProxyRequest) async throws -> ProxyResponse {
+    nonisolated(nonsending) func handle(_ request: ProxyRequest) async throws -> ProxyResponse {
+        // Nothing is sent anywhere: every function of the task runs on the request's event loop.
+        nonisolated(unsafe) let (call, request) = (self, request)
+        return try await call.route(request)
+    }
+
+    private func route(_ request: ProxyRequest) async throws -> ProxyResponse {
         let body = Array(try await request.readBody(limit: Self.maxBodyLength).readableBytesView)
         if request.head.contains(.authorization) {
             try verifySignature(of: request, body: body)

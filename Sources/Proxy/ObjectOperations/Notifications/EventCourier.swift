@@ -101,7 +101,8 @@ package final class EventCourier {
             }
             line.busy += 1
             switch delivery.target.way {
-            case .webhook(let webhook): post(line, delivery, webhook)
+            case .webhook(nil): end(line, delivery, .away("its URL or its token is invalid"))
+            case .webhook(let webhook?): post(line, delivery, webhook)
             case .broker(let broker): publish(line, delivery, broker)
             }
         }

@@ -9,7 +9,8 @@ package struct NotificationTargets: Sendable {
     }
 
     enum Way: Hashable, Sendable {
-        case webhook(Webhook)
+        /// `nil` for a URL or a token that cannot be sent. Refusing a stored setting would keep the node from starting.
+        case webhook(Webhook?)
         case broker(Broker)
     }
 
@@ -50,10 +51,12 @@ package struct NotificationTargets: Sendable {
         let isBroker = pair[1].hasPrefix("amqp://") || pair[1].hasPrefix("amqps://")
         let options = try options(words.dropFirst(), of: name, isBroker ? ["exchange", "key"] : ["token"])
         guard isBroker else {
-            guard !pair[1].utf8.contains(UInt8(ascii: "#")),
-                let webhook = try? Webhook(String(pair[1]), token: options["token"])
-            else { throw SettingError("\(name) of notifications.targets has no URL such as https://host/hook") }
-            return Target(name: Array(name.utf8), way: .webhook(webhook))
+            guard let page = WebPage(pair[1].utf8) else {
+                throw SettingError("\(name) of notifications.targets has no URL such as https://host/hook")
+            }
+            let scheme = page.place.isEncrypted ? "https" : "http"
+            let url = "\(scheme)://\(page.place.authority)\(String(decoding: page.path, as: UTF8.self))"
+            return Target(name: Array(name.utf8), way: .webhook(try? Webhook(url, token: options["token"])))
         }
         guard let address = BrokerAddress(String(pair[1])) else {
             throw SettingError("\(name) of notifications.targets has no URL such as amqp://user:password@host/")
