@@ -524,7 +524,7 @@ let package = Package(
 
 // With this the proxy's handlers do not check their executor at each call, which would cost a GET a tenth more.
 // IAM does without it, because Swift 6.3 crashes on its routes.
-for target in package.targets where ["Proxy", "S3API", "SwiftAPI"].contains(target.name) {
+for target in package.targets where ["Proxy", "S3API", "SwiftAPI", "ProxyTests"].contains(target.name) {
     target.swiftSettings?.append(.enableUpcomingFeature("NonisolatedNonsendingByDefault"))
 }
 

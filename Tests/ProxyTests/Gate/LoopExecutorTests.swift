@@ -13,7 +13,7 @@ import Testing
         init(_ eventLoop: any EventLoop) { executor = LoopExecutor(eventLoop) }
 
         /// Waits until the test calls the callback of that name.
-        nonisolated(nonsending) func wait(_ name: String) async -> Int {
+        func wait(_ name: String) async -> Int {
             log.append("\(name) waits")
             let value = await executor.wait { callbacks[name] = $0 }
             log.append("\(name) got \(value)")

@@ -120,7 +120,9 @@ final class TestProxy: Sendable {
 
     // MARK: The store, past the gate
 
-    func onLoop<Value: Sendable>(_ work: @escaping @Sendable (ProxyLoop) async throws -> Value) async throws -> Value {
+    func onLoop<Value: Sendable>(
+        _ work: @escaping @Sendable (ProxyLoop) async throws -> Value
+    ) async throws -> Value {
         let result: Result<Value, any Error> = await cluster.run { loop, done in
             loop.executor.spawn {
                 do { done(.success(try await work(loop))) } catch { done(.failure(error)) }

@@ -39,7 +39,7 @@ package final class ObjectPermit {
             by: EventSource.Origin(
                 principal: request.requester.name ?? Array("Anonymous".utf8),
                 address: request.exchange.remoteAddress?.ipAddress ?? "", requestID: request.transactionID))
-        self.target = target
+        self.target = consume target
     }
 
     /// What storage operations run on.

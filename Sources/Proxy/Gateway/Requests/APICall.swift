@@ -79,7 +79,7 @@ extension APICall {
 package struct RouteDescription: Hashable, Sendable {
     package let name: String
     /// Whether its method can change anything.
-    let isWrite: Bool
+    package let isWrite: Bool
 
     package init(name: String, methods: [HTTPMethod]) {
         self.name = name

@@ -113,15 +113,17 @@ extension ContainerFacts {
 
     /// The places of an object in the container; `nil` when the container's storage policy is not known here yet.
     func target(_ object: [UInt8], in cluster: Cluster) -> ObjectTarget? {
-        var target = ObjectTarget(
-            cluster: cluster, policy: head.policy, account: head.account, container: head.container,
-            containerHash: hash, object: object)
-        target?.versioning = versioning
-        target?.hasVersions = hasVersions
-        target?.layoutVersion = head.sharding?.layoutVersion ?? 0
-        target?.lock = lock
-        target?.isSecondSite = isSecondSite
-        target?.encryption = encryption
+        guard
+            var target = ObjectTarget(
+                cluster: cluster, policy: head.policy, account: head.account, container: head.container,
+                containerHash: hash, object: object)
+        else { return nil }
+        target.versioning = versioning
+        target.hasVersions = hasVersions
+        target.layoutVersion = head.sharding?.layoutVersion ?? 0
+        target.lock = lock
+        target.isSecondSite = isSecondSite
+        target.encryption = encryption
         return target
     }
 }
