@@ -183,7 +183,9 @@ final class TestProxy: Sendable {
         try await onLoop { loop in
             var found: [String: Bool] = [:]
             for prefix in [[], UploadName.uploads, UploadName.parts] {
-                for case .row(let row) in try await Self.list("main", prefix, loop).entries() {
+                // The record of a completion has no bytes of the object.
+                for case .row(let row) in try await Self.list("main", prefix, loop).entries()
+                where !row.name.starts(with: UploadName.completed) {
                     let object = try await loop.find(Self.target(row.name, in: "main", loop))?.head
                     found[row.name.text] = object.map { $0.bodyLock != nil }
                 }
