@@ -87,7 +87,7 @@ final class ProxyAssembly: Sendable {
                 try eventLoop.submit {
                     let loop = ProxyLoop(
                         eventLoop: eventLoop, cluster: cluster, timestamps: timestamps, workers: workers,
-                        limits: StoreLimits())
+                        limits: StoreLimits(idleTasks: 64))
                     settings.apply(to: loop)
                     loop.objectKeys = objectKeys
                     loop.policySubjects = api.policySubjects

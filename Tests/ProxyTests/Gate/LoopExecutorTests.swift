@@ -10,7 +10,7 @@ import Testing
         var log: [String] = []
         var callbacks: [String: (Int) -> Void] = [:]
 
-        init(_ eventLoop: any EventLoop) { executor = LoopExecutor(eventLoop) }
+        init(_ eventLoop: any EventLoop) { executor = LoopExecutor(eventLoop, idleTasks: 1) }
 
         /// Waits until the test calls the callback of that name.
         func wait(_ name: String) async -> Int {
@@ -54,6 +54,29 @@ import Testing
             }
         }
         #expect(log == ["a waits", "outer ends", "a got 1", "inner"])
+    }
+
+    private final class Witness {
+        let onRelease: () -> Void
+
+        init(onRelease: @escaping () -> Void) { self.onRelease = onRelease }
+        deinit { onRelease() }
+    }
+
+    @Test func anIdleTaskIsReusedAndHoldsNothingOfItsLastWork() async throws {
+        let log = try await log { script in
+            var tasks: Set<Int?> = []
+            for name in ["a", "b"] {
+                script.executor.spawn { [witness = Witness { script.log.append("\(name) released") }] in
+                    tasks.insert(withUnsafeCurrentTask { $0?.hashValue })
+                    _ = await script.wait(name)
+                    withExtendedLifetime(witness) {}
+                }
+                script.callbacks[name]?(1)
+            }
+            script.log.append("\(tasks.count) task")
+        }
+        #expect(log == ["a waits", "a got 1", "a released", "b waits", "b got 1", "b released", "1 task"])
     }
 
     @Test func aSecondCallbackIsIgnored() async throws {

@@ -10,9 +10,19 @@ final class LoopExecutor: TaskExecutor, @unchecked Sendable {
     private var jobs = CircularBuffer<UnownedJob>()
     /// While it is set, new jobs wait their turn, so that tasks never nest on the stack.
     private var isRunning = false
+    private var idle: [Runner] = []
+    private let maximumIdle: Int
 
-    init(_ eventLoop: any EventLoop) {
+    /// A task that runs one piece of work after another.
+    private final class Runner {
+        var work: (() async -> Void)?
+        var continuation: UnsafeContinuation<Void, Never>?
+    }
+
+    /// - Parameter idleTasks: how many tasks wait for further work; see `StoreLimits.idleTasks`.
+    init(_ eventLoop: any EventLoop, idleTasks: Int = 0) {
         self.eventLoop = eventLoop
+        maximumIdle = idleTasks
     }
 
     func enqueue(_ job: consuming ExecutorJob) {
@@ -26,8 +36,23 @@ final class LoopExecutor: TaskExecutor, @unchecked Sendable {
     /// Starts a task. Called from another task, it begins when that one suspends; otherwise at once.
     @inline(__always)
     func spawn(_ work: @escaping () async -> Void) {
-        nonisolated(unsafe) let work = work
-        runJobs { _ = Task(executorPreference: self) { await work() } }
+        nonisolated(unsafe) let runner = idle.popLast() ?? Runner()
+        runner.work = work
+        runJobs {
+            if let continuation = runner.continuation.take() { return continuation.resume() }
+            Task(executorPreference: self) { await self.run(runner) }
+        }
+    }
+
+    private func run(_ runner: Runner) async {
+        while true {
+            await runner.work.take()?()
+            guard idle.count < maximumIdle else { return }
+            await withUnsafeContinuation { continuation in
+                runner.continuation = continuation
+                idle.append(runner)
+            }
+        }
     }
 
     /// Starts an operation and returns what it gives to its callback.

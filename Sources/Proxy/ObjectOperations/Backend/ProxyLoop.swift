@@ -55,7 +55,7 @@ package final class ProxyLoop {
         uploads = UploadWindows(limits)
         smallDigests = SmallDigests(eventLoop)
         courier = EventCourier(eventLoop)
-        executor = LoopExecutor(eventLoop)
+        executor = LoopExecutor(eventLoop, idleTasks: limits.idleTasks)
     }
 
     /// Goes on with long work after other connections had their turn. What is merely executed or due runs before the event loop looks at them, and so does
@@ -115,6 +115,9 @@ package struct StoreLimits: Sendable {
     package var patienceInterval = TimeAmount.milliseconds(10)
     /// Rounds of a write that keeps meeting newer timestamps.
     package var maximumWriteRounds = 32
+    /// Handlers' tasks that an event loop keeps for reuse, which saves allocating a task and its stack for each request.
+    /// They never end, so this is only for a loop that lives as long as the process.
+    package let idleTasks: Int
 
-    package init() {}
+    package init(idleTasks: Int = 0) { self.idleTasks = idleTasks }
 }
