@@ -20,8 +20,9 @@ extension Request {
 
 
 def check(files):
-    """Returns the problems in a tree that has these files, a worker, and a request in the gateway."""
-    files = {"ContainerWorkers/Worker.swift": WORKER, "Gateway/Request.swift": "class Request { func fail(_ e: Int) {} }", **files}
+    """Returns the problems in a tree that has these files, a worker, and a request in the lowest layer."""
+    request = "class Request { func fail(_ e: Int) {} }"
+    files = {"ContainerWorkers/Worker.swift": WORKER, "ObjectOperations/Request.swift": request, **files}
     with tempfile.TemporaryDirectory() as root:
         for name, text in files.items():
             path = pathlib.Path(root, "Sources/Proxy", name)
