@@ -162,7 +162,7 @@ struct RunIndexFaultTests {
         }
         log.close()
         let run = try Self.open(fileSystem).version.runs[0]
-        let block = try #require(IndexSpace.blobs.key(id).withUnsafeBytes { run.tail.fences.block(of: $0) })
+        let block = try #require(IndexSpace.blobs.key(id).withUnsafeBytes { run.tail.fences.blocks(of: $0) }).lowerBound
         #expect(
             fileSystem.flipBit("/device/index/\(run.number).run", at: Int(run.tail.fences.offsets[block]) + 20, bit: 2))
         var failures: [String] = []
@@ -238,7 +238,7 @@ struct RunIndexFaultTests {
         let run = try index.version.runs[0]
         let tail = Int(run.size - run.tail.end)
         // A block holds three of these names.
-        #expect(tail / count < 40)
+        #expect(tail / count < 45)
     }
 
     @Test func aListingDoesNotStepOverDeletedRows() throws {

@@ -11,7 +11,7 @@ import Testing
 final class DeviceSetTests {
     private let scratch: Scratch
     private let registry = WorkerRegistry()
-    private let opener = DeviceOpener(clusterID: "test", logger: silent)
+    private let opener = DeviceOpener(clusterID: "test", devices: 1, logger: silent)
     private let set: DeviceSet
 
     init() throws {

@@ -34,8 +34,8 @@ final class StorageAssembly: Sendable {
     ) throws {
         registry = try WorkerSettingsFile(directory).registry()
         self.devices = try DeviceSet(
-            opener: DeviceOpener(clusterID: clusterID, logger: logger), registry: registry, directory: directory,
-            rings: rings, logger: logger)
+            opener: DeviceOpener(clusterID: clusterID, devices: devices.count, logger: logger), registry: registry,
+            directory: directory, rings: rings, logger: logger)
         let served = try self.devices.open(devices, isFounding: isFounding, before: before)
         let logs = Self.logs(served)
         self.directory = directory

@@ -10,7 +10,7 @@ extension BufferBudget {
     ///
     /// - Parameter given: `--buffer-memory`; by default a quarter of the memory that the process may use.
     package static func make(mebibytes given: Int?, cores: Int, registry: MetricsRegistry) throws -> BufferBudget {
-        let limit = given.map { $0 << 20 } ?? max(availableMemory() / 4, mebibytes.lowerBound << 20)
+        let limit = given.map { $0 << 20 } ?? max(ProcessMemory.available() / 4, mebibytes.lowerBound << 20)
         // Documents are parsed and rendered, so the processors bound how many are of use at once.
         let documents = given == nil ? max(96 << 20, cores * (24 << 20)) : Int.max
         let budget = BufferBudget(limit: limit, documentLimit: documents)
@@ -24,9 +24,11 @@ extension BufferBudget {
         }
         return budget
     }
+}
 
+enum ProcessMemory {
     /// The least of physical memory, the data size limit, and the limits of the process's control groups.
-    private static func availableMemory() -> Int {
+    static func available() -> Int {
         var limits = controlGroupFiles().compactMap { lines(of: $0).first.flatMap { Int($0) } }
         var data = rlimit()
         if getrlimit(__rlimit_resource_t(RLIMIT_DATA.rawValue), &data) == 0 {

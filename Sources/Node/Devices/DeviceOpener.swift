@@ -16,12 +16,16 @@ package struct DeviceOpener: Sendable {
 
     let clusterID: String
     let logger: Logger
+    /// Bytes of each device's block cache.
+    private let indexMemory: Int
 
     /// Bytes of old segments per second and device. Clients wait for the same commits, and garbage does no harm while
     /// more is free than that: then the pace does not count.
     private static let compactionPace: Int64 = 512 << 10
 
-    package init(clusterID: String, logger: Logger) {
+    /// - Parameter devices: how many the node has at its start. Their block caches share a sixteenth of its memory.
+    package init(clusterID: String, devices: Int, logger: Logger) {
+        indexMemory = max(ProcessMemory.available() / 16 / max(devices, 4), 4 << 20)
         self.clusterID = clusterID
         self.logger = logger
     }
@@ -44,6 +48,7 @@ package struct DeviceOpener: Sendable {
         try ClusterDirectory.makeDirectory(device.directory)
         let compactor = WorkerControl(name: "compactor-\(device.name)", unit: .bytes, pace: Self.compactionPace)
         var configuration = Configuration()
+        configuration.indexMemory = indexMemory
         let models = getenv("RINGFORT_TEST_DISKS").map { String(cString: $0) }
         let fileSystem: any FileSystem =
             models.map { ModelledDisk(control: "\($0)/\(device.name)") } ?? POSIXFileSystem()

@@ -1,75 +1,114 @@
-internal import Glibc
+internal import NIOCore
 internal import Synchronization
 
-/// How much of the index may be kept in memory, all its runs together.
+/// A verified block in memory. Whoever reads its bytes holds it, because the cache may evict it at any time.
+final class CachedBlock: @unchecked Sendable {
+    // Unchecked: the bytes never change, and `isUsed` is guarded by the lock of its run's slots.
+    let bytes: UnsafeRawBufferPointer
+    fileprivate var isUsed = false
+
+    fileprivate init(copying source: UnsafeRawBufferPointer) {
+        let copy = UnsafeMutableRawBufferPointer.allocate(byteCount: source.count, alignment: 8)
+        copy.copyMemory(from: source)
+        bytes = UnsafeRawBufferPointer(copy)
+    }
+
+    deinit { bytes.deallocate() }
+}
+
+/// The block cache of one index. It evicts in the order of arrival, and gives a block that was used again a second chance.
 final class BlockMemory: Sendable {
-    /// Bytes.
+    /// The cached blocks of one run, by number. A hit takes only this lock.
+    fileprivate final class Slots: Sendable {
+        let blocks: Mutex<[CachedBlock?]>
+
+        init(count: Int) { blocks = Mutex(Array(repeating: nil, count: count)) }
+    }
+
+    private struct State {
+        /// The oldest first. It may still name blocks of runs that are gone.
+        var order = CircularBuffer<(slots: Slots, block: Int)>()
+        var count = 0
+        var bytes = 0
+    }
+
+    /// Second chances for one insertion, which bounds the time under the lock.
+    private static let maximumChances = 64
+
+    /// In bytes.
     let limit: Int
-    private let used = Atomic<Int>(0)
+    private let state = Mutex(State())
 
     init(limit: Int) {
         self.limit = limit
     }
 
-    /// False when there is no room for so many bytes more.
-    ///
-    /// - Parameter isScan: walks leave half of the memory to lookups, of which there are more.
-    func take(_ bytes: Int, isScan: Bool) -> Bool {
-        guard used.add(bytes, ordering: .relaxed).newValue > (isScan ? limit / 2 : limit) else { return true }
-        give(bytes)
-        return false
+    var inUse: Int { state.withLock { $0.bytes } }
+
+    fileprivate func insert(_ source: UnsafeRawBufferPointer, as block: Int, of slots: Slots) {
+        guard source.count <= limit else { return }
+        let copy = CachedBlock(copying: source)
+        state.withLock { state in
+            guard slots.blocks.withLock({ $0[block] == nil }) else { return }
+            evict(downTo: limit - source.count, &state)
+            slots.blocks.withLock { $0[block] = copy }
+            state.order.append((slots, block))
+            state.count += 1
+            state.bytes += source.count
+        }
     }
 
-    func give(_ bytes: Int) { used.subtract(bytes, ordering: .relaxed) }
+    private func evict(downTo bytes: Int, _ state: inout State) {
+        var chances = Self.maximumChances
+        while state.bytes > bytes, let oldest = state.order.popFirst() {
+            oldest.slots.blocks.withLock { blocks in
+                guard !blocks.isEmpty, let cached = blocks[oldest.block] else { return }
+                if cached.isUsed, chances > 0 {
+                    cached.isUsed = false
+                    chances -= 1
+                    return state.order.append(oldest)
+                }
+                blocks[oldest.block] = nil
+                state.count -= 1
+                state.bytes -= cached.bytes.count
+            }
+        }
+    }
 
-    var inUse: Int { used.load(ordering: .relaxed) }
+    fileprivate func remove(_ slots: Slots) {
+        state.withLock { state in
+            slots.blocks.withLock { blocks in
+                for case let cached? in blocks {
+                    state.count -= 1
+                    state.bytes -= cached.bytes.count
+                }
+                blocks = []
+            }
+            guard state.order.count > 2 * state.count else { return }
+            state.order = CircularBuffer(state.order.lazy.filter { $0.slots.blocks.withLock { !$0.isEmpty } })
+        }
+    }
 }
 
-/// Blocks of a run in memory: those in which lookups have found something, and where walks have leapt to, as long as there is room.
-/// They stay until the run goes: which objects are asked for says nothing of the blocks that they lie in, whose order is that of hashes.
-///
-/// Unchecked: a block is written before others see its address, and never changed.
-final class KeptBlocks: @unchecked Sendable {
+/// One run's part of the block cache. Its blocks leave the cache with it.
+final class KeptBlocks: Sendable {
     private let memory: BlockMemory
-    private let count: Int
-    /// By block: where it is; 0 while it is not kept.
-    private let addresses: UnsafeMutablePointer<Atomic<UInt>>
-    private let bytes = Atomic<Int>(0)
+    private let slots: BlockMemory.Slots
 
     init(count: Int, in memory: BlockMemory) {
         self.memory = memory
-        self.count = count
-        addresses = .allocate(capacity: count)
-        for index in 0..<count { (addresses + index).initialize(to: Atomic(0)) }
+        slots = BlockMemory.Slots(count: count)
     }
 
-    deinit {
-        for index in 0..<count {
-            free(UnsafeMutableRawPointer(bitPattern: addresses[index].load(ordering: .acquiring)))
+    deinit { memory.remove(slots) }
+
+    subscript(block: Int) -> CachedBlock? {
+        slots.blocks.withLock { blocks in
+            blocks[block]?.isUsed = true
+            return blocks[block]
         }
-        addresses.deinitialize(count: count)
-        addresses.deallocate()
-        memory.give(bytes.load(ordering: .relaxed))
     }
 
-    /// Nil when the block is not kept.
-    func bytes(_ block: Int, _ length: Int) -> UnsafeRawBufferPointer? {
-        let address = addresses[block].load(ordering: .acquiring)
-        return UnsafeRawPointer(bitPattern: address).map { UnsafeRawBufferPointer(start: $0, count: length) }
-    }
-
-    /// Keeps a block that was read and verified, if there is room.
-    func keep(_ block: Int, _ source: UnsafeRawBufferPointer, isScan: Bool) {
-        guard memory.take(source.count, isScan: isScan) else { return }
-        guard let start = source.baseAddress, let copy = malloc(source.count) else { return memory.give(source.count) }
-        copy.copyMemory(from: start, byteCount: source.count)
-        let isFirst = addresses[block].compareExchange(
-            expected: 0, desired: UInt(bitPattern: copy), ordering: .acquiringAndReleasing
-        ).exchanged
-        guard isFirst else {
-            free(copy)
-            return memory.give(source.count)
-        }
-        bytes.add(source.count, ordering: .relaxed)
-    }
+    /// Adds a block that was read and verified.
+    func keep(_ block: Int, _ source: UnsafeRawBufferPointer) { memory.insert(source, as: block, of: slots) }
 }

@@ -91,20 +91,36 @@ final class Run: Sendable {
         }
     }
 
-    /// A block for a walk: one that is in memory stays where it is, any other is read as by `read`.
+    /// A block for a walk, from the cache or read as by `read`. A cached one is valid while `holder` is kept.
     ///
     /// - Parameter isLeap: whether the walk left something out on its way here, as listings with a delimiter do, again and again at the same
     ///   places.
     func scan(
-        block: Int, into buffer: UnsafeMutableRawBufferPointer, isLeap: Bool
+        block: Int, into buffer: UnsafeMutableRawBufferPointer, holder: inout CachedBlock?, isLeap: Bool
     ) throws(DeviceLogError) -> RunBlock {
-        if let bytes = kept.bytes(block, length(ofBlock: block)) {
-            guard let block = RunBlock(verified: bytes) else { throw .corrupt }
+        holder = kept[block]
+        if let holder {
+            guard let block = RunBlock(verified: holder.bytes) else { throw .corrupt }
             return block
         }
         let found = try read(block: block, into: buffer)
-        if isLeap { kept.keep(block, found.bytes, isScan: true) }
+        if isLeap { kept.keep(block, found.bytes) }
         return found
+    }
+
+    /// The block where a key is or would be; `nil` if it is before all. Reads blocks only where the fences cannot tell.
+    func block(of key: UnsafeRawBufferPointer, mayBlock: Bool = true) throws(DeviceLogError) -> Int? {
+        guard let candidates = tail.fences.blocks(of: key) else { return nil }
+        var (low, high) = (candidates.lowerBound, candidates.upperBound)
+        while low < high {
+            let middle = (low + high + 1) / 2
+            let isBefore = try withBlock(middle, mayBlock) { (block) throws(DeviceLogError) in
+                guard let place = block.place(of: key) else { throw .corrupt }
+                return (place.index == 0 && !place.isEqual, keeps: true)
+            }
+            if isBefore { high = middle - 1 } else { low = middle }
+        }
+        return low < 0 ? nil : low
     }
 
     /// What the run has under a key; `decode` gives nil for a damaged value. Ask the filter first.
@@ -113,42 +129,33 @@ final class Run: Sendable {
     func find<Value>(
         _ key: UnsafeRawBufferPointer, mayBlock: Bool = true, _ decode: (UnsafeRawBufferPointer) -> Value?
     ) throws(DeviceLogError) -> Found<Value> {
-        guard var number = tail.fences.block(of: key) else { return .absent }
-        while true {
-            if let found = try find(key, inBlock: number, mayBlock, decode) { return found }
-            guard number > 0 else { return .absent }
-            number -= 1
-        }
-    }
-
-    /// Nil when it may be in the block before.
-    private func find<Value>(
-        _ key: UnsafeRawBufferPointer, inBlock number: Int, _ mayBlock: Bool,
-        _ decode: (UnsafeRawBufferPointer) -> Value?
-    ) throws(DeviceLogError) -> Found<Value>? {
-        let length = length(ofBlock: number)
-        if let bytes = kept.bytes(number, length) {
-            guard let block = RunBlock(verified: bytes) else { throw .corrupt }
-            return try find(key, in: block, number, decode)
-        }
-        return try withUnsafeTemporaryBytes(length) { (buffer) throws(DeviceLogError) in
-            let block = try read(block: number, into: buffer, mayBlock: mayBlock)
-            let found = try find(key, in: block, number, decode)
+        guard let number = try block(of: key, mayBlock: mayBlock) else { return .absent }
+        return try withBlock(number, mayBlock) { (block) throws(DeviceLogError) -> (Found<Value>, keeps: Bool) in
+            guard let place = block.place(of: key) else { throw .corrupt }
             // Who asks for one that is not there came past the filter by chance.
-            if case .value = found { kept.keep(number, block.bytes, isScan: false) }
-            return found
+            guard place.isEqual else { return (.absent, false) }
+            guard let entry = block.entry(place.index) else { throw .corrupt }
+            if entry.isRemoved { return (.removed, true) }
+            guard let value = decode(entry.value) else { throw .corrupt }
+            return (.value(value), true)
         }
     }
 
-    private func find<Value>(
-        _ key: UnsafeRawBufferPointer, in block: RunBlock, _ number: Int,
-        _ decode: (UnsafeRawBufferPointer) -> Value?
-    ) throws(DeviceLogError) -> Found<Value>? {
-        guard let place = block.place(of: key) else { throw .corrupt }
-        guard place.isEqual else { return place.index == 0 && tail.fences.isCut(number) ? nil : .absent }
-        guard let entry = block.entry(place.index) else { throw .corrupt }
-        if entry.isRemoved { return .removed }
-        guard let value = decode(entry.value) else { throw .corrupt }
-        return .value(value)
+    /// Looks into a block. `body` also says whether the block is worth caching.
+    @inline(__always)
+    private func withBlock<Value>(
+        _ number: Int, _ mayBlock: Bool, _ body: (RunBlock) throws(DeviceLogError) -> (Value, keeps: Bool)
+    ) throws(DeviceLogError) -> Value {
+        if let cached = kept[number] {
+            defer { withExtendedLifetime(cached) {} }
+            guard let block = RunBlock(verified: cached.bytes) else { throw .corrupt }
+            return try body(block).0
+        }
+        return try withUnsafeTemporaryBytes(length(ofBlock: number)) { (buffer) throws(DeviceLogError) in
+            let block = try read(block: number, into: buffer, mayBlock: mayBlock)
+            let (value, keeps) = try body(block)
+            if keeps { kept.keep(number, block.bytes) }
+            return value
+        }
     }
 }

@@ -4,6 +4,8 @@ final class RunCursor {
     private var buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 8 << 10, alignment: 8)
     private var block = 0
     private var view: RunBlock?
+    /// Keeps the bytes of `view`, if they are the cache's.
+    private var cached: CachedBlock?
     private var index = 0
 
     /// Nil at either end.
@@ -27,7 +29,7 @@ final class RunCursor {
     /// - Parameter isLeap: of a walk that is under way; see `Run.scan`.
     func seek(atOrBehind key: UnsafeRawBufferPointer, isLeap: Bool = false) throws(DeviceLogError) {
         guard run.blockCount > 0 else { return end() }
-        index = try locate(key, in: run.tail.fences.block(of: key) ?? 0, isLeap).index
+        index = try locate(key, in: run.block(of: key) ?? 0, isLeap).index
         try settle(1)
     }
 
@@ -35,24 +37,19 @@ final class RunCursor {
     func seek(
         before key: UnsafeRawBufferPointer, orAt isIncluded: Bool, isLeap: Bool = false
     ) throws(DeviceLogError) {
-        guard run.blockCount > 0, let block = run.tail.fences.block(of: key) else { return end() }
+        guard run.blockCount > 0, let block = try run.block(of: key) else { return end() }
         let place = try locate(key, in: block, isLeap)
         index = isIncluded && place.isEqual ? place.index : place.index - 1
         try settle(-1)
     }
 
-    /// Loads the block where a key is or would be: the one that its fence says, or one before it when that is cut.
+    /// Loads the block, and finds where the key is or would be in it.
     private func locate(
-        _ key: UnsafeRawBufferPointer, in first: Int, _ isLeap: Bool
+        _ key: UnsafeRawBufferPointer, in block: Int, _ isLeap: Bool
     ) throws(DeviceLogError) -> (index: Int, isEqual: Bool) {
-        var number = first
-        while true {
-            try load(number, isLeap: isLeap)
-            guard let place = view?.place(of: key) else { throw .corrupt }
-            let isHere = place.isEqual || place.index > 0 || number == 0 || !run.tail.fences.isCut(number)
-            if isHere { return place }
-            number -= 1
-        }
+        try load(block, isLeap: isLeap)
+        guard let place = view?.place(of: key) else { throw .corrupt }
+        return place
     }
 
     /// To the next entry, or with -1 to the one before.
@@ -98,7 +95,7 @@ final class RunCursor {
             buffer.deallocate()
             buffer = .allocate(byteCount: length * 2, alignment: 8)
         }
-        let loaded = try run.scan(block: block, into: buffer, isLeap: isLeap)
+        let loaded = try run.scan(block: block, into: buffer, holder: &cached, isLeap: isLeap)
         if loaded.prefix.count > keyBuffer.count { growKey(to: loaded.prefix.count * 2, keeping: 0) }
         keyBuffer.copyMemory(from: loaded.prefix)
         view = loaded

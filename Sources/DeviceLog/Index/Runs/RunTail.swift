@@ -6,23 +6,36 @@ struct RunFences: Sendable {
     private(set) var offsets: [Int64] = []
     private var keyEnds: [UInt32] = []
     private var keys: [UInt8] = []
+    /// They are stored behind the last of `keys`, where earlier releases ignore them.
+    private var whole: WholeFences?
+    private var isAnyCut = false
 
     var count: Int { offsets.count }
 
     /// The next block: its keys are not before `key`, those of the block before it are. Of a long one only the beginning is kept.
     mutating func append(_ key: UnsafeRawBufferPointer, offset: Int64) {
+        if whole?.append(key) == false { whole = nil }
+        if key.count >= Self.longest { isAnyCut = true }
         offsets.append(offset)
         keys.append(contentsOf: key.prefix(Self.longest))
         keyEnds.append(UInt32(keys.count))
     }
 
-    /// Whether only the beginning of a fence is there: keys that are not before it may be in the block before.
-    func isCut(_ block: Int) -> Bool {
-        Int(keyEnds[block]) - (block == 0 ? 0 : Int(keyEnds[block - 1])) == Self.longest
+    /// The blocks among which the key is, if the run has it; `nil` if it is before all.
+    ///
+    /// There are several only if the fences there are cut and the run has no whole ones. The range can then begin at -1,
+    /// which stands for "before all".
+    func blocks(of key: UnsafeRawBufferPointer) -> ClosedRange<Int>? {
+        let last = count(below: key, orEqual: true) - 1
+        guard last >= 0 else { return nil }
+        guard key.count >= Self.longest else { return last...last }
+        let first = count(below: key.part(0, Self.longest), orEqual: false)
+        guard first <= last else { return last...last }
+        guard let whole else { return first - 1...last }
+        return whole.block(of: key).map { $0...$0 }
     }
 
-    /// The block that holds a key if any does, or, when its fence is cut, one before it; nil when the key is before all.
-    func block(of key: UnsafeRawBufferPointer) -> Int? {
+    private func count(below key: UnsafeRawBufferPointer, orEqual: Bool) -> Int {
         keys.withUnsafeBytes { keys in
             keyEnds.withUnsafeBufferPointer { ends in
                 var low = 0
@@ -30,21 +43,25 @@ struct RunFences: Sendable {
                 while low < high {
                     let middle = (low + high) / 2
                     let start = middle == 0 ? 0 : Int(ends[middle - 1])
-                    if compare(keys.part(start, Int(ends[middle]) - start), key) <= 0 {
+                    if compare(keys.part(start, Int(ends[middle]) - start), key) < (orEqual ? 1 : 0) {
                         low = middle + 1
                     } else {
                         high = middle
                     }
                 }
-                return low == 0 ? nil : low - 1
+                return low
             }
         }
     }
+
+    /// After the last block.
+    mutating func finish() { if !isAnyCut { whole = nil } }
 
     fileprivate func encode(to bytes: inout [UInt8]) {
         for offset in offsets { bytes.append(little: offset) }
         for end in keyEnds { bytes.append(little: end) }
         bytes.append(contentsOf: keys)
+        if let whole { bytes.append(contentsOf: whole.bytes) }
     }
 
     fileprivate init?(_ reader: inout ByteReader, count: Int, keyBytes: Int) {
@@ -59,11 +76,16 @@ struct RunFences: Sendable {
             guard let end = reader.next(UInt32.self), end >= keyEnds.last ?? 0, end <= keyBytes else { return nil }
             keyEnds.append(end)
         }
-        guard let bytes = reader.next(count: keyBytes) else { return nil }
+        guard let bytes = reader.next(count: Int(keyEnds.last ?? 0)),
+            let rest = reader.next(count: keyBytes - bytes.count)
+        else { return nil }
         keys = [UInt8](bytes)
+        guard !rest.isEmpty else { return }
+        guard let whole = WholeFences(rest, count: count) else { return nil }
+        self.whole = whole
     }
 
-    init() {}
+    init() { whole = WholeFences() }
 }
 
 /// What is behind the blocks of a run, and in memory as long as it is open: fences, filter and a trailer that says where they begin.

@@ -54,6 +54,7 @@ final class RunWriter {
         if !block.isEmpty { try endBlock() }
         try flush()
         enterHashes()
+        fences.finish()
         let tail = RunTail(fences: fences, filter: filter, count: count, removals: removals, end: written)
         let end = tail.encoded
         do {
