@@ -9,7 +9,9 @@ extension DeviceLog {
     /// Commits one batch; false when nothing waited. Only with the manual driver.
     @discardableResult
     package func commitOnce() -> Bool {
-        guard stream.commitOnce() else { return false }
+        // Whoever drives the device by hand does not wait for lookups.
+        guard stream.commitOnce() || (configuration.driver == .manual && queue.release(nil) && stream.commitOnce())
+        else { return false }
         if catalog.waiting >= configuration.memoryEntries || isReplayLong { beginFlush() }
         if case .manual = configuration.driver {
             removeRetiredBlobs()

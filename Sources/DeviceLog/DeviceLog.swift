@@ -389,10 +389,20 @@ package final class DeviceLog: Sendable {
         _ write: Write, _ isPatient: Bool, _ reserveAccess: ReserveAccess, _ completion: any WriteCompletion
     ) -> DeviceLogError? {
         guard let size = configuration.size(of: write) else { return .tooLarge }
-        return queue.append(
+        let cold = IndexKeys(write).flatMap { catalog.index.isInMemory($0) ? nil : $0 }
+        let error = queue.append(
             QueuedOperation(
                 operation: .write(write), completion: completion, size: size, blob: write.blob, isPatient: isPatient,
-                reserveAccess: reserveAccess))
+                reserveAccess: reserveAccess), isCold: cold != nil)
+        if let cold, error == nil { workers.submit { [self] in lookUp(cold) } }
+        return error
+    }
+
+    /// Reads what a held write needs of the index, and queues it. The commit thread, for which all writes wait, then
+    /// finds that in memory. It also meets any error again, and reports it.
+    func lookUp(_ keys: IndexKeys) {
+        try? catalog.index.load(keys, mayBlock: true)
+        queue.release(keys.lane)
     }
 
     /// The container row of the object write at this position is durable, or was not needed.

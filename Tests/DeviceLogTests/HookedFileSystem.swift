@@ -11,6 +11,8 @@ final class HookedFileSystem: FileSystem, @unchecked Sendable {
     private var hookOpen: (@Sendable (String, OpenMode) -> Int32?)?
     private var hookRead: (@Sendable (String, Int64, Int) -> Int32?)?
     private var hookSync: (@Sendable (String) -> Int32?)?
+    /// Whether the page cache has nothing.
+    let isCold = Atomic(false)
     init(_ base: any FileSystem = MemoryFileSystem()) { self.base = base }
 
     func onOpen(_ hook: (@Sendable (String, OpenMode) -> Int32?)?) { lock.withLock { hookOpen = hook } }
@@ -50,7 +52,7 @@ private final class HookedFile: File {
         return try base.read(into: buffer, at: offset)
     }
     func readIfCached(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(FileError) -> Int? {
-        try read(into: buffer, at: offset)
+        fileSystem.isCold.load(ordering: .relaxed) ? nil : try read(into: buffer, at: offset)
     }
     func write(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws(FileError) {
         try base.write(bytes, at: offset)

@@ -117,7 +117,7 @@ final class SimulatedNode: @unchecked Sendable {
         noted = rings
         self.times = times
         self.logger = logger
-        disks = devices.map { Disk(id: $0, files: FaultyFileSystem(seed: world.random.next())) }
+        disks = devices.map { Disk(id: $0, files: FaultyFileSystem(seed: world.random.next(), hasColdIndex: $0 % 2 == 1)) }
     }
 
     // MARK: The process
@@ -253,7 +253,7 @@ final class SimulatedNode: @unchecked Sendable {
         configuration.recentBytes = 64 << 10
         configuration.memoryEntries = 64
         configuration.indexRunSize = 16 << 10
-        configuration.indexMemory = 256 << 10
+        configuration.indexMemory = disk.id % 4 == 1 ? 8 << 10 : 256 << 10
         configuration.zeroAhead = 0
         configuration.reserve = 0
         return try DeviceLog.open(

@@ -5,7 +5,11 @@ extension DeviceLog {
     /// Submits and waits. For cold paths and tests, never on an event loop; with the manual driver it commits.
     package func perform(_ write: consuming Write) -> WriteOutcome {
         let outcomes = Outcomes(count: 1)
+        let write = write
+        let keys = IndexKeys(write)
         submit(write, completion: Outcomes.Slot(outcomes, index: 0))
+        // The caller may occupy the very thread that would do this.
+        if let keys, queue.holdsWrites { lookUp(keys) }
         return wait(for: outcomes)[0]
     }
 

@@ -65,6 +65,17 @@ final class WriteQueue: Sendable {
         /// What the commit stream has taken and not answered yet, until `refuseWrites` answers its rows.
         var taken: ArraySlice<QueuedOperation> = []
         var areRowsAnswered = false
+        var held = HeldWrites()
+
+        mutating func add(_ queued: QueuedOperation) {
+            bytes += queued.size
+            if !queued.isPatient { urgent += 1 }
+            operations.append(queued)
+        }
+
+        mutating func releaseAll(of table: TableKey? = nil) {
+            for queued in held.releaseAll(of: table) { add(queued) }
+        }
     }
 
     private let maximumWrites: Int
@@ -77,27 +88,46 @@ final class WriteQueue: Sendable {
         self.maximumBytes = maximumBytes
     }
 
+    /// Without the held writes.
     var count: Int { state.withLock { $0.operations.count } }
+    var holdsWrites: Bool { state.withLock { !$0.held.isEmpty } }
 
     /// Nil when it was taken, otherwise why not. Internal operations have no limit: their callers pace themselves.
-    func append(_ operation: consuming QueuedOperation, limited: Bool = true) -> DeviceLogError? {
+    ///
+    /// - Parameter isCold: it is held until `release` is called for its lane.
+    func append(_ operation: consuming QueuedOperation, limited: Bool = true, isCold: Bool = false) -> DeviceLogError? {
         let queued = operation
         let (error, wake): (DeviceLogError?, Bool) = state.withLock { state in
             if state.isClosed { return (.closed, false) }
             if limited, state.refusesWrites, queued.isRefusable { return (.unresponsive, false) }
-            if limited, state.operations.count >= maximumWrites || state.bytes + queued.size > maximumBytes {
-                // A single large write must get through when nothing else waits.
-                if !state.operations.isEmpty { return (.busy, false) }
-            }
-            state.bytes += queued.size
+            let (count, bytes) = (state.operations.count + state.held.count, state.bytes + state.held.bytes)
+            // A single large write must get through when nothing else waits.
+            if limited, count > 0, count >= maximumWrites || bytes + queued.size > maximumBytes { return (.busy, false) }
             state.pacedBytes? += queued.size
-            if !queued.isPatient { state.urgent += 1 }
-            state.operations.append(queued)
+            if isCold || !state.held.isEmpty {
+                if state.held.hold(queued, isCold: isCold) { return (nil, false) }
+                if case .write(.tableInfo(let table, _)) = queued.operation { state.releaseAll(of: table) }
+            }
+            state.add(queued)
             defer { state.isIdle = false }
             return (nil, state.isIdle)
         }
         if wake { signal.raise() }
         return error
+    }
+
+    /// Queues the held writes of a lane, or of all with `nil`. Returns whether there were any.
+    @discardableResult
+    func release(_ lane: UInt64?) -> Bool {
+        let (isAny, wake): (Bool, Bool) = state.withLock { state in
+            let released = if let lane { state.held.release(lane) } else { state.held.releaseAll() }
+            guard !released.isEmpty else { return (false, false) }
+            for queued in released { state.add(queued) }
+            defer { state.isIdle = false }
+            return (true, state.isIdle)
+        }
+        if wake { signal.raise() }
+        return isAny
     }
 
     /// Adds operations of the log's own, which hold no bytes, in one step. Returns false if the queue is closed.
@@ -140,9 +170,12 @@ final class WriteQueue: Sendable {
     /// Queued writes are dropped. Of those on their way to the disk, only rows are given up: writes on other devices
     /// wait for them, while an object's outcome decides what becomes of its blob and its row.
     func refuseWrites(_ refuses: Bool) -> [any WriteCompletion] {
+        // Held writes that cannot be refused are queued here.
+        defer { signal.raise() }
         let dropped: [QueuedOperation] = state.withLock { state in
             state.refusesWrites = refuses
             guard refuses else { return [] }
+            state.releaseAll()
             let dropped = state.operations.filter(\.isRefusable) + (state.areRowsAnswered ? [] : state.taken.filter(\.isRow))
             state.operations.removeAll(where: \.isRefusable)
             (state.bytes, state.urgent) = (0, state.operations.count { !$0.isPatient })
@@ -220,7 +253,10 @@ final class WriteQueue: Sendable {
     }
 
     func close() {
-        state.withLock { $0.isClosed = true }
+        state.withLock { state in
+            state.isClosed = true
+            state.releaseAll()
+        }
         signal.raise()
     }
 }

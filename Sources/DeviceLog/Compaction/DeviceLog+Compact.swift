@@ -1,4 +1,5 @@
 internal import Logging
+internal import NIOCore
 internal import Synchronization
 
 /// Compaction: segments with much garbage are emptied and used again.
@@ -141,7 +142,7 @@ extension DeviceLog {
         return counting
     }
 
-    /// Whether a record may still count: those of objects that do not are told apart here, so that the commit stream, which clients wait for, has
+    /// Whether a record may still count: those of objects and rows that do not are told apart here, so that the commit stream, which clients wait for, has
     /// less to look up. What does not count never will again. The bytes of those that do are read here too: the commit stream finds them in memory.
     private func mayCount(_ header: RecordHeader) throws(DeviceLogError) -> Bool {
         switch header.kind {
@@ -154,7 +155,13 @@ extension DeviceLog {
             // Where they are damaged the commit stream finds that out again, and says so.
             if entry.kind == .live { _ = try? reader.record(at: entry.body, mayBlock: true) }
             return true
-        case .row, .tableInfo, .pending: return true
+        case .row:
+            guard let kind = TableKind(rawValue: header.space),
+                let (_, content) = try? reader.record(at: header.location, mayBlock: true),
+                let name = content.getBytes(at: content.readerIndex, length: Int(header.metadataLength))
+            else { return true }
+            return try catalog.row(RowKey(TableKey(kind: kind, hash: header.hash), name))?.record == header.location
+        case .tableInfo, .pending: return true
         }
     }
 

@@ -74,8 +74,11 @@ package final class FaultyFileSystem: FileSystem {
     }
 
     private let state: Mutex<State>
+    private let hasColdIndex: Bool
 
-    package init(seed: UInt64) {
+    /// - Parameter hasColdIndex: the page cache never has the index's runs.
+    package init(seed: UInt64, hasColdIndex: Bool = false) {
+        self.hasColdIndex = hasColdIndex
         state = Mutex(State(random: seed))
     }
 
@@ -210,7 +213,7 @@ package final class FaultyFileSystem: FileSystem {
             state.opened[id, default: 0] += 1
             return (id, state.generation)
         }
-        return FaultyFile(self, inode, generation)
+        return FaultyFile(self, inode, generation, isCold: hasColdIndex && path.hasSuffix(".run"))
     }
 
     private static func create(_ path: String, _ mode: OpenMode, _ state: inout State) throws(FileError) -> Int {
@@ -413,8 +416,10 @@ private final class FaultyFile: File {
     private let fileSystem: FaultyFileSystem
     private let inode: Int
     private let generation: Int
+    private let isCold: Bool
 
-    init(_ fileSystem: FaultyFileSystem, _ inode: Int, _ generation: Int) {
+    init(_ fileSystem: FaultyFileSystem, _ inode: Int, _ generation: Int, isCold: Bool = false) {
+        self.isCold = isCold
         self.fileSystem = fileSystem
         self.inode = inode
         self.generation = generation
@@ -442,7 +447,7 @@ private final class FaultyFile: File {
     }
 
     func readIfCached(into buffer: UnsafeMutableRawBufferPointer, at offset: Int64) throws(FileError) -> Int? {
-        try read(into: buffer, at: offset)
+        isCold ? nil : try read(into: buffer, at: offset)
     }
 
     func write(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws(FileError) {

@@ -36,6 +36,8 @@ protocol IndexStore: AnyObject, Sendable {
     /// Says that these will soon be asked for, by `object` and `row`: a hint, by which the processor fetches memory while others are decided.
     func expect(_ object: ObjectKey)
     func expect(_ table: TableKey, _ name: UnsafeRawBufferPointer)
+    /// Brings the blocks with these entries into memory. With `mayBlock` false, `.wouldBlock` says that one is not there.
+    func load(_ keys: IndexKeys, mayBlock: Bool) throws(DeviceLogError)
     /// Reads all of it from the disk and verifies it. Damage is noted, as when a read meets it.
     ///
     /// - Parameters:
@@ -69,6 +71,13 @@ extension IndexStore {
     var isDamaged: Bool { false }
     func expect(_ object: ObjectKey) {}
     func expect(_ table: TableKey, _ name: UnsafeRawBufferPointer) {}
+    func load(_ keys: IndexKeys, mayBlock: Bool) throws(DeviceLogError) {}
+
+    /// Whether looking these up would not wait for the disk.
+    func isInMemory(_ keys: IndexKeys) -> Bool {
+        do { try load(keys, mayBlock: false) } catch { return error != .wouldBlock }
+        return true
+    }
 }
 
 /// An entry of the index that has a record in the log.

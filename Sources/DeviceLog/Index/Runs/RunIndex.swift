@@ -97,23 +97,46 @@ final class RunIndex: IndexStore, @unchecked Sendable {
     func state() throws(DeviceLogError) -> IndexState? { try version.state }
 
     func object(_ key: ObjectKey, mayBlock: Bool) throws(DeviceLogError) -> ObjectEntry? {
-        try withUnsafeTemporaryBytes(1 + IndexCoding.objectKeySize) { (bytes) throws(DeviceLogError) in
-            bytes[0] = IndexSpace.objects.rawValue
-            IndexCoding.key(key, to: bytes.baseAddress! + 1)
-            return try find(UnsafeRawBufferPointer(bytes), mayBlock: mayBlock, IndexCoding.object)
-        }
+        try findObject(key, mayBlock: mayBlock, IndexCoding.object)
     }
 
     func row(_ table: TableKey, _ name: UnsafeRawBufferPointer) throws(DeviceLogError) -> StoredRow? {
+        try findRow(table, name, mayBlock: true, IndexCoding.row)
+    }
+
+    func load(_ keys: IndexKeys, mayBlock: Bool) throws(DeviceLogError) {
+        if let object = keys.object { _ = try findObject(object, mayBlock: mayBlock) { _ in true } }
+        guard let (table, name) = keys.row else { return }
+        try name.withBytes { (name) throws(DeviceLogError) in
+            _ = try findRow(table, name, mayBlock: mayBlock) { _ in true }
+            try IndexSpace.tables.withKey(table, name.part(0, 0)) { (key) throws(DeviceLogError) in
+                _ = try find(UnsafeRawBufferPointer(key), mayBlock: mayBlock) { _ in true }
+            }
+        }
+    }
+
+    private func findObject<Value>(
+        _ key: ObjectKey, mayBlock: Bool, _ decode: (UnsafeRawBufferPointer) -> Value?
+    ) throws(DeviceLogError) -> Value? {
+        try withUnsafeTemporaryBytes(1 + IndexCoding.objectKeySize) { (bytes) throws(DeviceLogError) in
+            bytes[0] = IndexSpace.objects.rawValue
+            IndexCoding.key(key, to: bytes.baseAddress! + 1)
+            return try find(UnsafeRawBufferPointer(bytes), mayBlock: mayBlock, decode)
+        }
+    }
+
+    private func findRow<Value>(
+        _ table: TableKey, _ name: UnsafeRawBufferPointer, mayBlock: Bool, _ decode: (UnsafeRawBufferPointer) -> Value?
+    ) throws(DeviceLogError) -> Value? {
         try IndexSpace.rows.withKey(table, name) { (key) throws(DeviceLogError) in
             let mark = KeyFilter.Mark(KeyFilter.hash(UnsafeRawBufferPointer(key)))
-            return try noting { () throws(DeviceLogError) in
+            return try noting { () throws(DeviceLogError) -> Value? in
                 // A run that has a row has it in one of the spaces, and perhaps its removal from the others; one that was forgotten has only those.
-                let found = try version.search(mark) { (run) throws(DeviceLogError) -> Run.Found<StoredRow>? in
-                    var last: Run.Found<StoredRow>?
+                let found = try version.search(mark) { (run) throws(DeviceLogError) -> Run.Found<Value>? in
+                    var last: Run.Found<Value>?
                     for space in IndexSpace.ofRows {
                         key[0] = space.rawValue
-                        switch try run.find(UnsafeRawBufferPointer(key), IndexCoding.row) {
+                        switch try run.find(UnsafeRawBufferPointer(key), mayBlock: mayBlock, decode) {
                         case .value(let row): return .value(row)
                         case .removed: last = .removed
                         case .absent: continue
