@@ -14,7 +14,9 @@ import Testing
             ]
             // The first segment exceeds the upload's window, so the copy waits for the disks after it has its version.
             steps.append(.s3("PUT /other/s1", body: String(repeating: "x", count: 6 << 20)))
-            steps.append(.s3("PUT /other/s2", encrypted, body: Door.payload))
+            // The segment after it is opened in advance.
+            steps.append(.s3("PUT /other/s2", body: Door.payload))
+            steps.append(.s3("PUT /other/s3", encrypted, body: Door.payload))
             steps.append(.swift("putObject", "PUT /other/large", ["X-Object-Manifest": "other/s"]))
             for step in steps {
                 let response = try await proxy.send(step.request(by: .owner))
