@@ -151,6 +151,19 @@ class InventoryTests(S3TestCase):
         self.assertEqual([row["Key"] for row in self.rows()], ["kept"])
         eventually(lambda: not findings(), "doctor is content", pause=0.5)
 
+    def test_a_list_waits_for_room_in_a_quota(self):
+        self.put("o")
+        self.client("POST", f"/{self.lists.name}", headers={"X-Container-Meta-Quota-Bytes": "1"})
+        self.want()
+        eventually(
+            lambda: "exceeds quota" in ringfort("workers", "--json", "--data", self.store.data).stdout,
+            "the worker names the quota",
+            pause=0.5,
+        )
+        self.assertNotIn("Contents", self.lists.list_objects_v2())
+        self.client("POST", f"/{self.lists.name}", headers={"X-Remove-Container-Meta-Quota-Bytes": "x"})
+        self.assertEqual([row["Key"] for row in self.rows()], ["o"])
+
     def test_what_is_refused(self):
         self.assertRefused("NotImplemented", lambda: self.want(fields=["ObjectLockMode"]))
         self.assertRefused("InvalidArgument", lambda: self.want(bucket="not-there"))

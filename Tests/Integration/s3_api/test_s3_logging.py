@@ -135,6 +135,16 @@ class LoggingTests(S3TestCase):
         self.logs.delete_bucket_policy()
         eventually(lambda: not denials(), "doctor is content", pause=0.3)
 
+    def test_logs_wait_for_room_in_a_quota(self):
+        self.allow()
+        self.client("POST", f"/{self.logs.name}", headers={"X-Container-Meta-Quota-Bytes": "1"})
+        self.log()
+        self.put("kept")
+        self.store.wait_for_log("exceeds quota", seconds=30)
+        self.assertEqual(self.lines(), [])
+        self.client("POST", f"/{self.logs.name}", headers={"X-Remove-Container-Meta-Quota-Bytes": "x"})
+        eventually(lambda: "kept" in [line["key"] for line in self.lines()], "the log is delivered")
+
     def test_a_stop_loses_nothing(self):
         self.allow()
         self.log()

@@ -125,7 +125,7 @@ struct InventoryList {
         let manifest = table.manifest(files, began: began)
         let folder = table.place + InventoryTable.folder(began)
         func store(_ body: [UInt8], _ name: String, _ type: StaticString, _ next: @escaping () -> Void) {
-            guard let target = destination.ownTarget(folder + name.utf8, in: loop.cluster) else {
+            guard let target = destination.reportTarget(folder + name.utf8, loop) else {
                 return then(.failure(InventoryProblem("the storage policy of the destination is not known")))
             }
             ObjectUpload.store(loop, target, body, type: type) { Result(problem: $0).orFail(then, next) }

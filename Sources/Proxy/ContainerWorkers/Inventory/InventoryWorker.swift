@@ -147,7 +147,7 @@ package final class InventoryWorker: @unchecked Sendable {
         _ inventory: InventoryConfiguration, _ bucket: TableTarget, then: @escaping (ContainerFacts?, String?) -> Void
     ) {
         let table = TableTarget(cluster: loop.cluster, account: inventory.account, container: inventory.bucket)
-        TableRead.run(loop, table) { outcome in
+        TableRead.run(loop, table) { [loop] outcome in
             guard case .state(let state) = outcome, state.isLive, let head = state.head else {
                 return then(nil, "the destination is not there")
             }
@@ -155,7 +155,9 @@ package final class InventoryWorker: @unchecked Sendable {
             guard head.takes(inventory, ofBucket: bucket.container, account: bucket.account) else {
                 return then(nil, "the destination does not allow that")
             }
-            then(ContainerFacts(of: table.hash, head: head), nil)
+            ContainerFacts.readForReports(table, head: head, loop) { facts in
+                then(facts, facts == nil ? "the destination's account cannot be read" : nil)
+            }
         }
     }
 

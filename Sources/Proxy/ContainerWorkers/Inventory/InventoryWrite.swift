@@ -44,7 +44,7 @@ final class InventoryWrite {
 
     private func start() {
         let number = loop.timestamps.next().rawValue
-        guard let target = inventory.destination.ownTarget(table.fileName(number), in: loop.cluster) else {
+        guard let target = inventory.destination.reportTarget(table.fileName(number), loop) else {
             return end("the storage policy of the destination is not known")
         }
         let metadata = ObjectMetadata(contentType: Array("application/gzip".utf8))

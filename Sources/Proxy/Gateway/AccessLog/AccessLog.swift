@@ -131,16 +131,19 @@ extension Gateway {
             guard head.takesLog(logging, ofBucket: batch.key.bucket, account: batch.key.account) else {
                 return end("the bucket does not allow that")
             }
-            guard let target = ContainerFacts(of: table.hash, head: head).ownTarget(name, in: loop.cluster) else {
-                return endOrRetry("the storage policy of the bucket is not known")
-            }
             let source = TableTarget(cluster: loop.cluster, account: batch.key.account, container: batch.key.bucket)
             TableRead.run(loop, source) { outcome in
                 guard case .state(let state) = outcome else { return endOrRetry("the logged bucket cannot be read") }
                 if let logged = state.head, let denial = RuleDenials.denial(toLog: logged, loop) {
                     return end(denial.text)
                 }
-                ObjectUpload.store(loop, target, batch.text, type: "text/plain", then: endOrRetry)
+                ContainerFacts.readForReports(table, head: head, loop) { facts in
+                    guard let facts else { return endOrRetry("the bucket's account cannot be read") }
+                    guard let target = facts.reportTarget(name, loop) else {
+                        return endOrRetry("the storage policy of the bucket is not known")
+                    }
+                    ObjectUpload.store(loop, target, batch.text, type: "text/plain", then: endOrRetry)
+                }
             }
         }
         return promise.futureResult
