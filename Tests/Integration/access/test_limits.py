@@ -105,6 +105,27 @@ class OneNodeTests(unittest.TestCase):
                 self.bucket.delete_objects(Delete={"Objects": [{"Key": "o3"}]})
                 self.bucket.list_objects_v2()
 
+    def test_each_key_of_a_batch_delete_counts(self):
+        self.setting("rate-limit.container", "1:5")
+        with self.taking(1):
+            deleted = self.bucket.delete_objects(Delete={"Objects": [{"Key": f"k{n}"} for n in range(15)]})
+        self.assertEqual(len(deleted["Deleted"]), 15)
+
+    def test_a_guests_batch_deletes_count_against_the_bucket(self):
+        guest = f"guest{self.name}:bob"
+        self.command("user", "add", guest, "--key", "secret", "--role", ".admin")
+        allow = {"Effect": "Allow", "Principal": "*", "Action": "s3:DeleteObject"}
+        allow["Resource"] = f"arn:aws:s3:::{self.name}/*"
+        self.bucket.put_bucket_policy(Policy=json.dumps({"Statement": allow}))
+        headers = {"X-Auth-User": guest, "X-Auth-Key": "secret"}
+        eventually(lambda: call(self.store.port, "GET", "/auth/v1.0", headers=headers).status == 200, "bob exists")
+        bucket = Bucket(connect(self.store, guest, "secret"), self.name)
+        self.addCleanup(bucket.client.close)
+        self.limit("bucket", f"{self.name}/{self.name}", "--requests-per-second", 5)
+        with self.taking(1):
+            for _ in range(15):
+                self.assertIn("Deleted", bucket.delete_objects(Delete={"Objects": [{"Key": "k"}]}))
+
     def test_bodies_flow_at_the_rate(self):
         body = os.urandom(6 << 20)
         archive = io.BytesIO()

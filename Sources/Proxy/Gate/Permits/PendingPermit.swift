@@ -39,6 +39,7 @@ package struct PendingPermit {
         var access = access(.deleteObject, key: key)
         access.setVersion(try await request.gate.resolve(version, of: access, &facts))
         let grant = try await request.gate.decision(on: access, &facts).get()
+        if request.gate.hasLimits { try await request.gate.waitForLimits(in: bucket, isWrite: true) }
         return try request.gate.makePermit(access, grant, facts, namedVersion: version)
     }
 
