@@ -125,6 +125,13 @@ class PathTests(SwiftPolicyTestCase):
         self.assertEqual(self.client.names(self.container, "prefix=open/"), ["open/o"])
         self.assertEqual(self.status("GET", f"{self.other}/dynamic"), 403)
 
+    def test_a_copy_inherits_no_expiry_where_deleting_is_denied(self) -> None:
+        self.client("PUT", f"{self.other}/o", b"x", {"X-Delete-After": "1000"})
+        self.deny("DeleteObject")
+        for path in (self.secret, self.open):
+            self.assertEqual(self.status("COPY", f"{self.other}/o", Destination=path), 201)
+            self.assertEqual("X-Delete-At" in self.client("HEAD", path).headers, path == self.open)
+
     def test_copies(self) -> None:
         self.deny("GetObject")
         self.assertEqual(self.status("COPY", self.secret, Destination=f"{self.other}/o"), 403)

@@ -110,6 +110,16 @@ package struct Preconditions: Sendable {
         OperationError(ifMatch?.includesAny == true ? .preconditionFailed : .notFound)
     }
 
+    /// Whether there is `If-None-Match: *`.
+    package var asksForAbsence: Bool { ifNoneMatch?.includesAny == true }
+
+    /// Those that are about the source of a Swift copy: `If-None-Match: *` is about its destination.
+    package var ofCopySource: Preconditions {
+        var conditions = self
+        if asksForAbsence { conditions.ifNoneMatch = nil }
+        return conditions
+    }
+
     /// For PUT: whether the object must not exist (`If-None-Match: *`). Any other value is 400.
     package func requiresAbsence() throws(OperationError) -> Bool {
         guard let ifNoneMatch else { return false }

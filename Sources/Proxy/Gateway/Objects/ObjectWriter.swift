@@ -28,6 +28,11 @@ package final class WriteCondition {
     /// There must be no object.
     package static func absence(_ permit: ObjectPermit) -> WriteCondition { WriteCondition(permit) { $0 == nil } }
 
+    /// The same if the headers have `If-None-Match: *`.
+    package static func absence(_ permit: ObjectPermit, ifAskedBy headers: some HeaderFields) -> WriteCondition? {
+        Preconditions(headers).asksForAbsence ? absence(permit) : nil
+    }
+
     /// `If-Match` and `If-None-Match`; `nil` if the request has neither.
     package static func ofHeaders(_ permit: ObjectPermit) -> WriteCondition? {
         let preconditions = Preconditions(permit.request.head)
@@ -42,7 +47,9 @@ package final class WriteCondition {
     }
 
     /// Why it did not hold.
-    package var error: OperationError { OperationError(isMissing ? .notFound : .preconditionFailed) }
+    package var error: OperationError {
+        OperationError(isMissing && permit.request.call.api == .s3 ? .notFound : .preconditionFailed)
+    }
 
     /// Refuses a write before its body is sent. The write itself checks again.
     package func probe() async throws {

@@ -18,6 +18,9 @@ enum S3FormUpload {
             account: bucket.head.account, container: bucket.head.container, object: try key(of: form, request))
         let fields = try headerFields(of: form)
         request.s3.fields = fields
+        if let owner = form.value(of: "x-amz-expected-bucket-owner"), !owner.isEmpty, owner != name.account {
+            throw S3Error(.accessDenied)
+        }
         var metadata = try metadata(of: form, fields, request)
         let file = try S3FormFile(fields: fields, lengths: policy?.lengths)
 
@@ -32,7 +35,8 @@ enum S3FormUpload {
         if let list { metadata.items.set(MetadataItem(name: S3Item.accessControlList, value: list.stored)) }
         for item in try S3NewObject.locks(fields, permit) { metadata.items.set(item) }
 
-        let writer = ObjectWriter(permit, metadata, length: nil, filter: file)
+        let condition = WriteCondition.absence(permit, ifAskedBy: fields)
+        let writer = ObjectWriter(permit, metadata, length: nil, condition: condition, filter: file)
         try await body.readFile(into: writer)
         let stored = try await writer.finish()
         request.gateway.metrics.bytesIn.add(UInt64(clamping: stored.size))

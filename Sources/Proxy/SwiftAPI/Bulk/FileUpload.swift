@@ -16,7 +16,7 @@ enum FileUpload {
             put: headers, object: name.object, now: request.timestamps.datingTicks, constraints: request.constraints)
         let permit = try await request.gate.permit(
             .putObject, on: name, length: length ?? 0, expires: metadata.deleteAt != nil)
-        return ObjectWriter(permit, metadata, length: length)
+        return ObjectWriter(permit, metadata, length: length, condition: .absence(permit, ifAskedBy: request.head))
     }
 
     /// What the client is told of a file that was not stored. Unlike in a PUT, a problem with a key becomes 503.

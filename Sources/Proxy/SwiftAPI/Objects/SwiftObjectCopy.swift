@@ -59,11 +59,13 @@ enum SwiftObjectCopy {
         let request = permit.request
         try await source.resolve()
         try await source.unlock()
-        guard Preconditions(request.head).evaluate(etag: source.view.etag, timestamp: source.modified.ticks) == .proceed
+        let conditions = Preconditions(request.head).ofCopySource
+        guard conditions.evaluate(etag: source.view.etag, timestamp: source.modified.ticks) == .proceed
         else { throw OperationError(.preconditionFailed) }
         let copy = ObjectCopy(source, to: permit)
+        copy.condition = .absence(permit, ifAskedBy: request.head)
         copy.range = try range(of: source.view, request.head)
-        let metadata = try metadata(of: source, keepsManifest: source.options.wantsManifest)
+        let metadata = try await metadata(of: source, permit, keepsManifest: source.options.wantsManifest)
         let stored = try await copy.run(metadata)
         request.versionID = stored.version?.text
         return response(source, metadata, etag: ByteText.hex(stored.etag), stored.timestamp)
@@ -74,10 +76,12 @@ enum SwiftObjectCopy {
         guard let manifest = ManifestRequest(stored: Array(try await source.readAll().readableBytesView)) else {
             throw OperationError(.unavailable)
         }
-        let metadata = try metadata(of: source)
+        let metadata = try await metadata(of: source, permit)
         permit.target.creation = .copy
         do {
-            let (etag, timestamp) = try await ManifestWrite(permit: permit, metadata: metadata).run(manifest)
+            let condition = WriteCondition.absence(permit, ifAskedBy: permit.request.head)
+            let write = ManifestWrite(permit: permit, metadata: metadata, condition: condition)
+            let (etag, timestamp) = try await write.run(manifest)
             return response(source, metadata, etag: etag, timestamp)
         } catch let invalid as InvalidSegments {
             throw OperationError(.invalid, text: Array(invalid.report.render(.text).readableBytesView))
@@ -88,18 +92,25 @@ enum SwiftObjectCopy {
         async throws -> ProxyResponse
     {
         let permit = try await source.request.gate.permit(.putObject, on: destination, length: 0)
-        let metadata = try metadata(of: source)
+        let metadata = try await metadata(of: source, permit)
         let account = source.request.head.value(of: "x-symlink-target-account").map { PercentEncoding.decoded($0) }
         let copy = LinkRequest(copying: link, into: destination.account, targetAccount: account)
-        let timestamp = try await SwiftSymlinks.store(copy, permit, metadata)
+        let condition = WriteCondition.absence(permit, ifAskedBy: source.request.head)
+        let timestamp = try await SwiftSymlinks.store(copy, permit, metadata, condition: condition)
         return response(source, metadata, etag: SwiftSymlinks.emptyETag, timestamp)
     }
 
-    private static func metadata(of source: OpenObject, keepsManifest: Bool = false) throws -> ObjectMetadata {
+    private static func metadata(of source: OpenObject, _ permit: ObjectPermit, keepsManifest: Bool = false)
+        async throws -> ObjectMetadata
+    {
         let request = source.request
-        return try source.head.metadata.copied(
+        var metadata = try source.head.metadata.copied(
             request.head, keepsManifest: keepsManifest, now: request.timestamps.datingTicks,
             constraints: request.constraints)
+        // As in the S3 API, the copy inherits no expiry where the requester may not delete.
+        let isGiven = ["x-delete-at", "x-delete-after"].contains { request.head.value(of: $0)?.isEmpty == false }
+        if metadata.deleteAt != nil, !isGiven, try await !permit.allows(.deleteObject) { metadata.deleteAt = nil }
+        return metadata
     }
 
     /// What `part-number` or `Range` selects of the source; `nil` for all of it.

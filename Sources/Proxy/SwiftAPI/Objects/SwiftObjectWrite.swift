@@ -22,10 +22,12 @@ enum SwiftObjectWrite {
         return ProxyResponse(.created, headers(etag: ByteText.hex(stored.etag), stored.timestamp, request))
     }
 
-    /// `If-None-Match: *`. A write from a container sync has its time in place of a condition.
+    /// `If-None-Match: *` or `If-Match`. A write from a container sync has its time in place of a condition.
     static func condition(of request: ProxyRequest, _ permit: ObjectPermit) throws(OperationError) -> WriteCondition? {
-        guard request.swift.signedTime == nil, try Preconditions(request.head).requiresAbsence() else { return nil }
-        return .absence(permit)
+        guard request.swift.signedTime == nil, case let given = Preconditions(request.head), given.hasTags
+        else { return nil }
+        _ = try given.requiresAbsence()
+        return .ofHeaders(permit)
     }
 
     /// The headers of a response that reports a new object.

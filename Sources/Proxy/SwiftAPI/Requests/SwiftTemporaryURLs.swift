@@ -23,6 +23,10 @@ enum SwiftTemporaryURLs {
             let header = String(decoding: MetadataName.canonical(Array("\(forbidden)".utf8)), as: UTF8.self)
             throw OperationError.page(.invalid, "The header '\(header)' is not allowed in this tempurl")
         }
+        // Parameters are not signed and have no effect, so this would change the current version instead.
+        if !request.isRead, request.swift.parameters.value(of: "version-id")?.isEmpty == false {
+            throw OperationError.page(.invalid, "A temporary URL cannot change a particular version")
+        }
     }
 
     /// What the signature has to name: an object, or with an empty prefix the root of a website.
