@@ -92,6 +92,7 @@ struct WorkerTests {
         // A week of waiting, each.
         for _ in 0..<3 { #expect(worker.advance(600_000, isHurried: true)) }
         #expect(worker.status.done == 1_800_000)
+        #expect(worker.step(0) == .proceed, "the hurried steps have to be waited off")
         worker.stop()
         #expect(!worker.advance(1, isHurried: true))
     }

@@ -155,7 +155,8 @@ package final class WorkerControl: Sendable {
         var amount = amount
         while true {
             let seen = wakeup.changes
-            let step = step(amount, slowness: slowness)
+            // What is done in a hurry leaves no debt to wait off later.
+            let step = step(amount, slowness: isHurried ? 0 : slowness)
             amount = 0
             switch step {
             case .proceed: return true
