@@ -13,15 +13,23 @@ package struct DeviceIdentity: Equatable, Sendable {
 
 /// How whoever runs a device watches and slows down its compaction. Called on the thread that compacts.
 package struct CompactionSteering: Sendable {
+    package enum Urgency: Sendable {
+        /// Clients use the disk, and there is room.
+        case routine
+        /// No client would notice.
+        case idle
+        case shortOfSpace
+    }
+
     /// A segment is about to be emptied; so many bytes of it still count.
     package var begin: @Sendable (_ bytes: Int64) -> Void
     /// So many bytes are about to be copied. It may block, which it should not do for the sake of clients while the device is short of space; false
     /// ends compaction, for a device that is about to be closed.
-    package var advance: @Sendable (_ bytes: Int64, _ isShort: Bool) -> Bool
+    package var advance: @Sendable (_ bytes: Int64, Urgency) -> Bool
     package var end: @Sendable () -> Void
 
     package init(
-        begin: @escaping @Sendable (Int64) -> Void, advance: @escaping @Sendable (Int64, Bool) -> Bool,
+        begin: @escaping @Sendable (Int64) -> Void, advance: @escaping @Sendable (Int64, Urgency) -> Bool,
         end: @escaping @Sendable () -> Void
     ) {
         self.begin = begin

@@ -108,8 +108,8 @@ struct CompactionTests {
         configuration.segmentSize = 8 << 10
         configuration.compactionSteering = CompactionSteering(
             begin: { _ in },
-            advance: { _, isShort in
-                haste.withLock { $0.append(isShort) }
+            advance: { _, urgency in
+                haste.withLock { $0.append(urgency == .shortOfSpace) }
                 return true
             },
             end: {})

@@ -1,5 +1,4 @@
 import NIOCore
-import Synchronization
 import Testing
 
 @testable import DeviceLog
@@ -81,49 +80,6 @@ struct FullDeviceTests {
             try #require(bytes < 2 * withoutOverwrites, "after write \(step)")
         }
         #expect(log.statistics().objects == count)
-    }
-
-    @Test func aCommitWaitsForCompactionOnlyWhileThatPacesIt() {
-        let queue = WriteQueue(maximumWrites: 10, maximumBytes: 1000)
-        _ = queue.append(QueuedOperation(operation: .wake, completion: nil, size: 100))
-        queue.waitForCompaction(milliseconds: 3_600_000)
-        #expect(queue.beginPacing() == 100)
-        _ = queue.append(QueuedOperation(operation: .wake, completion: nil, size: 30))
-        #expect(queue.beginPacing() == 30)
-        queue.releaseCommit()
-        queue.waitForCompaction(milliseconds: 3_600_000)
-        var taken: [QueuedOperation] = []
-        queue.take(into: &taken)
-        #expect(taken.count == 2)
-        // A compaction that is paused holds up one commit.
-        queue.waitForCompaction(milliseconds: 1)
-        queue.waitForCompaction(milliseconds: 3_600_000)
-    }
-
-    enum Release: CaseIterable { case onlyGarbage, end, close }
-
-    @Test(.timeLimit(.minutes(1)), arguments: Release.allCases)
-    func aCommitThatWaitsForCompactionIsWoken(by release: Release) async {
-        let queue = WriteQueue(maximumWrites: 10, maximumBytes: 1000)
-        _ = queue.beginPacing()
-        let isReleased = Mutex(false)
-        let wasReleased = await withCheckedContinuation { continuation in
-            _ = DeviceThread(name: "commit") {
-                queue.waitForCompaction(milliseconds: 3_600_000)
-                continuation.resume(returning: isReleased.withLock { $0 })
-            }
-            Pause.milliseconds(20)
-            // Another client's write does not end the wait.
-            _ = queue.append(QueuedOperation(operation: .wake, completion: nil, size: 100))
-            Pause.milliseconds(20)
-            isReleased.withLock { $0 = true }
-            switch release {
-            case .onlyGarbage: queue.releaseCommit()
-            case .end: queue.endPacing()
-            case .close: queue.close()
-            }
-        }
-        #expect(wasReleased)
     }
 
     @Test func compactionEndsOnADeviceThatHadLargerSegments() throws {

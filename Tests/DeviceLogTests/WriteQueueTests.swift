@@ -22,13 +22,14 @@ struct WriteQueueTests {
         #expect(queue.count == 3)
     }
 
-    @Test func copiesArriveTogetherAndEndTheWaitForCompaction() {
+    @Test func copiesArriveTogetherWhileWritesWaitForSpace() {
         let queue = Self.queue()
-        _ = queue.beginPacing()
+        queue.admitWrites(garbage: 0)
+        #expect(queue.append(Self.write) == nil)
         #expect(queue.append(internal: Array(repeating: Self.copy, count: 200)))
-        queue.waitForCompaction(milliseconds: 600_000)
         #expect(queue.count == 200)
         queue.close()
+        #expect(queue.count == 201)
         #expect(!queue.append(internal: [Self.copy]))
     }
 

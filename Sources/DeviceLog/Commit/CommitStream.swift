@@ -45,6 +45,8 @@ final class CommitStream: @unchecked Sendable {
     var reservations = Reservations()
     var nextPending: UInt64
     private var isAtReserve = false
+    /// Free bytes above the reserve, when they were last looked at.
+    private(set) var room = Int64.max
     /// For the operation that is being decided.
     private(set) var isFull = false
     /// Batches until the free space is looked at again.
@@ -108,7 +110,7 @@ final class CommitStream: @unchecked Sendable {
     /// How long the last batch took to become durable.
     private(set) var lastSyncNanoseconds: UInt64 = 0
     /// Nanoseconds of its end.
-    private(set) var lastClientBatch: UInt64 = 0
+    let lastClientBatch = Atomic<UInt64>(0)
 
     // MARK: One batch
 
@@ -140,7 +142,7 @@ final class CommitStream: @unchecked Sendable {
         noteFigures(commits: isConfirmation ? 0 : 1, records: error == nil && !isConfirmation ? buffer.records : 0)
         if error == nil, writes > 0 {
             lastBatchRecords = writes
-            lastClientBatch = Monotonic.nanoseconds()
+            lastClientBatch.store(Monotonic.nanoseconds(), ordering: .relaxed)
         }
         waiting.withUnsafeBufferPointer { deliver($0) }
         // Holding requests and their buffers until the next batch would keep memory for nothing.
@@ -161,7 +163,7 @@ final class CommitStream: @unchecked Sendable {
     /// Not for each batch while there is room for many.
     private func lookAtSpace() {
         guard untilLook == 0 else { return untilLook -= 1 }
-        let room = space.room()
+        room = space.room()
         isAtReserve = room <= 0
         untilLook = room > Int64(Self.mostUntilLook * 4 * configuration.maximumBatchBytes) ? Self.mostUntilLook : 0
     }

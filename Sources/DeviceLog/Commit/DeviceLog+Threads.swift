@@ -14,11 +14,11 @@ extension DeviceLog {
     private static let busyBytes: Int64 = 8 << 20
     /// Nanoseconds between two walks over the index for evictions.
     private static let evictionPeriod: UInt64 = 3600 * 1_000_000_000
+    /// Nanoseconds between two wake-ups of compaction on a nearly full device.
+    private static let warningPeriod: UInt64 = 100_000_000
     private static let compactionNiceness: Int32 = 10
     /// For how long patient writes wait for clients to be written with, and how lately one must have written.
     private static let companyMilliseconds = 20
-    /// How long a commit on a nearly full device waits for compaction.
-    private static let pacingMilliseconds = 500
     /// Committed entries beyond which the commit thread waits for the index, in multiples of `memoryEntries`.
     private static let largestBacklog = 2
 
@@ -32,11 +32,18 @@ extension DeviceLog {
     }
 
     private func runCommits() {
+        let headroom = headroom
+        var lastWarning: UInt64 = 0
         while queue.wait() {
             joinClients()
             gather()
             while commitOnce() {
                 if state.withLock({ $0.flushWanted }) { beginFlush() }
+                // Clients can fill the headroom of a small device between two rounds of maintenance.
+                if stream.room <= headroom, case let now = Monotonic.nanoseconds(), now - lastWarning > Self.warningPeriod {
+                    lastWarning = now
+                    compaction.raise()
+                }
                 waitForIndex()
                 joinClients()
                 gather()
@@ -47,8 +54,7 @@ extension DeviceLog {
     /// What compaction copies and replicators bring is written and synced together with what clients write, if any do: a sync of its own would be one that
     /// they wait for.
     private func joinClients() {
-        if !stream.hasMore { queue.waitForCompaction(milliseconds: Self.pacingMilliseconds) }
-        let since = Monotonic.nanoseconds() - stream.lastClientBatch
+        let since = Monotonic.nanoseconds() - stream.lastClientBatch.load(ordering: .relaxed)
         guard since < UInt64(Self.companyMilliseconds) * 1_000_000, !stream.hasMore else { return }
         queue.waitForCompany(milliseconds: Self.companyMilliseconds)
     }
@@ -98,7 +104,6 @@ extension DeviceLog {
                 try? flushIndex()
                 wantsTrim = true
             }
-            if hasLooked, !load.isQuiet, pressure > .none { compaction.raise() }
             let room = space.room()
             if !canAffordSpare(room: room) { removeSpares() }
             removal.takeTurn(
@@ -155,6 +160,7 @@ extension DeviceLog {
     }
 
     private func compactAll() {
+        defer { queue.admitWrites(garbage: nil) }
         do throws(DeviceLogError) {
             while !state.withLock({ $0.isClosed }) {
                 guard try compact() else { break }

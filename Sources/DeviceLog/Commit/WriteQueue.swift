@@ -58,16 +58,33 @@ final class WriteQueue: Sendable {
         var urgent = 0
         var isClosed = false
         var isIdle = false
-        /// Bytes of writes since compaction last asked; `nil` unless it paces them.
-        var pacedBytes: Int?
-        var hasCopies = false
         var refusesWrites = false
         /// What the commit stream has taken and not answered yet, until `refuseWrites` answers its rows.
         var taken: ArraySlice<QueuedOperation> = []
         var areRowsAnswered = false
+        /// A write passes these two before it is queued.
         var held = HeldWrites()
+        var admission = WriteAdmission()
 
         mutating func add(_ queued: QueuedOperation) {
+            if admission.isLimiting, admission.hold(queued, now: Monotonic.nanoseconds()) { return }
+            enqueue(queued)
+        }
+
+        mutating func admitDue() {
+            guard admission.count > 0 else { return }
+            let now = Monotonic.nanoseconds()
+            while let queued = admission.takeDue(now: now) { enqueue(queued) }
+        }
+
+        /// Queues everything that waits for something else.
+        mutating func stopHolding() {
+            admission.end()
+            admitDue()
+            releaseAll()
+        }
+
+        private mutating func enqueue(_ queued: QueuedOperation) {
             bytes += queued.size
             if !queued.isPatient { urgent += 1 }
             operations.append(queued)
@@ -100,10 +117,10 @@ final class WriteQueue: Sendable {
         let (error, wake): (DeviceLogError?, Bool) = state.withLock { state in
             if state.isClosed { return (.closed, false) }
             if limited, state.refusesWrites, queued.isRefusable { return (.unresponsive, false) }
-            let (count, bytes) = (state.operations.count + state.held.count, state.bytes + state.held.bytes)
+            let count = state.operations.count + state.held.count + state.admission.count
+            let bytes = state.bytes + state.held.bytes + state.admission.bytes
             // A single large write must get through when nothing else waits.
             if limited, count > 0, count >= maximumWrites || bytes + queued.size > maximumBytes { return (.busy, false) }
-            state.pacedBytes? += queued.size
             if isCold || !state.held.isEmpty {
                 if state.held.hold(queued, isCold: isCold) { return (nil, false) }
                 if case .write(.tableInfo(let table, _)) = queued.operation { state.releaseAll(of: table) }
@@ -134,10 +151,7 @@ final class WriteQueue: Sendable {
     func append(internal operations: [QueuedOperation]) -> Bool {
         let (isOpen, wake): (Bool, Bool) = state.withLock { state in
             if state.isClosed { return (false, false) }
-            for queued in operations {
-                if case .relocate = queued.operation { state.hasCopies = true }
-                if !queued.isPatient { state.urgent += 1 }
-            }
+            state.urgent += operations.count { !$0.isPatient }
             state.operations += operations
             defer { state.isIdle = false }
             return (true, state.isIdle)
@@ -149,11 +163,11 @@ final class WriteQueue: Sendable {
     /// All that waits, in order; leaves the emptied `spare` array in its place.
     func take(into spare: inout [QueuedOperation]) {
         state.withLock { state in
+            state.admitDue()
             swap(&state.operations, &spare)
             (state.taken, state.areRowsAnswered) = (spare.isEmpty ? [] : spare[...], false)
             state.bytes = 0
             state.urgent = 0
-            state.hasCopies = false
         }
     }
 
@@ -175,7 +189,7 @@ final class WriteQueue: Sendable {
         let dropped: [QueuedOperation] = state.withLock { state in
             state.refusesWrites = refuses
             guard refuses else { return [] }
-            state.releaseAll()
+            state.stopHolding()
             let dropped = state.operations.filter(\.isRefusable) + (state.areRowsAnswered ? [] : state.taken.filter(\.isRow))
             state.operations.removeAll(where: \.isRefusable)
             (state.bytes, state.urgent) = (0, state.operations.count { !$0.isPatient })
@@ -185,42 +199,19 @@ final class WriteQueue: Sendable {
         return dropped.compactMap(\.completion)
     }
 
-    /// Makes the next commit wait for compaction's copies. Returns the bytes that were submitted since the last call.
-    func beginPacing() -> Int {
-        state.withLock { state in
-            defer { state.pacedBytes = 0 }
-            return state.pacedBytes ?? state.bytes
-        }
-    }
-
-    /// Lets one commit go ahead, where compaction has passed only garbage.
-    func releaseCommit() {
-        let isPaced = state.withLock { state in
-            state.hasCopies = true
-            return state.pacedBytes != nil
-        }
-        if isPaced { signal.raise() }
-    }
-
-    func endPacing() {
-        if state.withLock({ $0.pacedBytes.take() }) != nil { signal.raise() }
-    }
-
-    /// While compaction paces the writes, waits for its next copies. One that is paused loses that right.
-    func waitForCompaction(milliseconds: Int) {
-        var end: UInt64?
-        while true {
-            let waits = state.withLock { state in
-                state.isIdle = state.pacedBytes != nil && !state.hasCopies && !state.isClosed
-                return state.isIdle
+    /// Limits writes to the space that compaction frees, and adds `garbage` bytes to that. `nil` ends the limit.
+    func admitWrites(garbage: Int?) {
+        let wake = state.withLock { state in
+            guard !state.isClosed, garbage != nil || state.admission.isLimiting else { return false }
+            if let garbage {
+                state.admission.grant(garbage: garbage, now: Monotonic.nanoseconds())
+            } else {
+                state.admission.end()
             }
-            guard waits else { return }
-            let now = Monotonic.nanoseconds()
-            let deadline = end ?? now + UInt64(milliseconds) * 1_000_000
-            guard now < deadline else { return endPacing() }
-            end = deadline
-            signal.wait(milliseconds: Int((deadline - now) / 1_000_000) + 1)
+            state.admitDue()
+            return !state.operations.isEmpty
         }
+        if wake { signal.raise() }
     }
 
     /// While all that waits is patient, gives others the time to come.
@@ -242,20 +233,25 @@ final class WriteQueue: Sendable {
     /// Blocks until something waits; false once the queue is closed and empty.
     func wait() -> Bool {
         while true {
-            let (ready, closed) = state.withLock { state in
+            let (ready, closed, deadline) = state.withLock { state in
+                state.admitDue()
                 state.isIdle = state.operations.isEmpty
-                return (!state.operations.isEmpty, state.isClosed)
+                return (!state.operations.isEmpty, state.isClosed, state.admission.deadline)
             }
             if ready { return true }
             if closed { return false }
-            signal.wait()
+            if let deadline {
+                signal.wait(milliseconds: Int((deadline - min(deadline, Monotonic.nanoseconds())) / 1_000_000) + 1)
+            } else {
+                signal.wait()
+            }
         }
     }
 
     func close() {
         state.withLock { state in
             state.isClosed = true
-            state.releaseAll()
+            state.stopHolding()
         }
         signal.raise()
     }

@@ -5,10 +5,9 @@ internal import Synchronization
 /// Compaction: segments with much garbage are emptied and used again.
 extension DeviceLog {
     /// Records copied between two waits for the commit stream, and their bytes, if they are not one: the writes of clients are in the same batches,
-    /// and wait for all that is in them. Where space is short, as many that the disk is not kept from its work.
-    private static let stride = 64
-    private static let strideBytes = 32 << 10
-    private static let urgentStrideBytes = 128 << 10
+    /// and wait for all that is in them. Where space is short or the disk is idle, so many that a hard disk seldom seeks.
+    private static let stride = (records: 64, bytes: 32 << 10)
+    private static let longStride = (records: 2048, bytes: 2 << 20)
     /// The scan brings records up to this size into the page cache, so they need no read of their own.
     private static let prefetchedBytes: UInt32 = 16 << 10
     /// With less than one part in so many of the disk free, or less than there is garbage, space matters more than anything else.
@@ -100,9 +99,7 @@ extension DeviceLog {
             end: SegmentSeal.read(segment, from: file)?.end, minimumBatch: 0)
         var group: [RecordHeader] = []
         var bytes = 0
-        var isShort = isShortOfSpace(garbage)
-        var debt = CompactionDebt()
-        defer { queue.endPacing() }
+        var urgency = assess(garbage, passed: 0)
         while liveBytes(of: segment) > 0 {
             let event = try scanner.next()
             if case .record(let header) = event {
@@ -111,35 +108,32 @@ extension DeviceLog {
                 bytes += Int(header.length)
             }
             let isEnd = event == .end
-            if group.count == Self.stride || bytes >= (isShort ? Self.urgentStrideBytes : Self.strideBytes) || isEnd {
-                let pressure = pressure
-                isShort = pressure > .none || isShortOfSpace(garbage)
-                let counting = try stillCounting(group, isShort: isShort)
-                debt.note(scanned: bytes, copying: counting)
-                if pressure < .critical || debt.isPaid || isEnd {
-                    let copies = debt.takeCopies()
-                    if copies.isEmpty { queue.releaseCommit() } else { try relocateCounting(copies) }
-                    if pressure == .critical { debt.owe(queue.beginPacing()) } else { queue.endPacing() }
-                }
+            let stride = urgency == .routine ? Self.stride : Self.longStride
+            if group.count >= stride.records || bytes >= stride.bytes || isEnd {
+                guard configuration.compactionSteering?.advance(Int64(bytes), urgency) ?? true else { throw DeviceLogError.closed }
+                let counting = try group.filter(mayCount)
+                // Before the copies, so that the writes that this admits share their sync.
+                urgency = assess(garbage, passed: bytes - counting.reduce(0) { $0 + Int($1.length) })
+                try relocateCounting(counting)
                 group.removeAll(keepingCapacity: true)
                 bytes = 0
             }
             if isEnd { return }
         }
-        try relocateCounting(debt.takeCopies())
+        // The rest of the segment is garbage.
+        _ = assess(garbage, passed: bytes + max(0, Int(try file.length()) - Int(scanner.offset)))
+    }
+
+    /// Decides how the next stride goes. On a nearly full device it also admits writes for the garbage that was passed.
+    private func assess(_ garbage: Int64, passed: Int) -> CompactionSteering.Urgency {
+        let pressure = pressure
+        if configuration.driver == .threads { queue.admitWrites(garbage: pressure == .critical ? passed : nil) }
+        return pressure > .none || isShortOfSpace(garbage) ? .shortOfSpace : isIdle ? .idle : .routine
     }
 
     private func isShortOfSpace(_ garbage: Int64) -> Bool {
         guard let (free, total) = try? directory.fileSystem.space(at: directory.path) else { return true }
         return free < max(garbage, total / Self.shortShare)
-    }
-
-    private func stillCounting(_ headers: [RecordHeader], isShort: Bool) throws(DeviceLogError) -> [RecordHeader] {
-        let bytes = headers.reduce(0) { $0 + Int64($1.length) }
-        guard configuration.compactionSteering?.advance(bytes, isShort) ?? true else { throw .closed }
-        var counting: [RecordHeader] = []
-        for header in headers where try mayCount(header) { counting.append(header) }
-        return counting
     }
 
     /// Whether a record may still count: those of objects and rows that do not are told apart here, so that the commit stream, which clients wait for, has

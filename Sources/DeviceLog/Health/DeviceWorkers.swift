@@ -20,6 +20,8 @@ package final class DeviceWorkers: Sendable {
     private let ownsPool: Bool
     private let state = Mutex(State())
     private let avoided = Atomic(false)
+    /// When somebody last waited for a job, in nanoseconds.
+    let lastUrgentJob = Atomic<UInt64>(0)
 
     init(_ given: WorkerPool?) {
         pool = given ?? WorkerPool(named: "disk", threads: Self.threads)
@@ -36,6 +38,7 @@ package final class DeviceWorkers: Sendable {
     package func run<Value: Sendable>(
         on eventLoop: any EventLoop, inBackground: Bool = true, _ work: @escaping @Sendable () throws -> Value
     ) -> EventLoopFuture<Value> {
+        if !inBackground { lastUrgentJob.store(Monotonic.nanoseconds(), ordering: .relaxed) }
         let promise = eventLoop.makePromise(of: Value.self)
         let id: UInt64? = state.withLock { state in
             guard !isAvoided, state.waiting.count < Self.maxWaiting else { return nil }

@@ -20,7 +20,7 @@ package struct DeviceOpener: Sendable {
     private let indexMemory: Int
 
     /// Bytes of old segments per second and device. Clients wait for the same commits, and garbage does no harm while
-    /// more is free than that: then the pace does not count.
+    /// more is free than that. The pace does not count when less is free, or on an idle disk.
     private static let compactionPace: Int64 = 512 << 10
 
     /// - Parameter devices: how many the node has at its start. Their block caches share a sixteenth of its memory.
@@ -54,7 +54,12 @@ package struct DeviceOpener: Sendable {
             models.map { ModelledDisk(control: "\($0)/\(device.name)") } ?? POSIXFileSystem()
         configuration.isRotational = models != nil || BlockDevice.isRotational(holding: device.directory)
         configuration.compactionSteering = CompactionSteering(
-            begin: { compactor.beginPass(total: $0) }, advance: { compactor.advance($0, isHurried: $1) },
+            begin: { compactor.beginPass(total: $0) },
+            advance: { bytes, urgency in
+                // A pace that an operator has set holds on an idle disk too.
+                let mayHurry = urgency == .idle && compactor.settings.pace == Self.compactionPace
+                return compactor.advance(bytes, isHurried: urgency == .shortOfSpace || mayHurry)
+            },
             end: { compactor.endPass() })
         let log = try DeviceLog.open(
             directory: device.directory, identity: DeviceIdentity(clusterID: clusterID, deviceID: Int(device.id)),
