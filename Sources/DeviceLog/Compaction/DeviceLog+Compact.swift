@@ -103,7 +103,8 @@ extension DeviceLog {
         while liveBytes(of: segment) > 0 {
             let event = try scanner.next()
             if case .record(let header) = event {
-                if header.length <= Self.prefetchedBytes { try scanner.prefetch(header) }
+                // A long stride reads in order: going back for its live records would cost a seek for each.
+                if header.length <= Self.prefetchedBytes || urgency != .routine { try scanner.prefetch(header) }
                 group.append(header)
                 bytes += Int(header.length)
             }

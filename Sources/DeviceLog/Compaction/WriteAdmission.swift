@@ -5,7 +5,7 @@ internal import NIOCore
 /// They wait in their order of arrival. Times are nanoseconds of a monotonic clock.
 struct WriteAdmission {
     /// After this a write goes ahead anyway, because its sender would soon give up.
-    static let maximumWait: UInt64 = 2_000_000_000
+    static let maximumWait: UInt64 = 6_000_000_000
     /// What an idle time can save up for a burst.
     private static let maximumCredit = 4 << 20
 
