@@ -22,7 +22,7 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 
 from compare import HERE, KIB, MIB
-from stores import REGION, STARTS, Programs, System, until
+from stores import REGION, STARTS, Programs, System, start_ringfort, until
 
 # Runs one round, and returns the requests, the seconds and the errors.
 Round = Callable[[], tuple[int, float, int]]
@@ -209,6 +209,7 @@ def raw_write(directory: Path) -> float:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--ringfort", type=Path, default=HERE.parents[1] / ".build/release/ringfort")
+    parser.add_argument("--previous", type=Path, help="another Ringfort program, which --only then calls `previous`")
     parser.add_argument("--peers", type=Path, default=Path("/usr/local/bin"), help="where minio, weed and s5cmd are")
     parser.add_argument("--directory", type=Path, default=Path("/var/tmp"), help="for the stores' data (%(default)s)")
     parser.add_argument("--only", default="ringfort,minio,seaweedfs", help="%(default)s")
@@ -221,6 +222,8 @@ def main() -> None:
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     programs = Programs(options.ringfort.resolve(), options.peers.resolve())
+    if options.previous:
+        STARTS["previous"] = lambda system, _: start_ringfort(system, Programs(options.previous.resolve(), HERE))
     print("| row | system | a second | CPU us | errors |\n|---|---|--:|--:|--:|")
     for has_tls in (False, True):
         rows = [row for row in ROWS if row.startswith("TLS") == has_tls and re.search(options.rows, row)]
