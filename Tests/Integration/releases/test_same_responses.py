@@ -22,7 +22,15 @@ from releases.scripted_store import CALLERS, KINDS, ScriptedStore, SetupError
 PREVIOUS = os.environ.get("RINGFORT_PREVIOUS")
 ONLY = re.compile(os.environ.get("RINGFORT_TEST_REQUESTS", ""))
 # Intended differences: a pattern for "KIND: API REQUEST as CALLER", one for the difference as printed, and the reason.
-KNOWN: list[tuple[str, str, str]] = []
+KNOWN = [
+    ("", r"^- 400 .*\n\+ 403 ", "A request that is both denied and malformed is denied first."),
+    (r"Swift (PUT|POST|DELETE) \S+version-id.* as \w+-url", r"\+ 400 ", "It would change the current version."),
+    (r"S3 GET /\{b\} ; \{origin\}", r"^\+ Access-Control", "The owner gets the bucket's CORS headers too."),
+    (r"(replica|ringfort-origin).* as policy-deny", r"\+ <Message>Only the bucket", "The refusal names the right."),
+    (r"(COPY \S+version-id|\{versions\}).* as account-admin", r"^- (403|200 OK Acc)", "An admin may use versions."),
+    (r"\?(policy|publicAccessBlock).* as account-write", r"\+ 403 ", "These protections need the level admin."),
+    (r"multipart-manifest=put.* as (\w+-url|sync)", r"^([-+] Etag.*\n?)+$", "The stored text has generated names."),
+]
 SHOWN_REQUESTS = 6
 # Plain buckets get all callers, and the other kinds those for whom they make a difference.
 FEWER_CALLERS = {
