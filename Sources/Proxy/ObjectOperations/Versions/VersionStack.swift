@@ -85,12 +85,35 @@ package enum VersionStack {
     /// Moves a version to the top, before a client makes it current again. Lifecycle rules would otherwise count its
     /// noncurrent days from the first time that it was replaced.
     package static func raise(_ loop: ProxyLoop, _ version: StoredVersion, then: @escaping (StorageFailure?) -> Void) {
-        var (head, type) = (version.head, StoredType(version.head.contentType))
-        type.order = loop.timestamps.next(after: version.order)
-        head.contentType = type.bytes
-        let reply = version.reply
-        ObjectChanges.write(loop, version.place, head, base: reply.dataTimestamp, at: reply.timestamp.next.next) {
-            then($0.map(\.failure) ?? .contended)
+        func raised(_ head: ObjectHead) -> ObjectHead {
+            var (head, type) = (head, StoredType(head.contentType))
+            type.order = loop.timestamps.next(after: max(type.order ?? .never, version.order))
+            head.contentType = type.bytes
+            return head
+        }
+        guard !version.place.isEventual else {
+            let (head, reply) = (raised(version.head), version.reply)
+            return ObjectChanges.write(
+                loop, version.place, head, base: reply.dataTimestamp, at: reply.timestamp.next.next
+            ) { then($0.map(\.failure) ?? .contended) }
+        }
+        // Without a reservation, a worker's change of the replication status could take the same timestamp.
+        ReservedObject.reserve(loop, version.place) { result in
+            switch result {
+            case .failure(let failure): then(failure)
+            case .success(let reserved):
+                guard let reply = reserved.reply, let head = reserved.object else {
+                    reserved.release()
+                    return then(.contended)
+                }
+                reserved.update(to: raised(head.unmodified(since: reply.timestamp))) { result in
+                    reserved.release()
+                    switch result {
+                    case .failure(let failure): then(failure)
+                    case .success(let isStored): then(isStored ? nil : .contended)
+                    }
+                }
+            }
         }
     }
 }
