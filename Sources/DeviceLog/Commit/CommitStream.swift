@@ -44,7 +44,7 @@ final class CommitStream: @unchecked Sendable {
     var newPositions: [LogPosition] = []
     var reservations = Reservations()
     var nextPending: UInt64
-    private var isAtReserve = false
+    private var isAtReserve: Bool { room <= 0 }
     /// Free bytes above the reserve, when they were last looked at.
     private(set) var room = Int64.max
     /// For the operation that is being decided.
@@ -164,7 +164,6 @@ final class CommitStream: @unchecked Sendable {
     private func lookAtSpace() {
         guard untilLook == 0 else { return untilLook -= 1 }
         room = space.room()
-        isAtReserve = room <= 0
         untilLook = room > Int64(Self.mostUntilLook * 4 * configuration.maximumBatchBytes) ? Self.mostUntilLook : 0
     }
 

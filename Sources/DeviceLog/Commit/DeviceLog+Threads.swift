@@ -32,7 +32,7 @@ extension DeviceLog {
     }
 
     private func runCommits() {
-        let headroom = headroom
+        let headroom = gauge.headroom
         var lastWarning: UInt64 = 0
         while queue.wait() {
             joinClients()
@@ -105,7 +105,7 @@ extension DeviceLog {
                 wantsTrim = true
             }
             let room = space.room()
-            if !canAffordSpare(room: room) { removeSpares() }
+            if !gauge.canAffordSpare(room: room) { removeSpares() }
             removal.takeTurn(
                 blobs, isUrgent: removal.isUnderWay && room <= 0, mayKeep: room > blobs.spareLimit,
                 clock: Monotonic.nanoseconds, next: nextRetiredBlob)

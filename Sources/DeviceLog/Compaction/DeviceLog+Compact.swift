@@ -45,14 +45,14 @@ extension DeviceLog {
     func recycleEmptySegments() throws(DeviceLogError) {
         guard let covered = try catalog.index.state() else { return }
         do {
-            if !canAffordSpare(room: space.room()) { try files.removeSpares() }
+            if !gauge.canAffordSpare(room: space.room()) { try files.removeSpares() }
             for (segment, size) in try segmentSizes().sorted(by: { $0.key < $1.key }) {
                 let isWritten = segment >= min(covered.covered.segment, stream.writer.segment)
                 guard !isWritten, segment < min(covered.unconfirmed.segment, oldestUnconfirmedSegment) else { break }
                 guard covered.liveBytes[segment] ?? 0 <= 0, liveBytes(of: segment) <= 0 else { continue }
                 // The unused end of a larger file from an earlier version would count as garbage for ever.
                 let fits = size <= Int64(configuration.segmentSize)
-                try files.recycle(segment, mayKeep: fits && canAffordSpare(room: space.room()))
+                try files.recycle(segment, mayKeep: fits && gauge.canAffordSpare(room: space.room()))
                 catalog.memory.withLock { $0.liveBytes[segment] = nil }
             }
         } catch let error as FileError {
@@ -75,7 +75,7 @@ extension DeviceLog {
         let given = state.withLock { $0.stuckSegments }
         let floor = oldestUnconfirmedSegment
         let rewriteBefore = state.withLock { $0.rewriteBefore }
-        let pressure = pressure
+        let pressure = gauge.pressure
         var oldest: UInt32?
         var best: (segment: UInt32, share: Double)?
         var garbage: Int64 = 0
@@ -84,7 +84,7 @@ extension DeviceLog {
             let live = liveBytes(of: segment)
             garbage += size - live
             let share = 1 - Double(live) / Double(size)
-            let isWorthIt = isWorthCompacting(garbage: size - live, share: share, under: pressure)
+            let isWorthIt = gauge.isWorthCompacting(garbage: size - live, share: share, under: pressure)
             if isWorthIt, share > best?.share ?? 0 { best = (segment, share) }
             if segment < rewriteBefore, segment < oldest ?? .max { oldest = segment }
         }
@@ -127,9 +127,9 @@ extension DeviceLog {
 
     /// Decides how the next stride goes. On a nearly full device it also admits writes for the garbage that was passed.
     private func assess(_ garbage: Int64, passed: Int) -> CompactionSteering.Urgency {
-        let pressure = pressure
+        let pressure = gauge.pressure
         if configuration.driver == .threads { queue.admitWrites(garbage: pressure == .critical ? passed : nil) }
-        return pressure > .none || isShortOfSpace(garbage) ? .shortOfSpace : isIdle ? .idle : .routine
+        return pressure > .none || isShortOfSpace(garbage) ? .shortOfSpace : gauge.isIdle ? .idle : .routine
     }
 
     private func isShortOfSpace(_ garbage: Int64) -> Bool {

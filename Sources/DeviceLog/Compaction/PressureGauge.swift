@@ -1,0 +1,67 @@
+internal import Synchronization
+
+/// How full and how busy a device is, which decides what compaction takes and how fast.
+struct PressureGauge {
+    let configuration: Configuration
+    let space: SpaceGauge
+    let stream: CommitStream
+    let workers: DeviceWorkers
+
+    /// The shares of garbage from which a segment is compacted when the device is near its reserve, and very near.
+    private static let garbageWhenFull = (high: 0.125, critical: 0.0625)
+
+    /// The same on a device to which no client has written for `restAfter` nanoseconds.
+    private static let garbageAtRest = 0.25
+    private static let restAfter: UInt64 = 10_000_000_000
+    /// Nanoseconds without a client's write or read from the disk, after which compaction may take the whole disk.
+    private static let idleAfter: UInt64 = 250_000_000
+
+    /// How close the device is to refusing writes.
+    enum Pressure: Comparable {
+        case none
+        /// Compaction settles for less garbage, and does not keep to its pace.
+        case high
+        /// Writes also wait until compaction has passed as much garbage as they add.
+        case critical
+    }
+
+    /// The room above the reserve at which pressure begins. It also covers what several devices on one file system copy
+    /// before they free a segment.
+    var headroom: Int64 {
+        let total = (try? space.fileSystem.space(at: space.directory).total) ?? 0
+        return min(max(total / 20, 8 * Int64(configuration.segmentSize)), total / 8)
+    }
+
+    var pressure: Pressure {
+        let (room, headroom) = (space.room(), headroom)
+        return room > headroom ? .none : room > headroom * 3 / 4 ? .high : .critical
+    }
+
+    /// Whether spare segments may stay on a device with `room` bytes free above the reserve. Under pressure they would
+    /// take the room that garbage and compaction's copies need.
+    func canAffordSpare(room: Int64) -> Bool { room > max(headroom, Int64(configuration.segmentSize)) }
+
+    /// Whether a segment has enough garbage to be compacted. A full device settles for less, but for more than a
+    /// rewrite can leave unused at the end of a segment, or compaction would never finish.
+    func isWorthCompacting(garbage: Int64, share: Double, under pressure: Pressure) -> Bool {
+        if share > configuration.compactionGarbage { return true }
+        let enough =
+            switch pressure {
+            case .critical: Self.garbageWhenFull.critical
+            case .high: Self.garbageWhenFull.high
+            case .none: isAgo(stream.lastClientBatch, atLeast: Self.restAfter) ? Self.garbageAtRest : 1
+            }
+        return share > enough && garbage > 2 * Int64(configuration.longest.record)
+    }
+
+    /// Whether clients leave the disk alone.
+    var isIdle: Bool {
+        isAgo(stream.lastClientBatch, atLeast: Self.idleAfter) && isAgo(workers.lastUrgentJob, atLeast: Self.idleAfter)
+    }
+
+    /// Never with the manual driver, whose results must not depend on a clock.
+    private func isAgo(_ time: borrowing Atomic<UInt64>, atLeast nanoseconds: UInt64) -> Bool {
+        let then = time.load(ordering: .relaxed)
+        return configuration.driver == .threads && Monotonic.nanoseconds() >= then + nanoseconds
+    }
+}
