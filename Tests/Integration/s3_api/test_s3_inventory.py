@@ -62,7 +62,7 @@ class InventoryTests(S3TestCase):
         # More than one page of the listing.
         for number in range(1100):
             self.client("PUT", f"/{self.name}/n{number:04}", b"x")
-        etag = self.put("ü \"1\", 2", b"12345")["ETag"].strip('"')
+        etag = self.put('ü "1", 2', b"12345")["ETag"].strip('"')
         configuration = self.want()
         shown = self.bucket.get_bucket_inventory_configuration(Id="daily")["InventoryConfiguration"]
         self.assertEqual(shown, configuration)
@@ -73,12 +73,20 @@ class InventoryTests(S3TestCase):
         self.assertEqual([row["Key"] for row in rows[:1100]], [f"n{number:04}" for number in range(1100)])
         self.assertEqual(
             rows[-1],
-            {"Bucket": self.name, "Key": "%C3%BC%20%221%22%2C%202", "Size": "5", "ETag": etag, "IsMultipartUploaded": "false"},
+            {
+                "Bucket": self.name,
+                "Key": "%C3%BC%20%221%22%2C%202",
+                "Size": "5",
+                "ETag": etag,
+                "IsMultipartUploaded": "false",
+            },
         )
         self.bucket.delete_bucket_inventory_configuration(Id="daily")
         self.assertRefused("NoSuchConfiguration", self.bucket.get_bucket_inventory_configuration, Id="daily")
         # A list of versions is as long where there are none.
-        self.lists.delete_objects(Delete={"Objects": [{"Key": row["Key"]} for row in self.lists.list_objects_v2()["Contents"]]})
+        self.lists.delete_objects(
+            Delete={"Objects": [{"Key": row["Key"]} for row in self.lists.list_objects_v2()["Contents"]]}
+        )
         self.want("All", ["Size"])
         versions = self.rows()
         self.assertEqual([row["Key"] for row in versions], [row["Key"] for row in rows])
@@ -91,7 +99,10 @@ class InventoryTests(S3TestCase):
         mark = self.bucket.delete_object(Key="a")["VersionId"]
         third = self.put("b", b"123")["VersionId"]
         self.want("All", ["Size"])
-        rows = [tuple(row[name] for name in ("Key", "VersionId", "IsLatest", "IsDeleteMarker", "Size")) for row in self.rows()]
+        rows = [
+            tuple(row[name] for name in ("Key", "VersionId", "IsLatest", "IsDeleteMarker", "Size"))
+            for row in self.rows()
+        ]
         self.assertEqual(
             rows,
             [

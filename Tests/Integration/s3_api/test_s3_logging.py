@@ -71,7 +71,13 @@ class LoggingTests(S3TestCase):
             {
                 ("REST.PUT.OBJECT", "a%20b", "200", "-", "-"),
                 ("REST.GET.OBJECT", "a%20b", "206", "-", "2"),
-                ("REST.GET.OBJECT", "none", "404", "NoSuchKey", shown and next(l["sent"] for l in lines if l["key"] == "none")),
+                (
+                    "REST.GET.OBJECT",
+                    "none",
+                    "404",
+                    "NoSuchKey",
+                    shown and next(l["sent"] for l in lines if l["key"] == "none"),
+                ),
                 ("REST.GET.OBJECT", "a%20b", "200", "-", "5"),
             },
             shown,
@@ -100,7 +106,9 @@ class LoggingTests(S3TestCase):
         self.log("", TargetObjectKeyFormat={"PartitionedPrefix": {"PartitionDateSource": "EventTime"}})
         self.put("o")
         key = eventually(lambda: self.logs.list_objects_v2().get("Contents"), "a log")[0]["Key"]
-        self.assertRegex(key, rf"^AUTH_admin/us-east-1/{self.name}/\d{{4}}/\d\d/\d\d/\d{{4}}-\d\d-\d\d-\d\d-\d\d-\d\d-[0-9A-F]+$")
+        self.assertRegex(
+            key, rf"^AUTH_admin/us-east-1/{self.name}/\d{{4}}/\d\d/\d\d/\d{{4}}-\d\d-\d\d-\d\d-\d\d-\d\d-[0-9A-F]+$"
+        )
 
     def test_a_deny_stops_the_log(self):
         def denials():

@@ -64,9 +64,13 @@ class LockTests(PolicyTestCase):
             somebody.put_object(Key="by-others", Body=b"x")
             for operation, arguments in (
                 ("put_object_legal_hold", {"Key": "o", "LegalHold": {"Status": "OFF"}}),
-                ("put_object_retention", {"Key": "o", "Retention": {"Mode": "COMPLIANCE", "RetainUntilDate": tomorrow()}}),
+                (
+                    "put_object_retention",
+                    {"Key": "o", "Retention": {"Mode": "COMPLIANCE", "RetainUntilDate": tomorrow()}},
+                ),
                 ("put_object_tagging", {"Key": "o", "Tagging": {"TagSet": []}}),
-                ("delete_object_tagging", {"Key": "o"}), ("abort_multipart_upload", {"Key": "u", "UploadId": upload}),
+                ("delete_object_tagging", {"Key": "o"}),
+                ("abort_multipart_upload", {"Key": "u", "UploadId": upload}),
                 ("list_parts", {"Key": "u", "UploadId": upload}),
                 ("put_object", {"Key": "p", "Body": b"x", "ObjectLockLegalHoldStatus": "ON"}),
             ):

@@ -464,7 +464,9 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
         self.bucket.delete_object(Key="undeleted", VersionId=marker)
         self.await_problem("a policy denies")
         time.sleep(1)
-        self.assertEqual((self.copy.get_object_tagging(Key="tagged")["TagSet"], list(current(self.copy))), ([], ["tagged"]))
+        self.assertEqual(
+            (self.copy.get_object_tagging(Key="tagged")["TagSet"], list(current(self.copy))), ([], ["tagged"])
+        )
         self.bucket.delete_bucket_policy()
         self.drain()
         self.assertEqual((self.copy.get_object_tagging(Key="tagged")["TagSet"], len(current(self.copy))), (tags, 2))
@@ -516,7 +518,9 @@ class SiteTests(AnyRemoteTests, RemoteTestCase):
             [self.copy.head_object(Key=key)["ServerSideEncryption"] for key in ("s3", "kms")], ["AES256"] * 2
         )
         eventually(lambda: [report["lacks_kms_key"] for report in self.reports()] == [True], "the status says so")
-        self.assertIn("replication-without-key", ringfort("doctor", "--json", "--data", self.here.data, check=False).stdout)
+        self.assertIn(
+            "replication-without-key", ringfort("doctor", "--json", "--data", self.here.data, check=False).stdout
+        )
         keyed = rule(self.name, self.name)
         keyed["Destination"]["EncryptionConfiguration"] = {"ReplicaKmsKeyID": "theirs"}
         replicate(self.bucket, keyed)
