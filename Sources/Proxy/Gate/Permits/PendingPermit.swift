@@ -39,7 +39,10 @@ package struct PendingPermit {
         var access = access(.deleteObject, key: key)
         access.setVersion(try await request.gate.resolve(version, of: access, &facts))
         let grant = try await request.gate.decision(on: access, &facts).get()
-        if request.gate.hasLimits { try await request.gate.waitForLimits(in: bucket, isWrite: true) }
+        if request.gate.hasLimits {
+            try await request.gate.waitForLimits(in: bucket, isWrite: true)
+            try await request.gate.confirmUnchanged()
+        }
         return try request.gate.makePermit(access, grant, facts, namedVersion: version)
     }
 
