@@ -48,6 +48,13 @@ struct WriteAdmissionTests {
         #expect(due(&admission, now: Self.wait + 2) == [3])
     }
 
+    @Test func theRowUpdateOfAStoredObjectDoesNotWaitAgain() {
+        var admission = makeWaiting()
+        let update = QueuedOperation(operation: .write(.pending(payload: bytes("row"))), completion: nil, size: 3)
+        let isHeld = admission.hold(update, now: 7)
+        #expect(!isHeld)
+    }
+
     @Test func aPausedCompactionHoldsUpWritesOnlyOnce() {
         var admission = makeWaiting()
         #expect(due(&admission, now: Self.wait + 1) == [1, 2, 3, 4, 5, 6])

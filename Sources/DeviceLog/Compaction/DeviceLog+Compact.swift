@@ -112,7 +112,8 @@ extension DeviceLog {
             let stride = urgency == .routine ? Self.stride : Self.longStride
             if group.count >= stride.records || bytes >= stride.bytes || isEnd {
                 guard configuration.compactionSteering?.advance(Int64(bytes), urgency) ?? true else { throw DeviceLogError.closed }
-                let counting = try group.filter(mayCount)
+                // Where the index is damaged, the commit stream meets that too, and the segment is set aside.
+                let counting = group.filter { (try? mayCount($0)) ?? true }
                 // Before the copies, so that the writes that this admits share their sync.
                 urgency = assess(garbage, passed: bytes - counting.reduce(0) { $0 + Int($1.length) })
                 try relocateCounting(counting)
@@ -170,7 +171,7 @@ extension DeviceLog {
                 guard header.kind == .put || header.kind == .metadata else { continue }
                 _ = perform(.quarantine(header.objectKey, header.location))
                 // Unless something newer has come, which the damage is no matter of.
-                if try catalog.object(header.objectKey)?.kind == .quarantined { tellOfDamage(header.objectKey) }
+                if (try? catalog.object(header.objectKey))?.kind == .quarantined { tellOfDamage(header.objectKey) }
             case .failed(.busy): continue
             case .failed(let error): throw error
             case .stored, .listed, .superseded, .replaced, .missing, .baseMismatch, .conditionFailed, .refused,

@@ -4,9 +4,9 @@ internal import NIOCore
 ///
 /// They wait in their order of arrival. Times are nanoseconds of a monotonic clock.
 struct WriteAdmission {
-    /// After this a write goes ahead anyway, because its sender would soon give up.
-    static let maximumWait: UInt64 = 6_000_000_000
-    /// What an idle time can save up for a burst.
+    /// After this a write goes ahead anyway, because its sender would soon give up. Reservations do after 5 s.
+    static let maximumWait: UInt64 = 4_000_000_000
+    /// What an idle time can save up for a burst, and the most that overdue writes leave to be paid.
     private static let maximumCredit = 4 << 20
 
     /// The bytes that may be written; `nil` while writes are not limited.
@@ -22,7 +22,9 @@ struct WriteAdmission {
 
     /// Returns whether the write has to wait.
     mutating func hold(_ queued: QueuedOperation, now: UInt64) -> Bool {
-        guard let credit, case .write = queued.operation else { return false }
+        guard let credit, case .write(let write) = queued.operation else { return false }
+        // Its object has waited already, and is stored.
+        if case .pending = write { return false }
         if credit > 0, waiting.isEmpty {
             charge(queued)
             return false
@@ -54,5 +56,7 @@ struct WriteAdmission {
         return queued
     }
 
-    private mutating func charge(_ queued: QueuedOperation) { credit? -= queued.size + RecordHeader.size }
+    private mutating func charge(_ queued: QueuedOperation) {
+        credit = credit.map { max($0 - queued.size - RecordHeader.size, -Self.maximumCredit) }
+    }
 }
