@@ -373,6 +373,7 @@ package final class DeviceLog: Sendable {
     // MARK: Writes
 
     /// Queues one write and returns; the outcome comes through the completion's sink, also when the queue is full.
+    /// Writes of different objects or rows may overtake each other; see `HeldWrites`.
     ///
     /// - Parameter isPatient: no client waits for it. While clients write it is written and synced together with what they write, some milliseconds later at most.
     package func submit(

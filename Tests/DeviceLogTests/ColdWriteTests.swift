@@ -130,6 +130,23 @@ struct HeldWritesTests {
         #expect(taken() == [2])
     }
 
+    @Test func aBarrierFollowsTheRowsOfItsTable() {
+        let row = Row(name: [1], timestamp: 5)
+        #expect(append(.row(table(1), row), 1, isCold: true) == nil)
+        let both = ListedWrite(.delete(key(1), timestamp: 5), in: table(1), row)
+        #expect(append(.listed(both), 2, isCold: true) == nil)
+        #expect(append(.barrier(table(1)), 3, isCold: true) == nil)
+        let order = taken()
+        #expect(order.sorted() == [1, 2, 3] && order.last == 3)
+    }
+
+    @Test func anExpiryRowStaysAheadOfItsObject() {
+        let expiries = TableKey(kind: .expiry, hash: hash(1))
+        #expect(append(.row(expiries, Row(name: [1], timestamp: 5)), 1, isCold: true) == nil)
+        #expect(append(.delete(key(1), timestamp: 5), 2) == nil)
+        #expect(taken() == [1, 2])
+    }
+
     @Test func heldWritesCountAgainstTheLimits() {
         #expect(append(.reserve(key(1), timestamp: 5), 900, isCold: true) == nil)
         #expect(append(.reserve(key(2), timestamp: 5), 200) == .busy)

@@ -119,7 +119,7 @@ final class MisplacedTables: @unchecked Sendable {
             return eventLoop.makeSucceededFuture(false)
         }
         // Nothing more is let in, and this ends behind all that was.
-        let end = Write.evictRow(table.key, name: [0], timestamp: 0)
+        let end = Write.barrier(table.key)
         return server.perform([end], on: log, eventLoop).flatMap { [self] _ in
             log.workers.run(on: eventLoop) {
                 let range = HashRange(first: table.hash, last: table.hash)

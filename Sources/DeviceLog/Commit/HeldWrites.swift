@@ -5,13 +5,17 @@ struct IndexKeys: Sendable {
     var object: ObjectKey?
     var row: (table: TableKey, name: [UInt8])?
 
-    /// `nil` for a write that is about no object and no row.
+    /// `nil` for a write that is never held.
     init?(_ write: Write) {
         switch write {
         case .put(let key, _, _, _, _), .delete(let key, _, _), .updateMetadata(let key, _, _, _),
             .renew(let key, _, _, _, _), .restore(let key, _, _, _, _), .reserve(let key, _), .release(let key, _),
             .giveUp(let key, _), .forgetGivenUp(let key, _), .evict(let key, _):
             object = key
+        // An object's expiry row has to reach the log before the object does.
+        case .row(let table, _, _) where table.kind == .expiry, .evictRow(let table, _, _) where table.kind == .expiry:
+            return nil
+        case .evictRow where write.followedTable != nil: return nil
         case .row(let table, let row, _): self.row = (table, row.name)
         case .evictRow(let table, let name, _): row = (table, name)
         case .listed(let both):
@@ -56,6 +60,19 @@ struct HeldWrites {
         let due = lanes.filter { table == nil || $0.value.contains { $0.indexKeys?.row?.table == table } }
         // Sorted, so that a simulation is repeatable.
         return due.keys.sorted().flatMap { release($0) }
+    }
+}
+
+extension Write {
+    /// Changes nothing, and ends after all earlier writes to the table.
+    package static func barrier(_ table: TableKey) -> Write { .evictRow(table, name: [0], timestamp: 0) }
+
+    /// The table whose earlier writes it must not overtake.
+    var followedTable: TableKey? {
+        switch self {
+        case .tableInfo(let table, _), .evictRow(let table, _, timestamp: 0): table
+        default: nil
+        }
     }
 }
 

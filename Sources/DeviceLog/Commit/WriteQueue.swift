@@ -123,7 +123,9 @@ final class WriteQueue: Sendable {
             if limited, count > 0, count >= maximumWrites || bytes + queued.size > maximumBytes { return (.busy, false) }
             if isCold || !state.held.isEmpty {
                 if state.held.hold(queued, isCold: isCold) { return (nil, false) }
-                if case .write(.tableInfo(let table, _)) = queued.operation { state.releaseAll(of: table) }
+                if case .write(let write) = queued.operation, let table = write.followedTable {
+                    state.releaseAll(of: table)
+                }
             }
             state.add(queued)
             defer { state.isIdle = false }
