@@ -23,6 +23,7 @@ from harness import raw
 from harness.ringfort import ROOT, call, ringfort
 from harness.s3 import Bucket, S3TestCase, connect
 from harness.uploads import PART, Upload
+from harness.waiting import eventually
 
 from s3_api.test_s3_encryption import customer
 from s3_api.test_s3_hostile import Signer
@@ -477,6 +478,10 @@ class PageNameTests(RequestTestCase):
 
 
 class RateLimitTests(RequestTestCase):
+    def count_delayed(self):
+        page = call(self.store.port, "GET", "/metrics").body.decode()
+        return float(re.search(r"(?m)^ringfort_limit_delayed_total (\S+)", page)[1])
+
     def test_a_limit_is_slow_down(self):
         self.set("rate-limit.longest-wait", "0.1")
         self.set("rate-limit.container", "0:0.001")
@@ -497,10 +502,11 @@ class RateLimitTests(RequestTestCase):
         self.addCleanup(patient.close)
         # The copy waits for its source behind these readers, until after the first keep-alive is due.
         readers = [self.enterContext(raw.Connection(self.store.port, timeout=60)) for _ in range(18)]
+        before = self.count_delayed()
         for reader in readers:
             reader.sendall(raw.request("GET", f"{client.account}/limited/o", [f"X-Auth-Token: {client.token}"]))
-        for reader in readers[:2]:
-            self.assertEqual(reader.answer()[0], 200)
+        # Event loops admit them in any order, and only the first may go at once.
+        eventually(lambda: self.count_delayed() >= before + len(readers) - 1, "the readers wait", pause=0.01)
         copied = patient.copy_object(Bucket=self.name, Key="copy", CopySource="limited/o")
         self.assertEqual(copied["ResponseMetadata"]["HTTPHeaders"].get("transfer-encoding"), "chunked")
         self.assertEqual(copied["CopyObjectResult"]["ETag"], f'"{hashlib.md5(b"slow").hexdigest()}"')
