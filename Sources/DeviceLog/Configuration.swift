@@ -84,6 +84,8 @@ package struct Configuration: Sendable {
     package var compactionPeriod = Duration.seconds(10)
     /// Bodies beyond this have to be blobs.
     package var maximumInlineBody = 256 << 10
+    /// A streamed body up to this may be packed into its record instead; see `longestPackedBody`.
+    package var maximumPackedBody = 2 << 20
     package var maximumMetadata = 128 << 10
     /// Bytes of a row's name: of the longest that a client can give, and 36 for an upload of it in parts. Its versions need 22.
     package var maximumRowName = 1060
@@ -116,9 +118,17 @@ package struct Configuration: Sendable {
         return min(shortBlobBlock, blobBlock)
     }
 
+    /// A longer record has a packed body, or describes a very large blob.
+    var longestInlineRecord: Int { maximumInlineBody + maximumMetadata + RecordHeader.size }
+
+    func longestRecord(packing length: Int) -> Int {
+        let blocks = length / min(shortBlobBlock, blobBlock) + 1
+        return RecordHeader.recordLength(metadata: maximumMetadata, body: PackedBody.tableLength(blocks: blocks) + length)
+    }
+
     /// The first record of a batch may be larger than all that others may have together.
     var longest: SegmentScanner.Longest {
-        let record = maximumInlineBody + maximumMetadata + RecordHeader.size
+        let record = max(longestInlineRecord, longestRecord(packing: maximumPackedBody))
         return SegmentScanner.Longest(record: record, batch: max(maximumBatchBytes, 2 * record))
     }
 }

@@ -8,7 +8,9 @@ struct DeviceDirectory {
     static let compressedFormatVersion = 2
     /// Of a device whose objects may share files, which an older release would cut or reuse.
     static let sharingFormatVersion = 3
-    private static let knownFormats = formatVersion...sharingFormatVersion
+    /// Of a device that may hold packed bodies.
+    static let packingFormatVersion = 4
+    private static let knownFormats = formatVersion...packingFormatVersion
     private static let identityLimit = 64 << 10
 
     let path: String
@@ -48,6 +50,8 @@ struct DeviceDirectory {
         guard let format = try identity()?["format"]?.integer, !Self.knownFormats.contains(format) else { return }
         throw .otherFormat(identityPath, format, known: Self.knownFormats.upperBound)
     }
+
+    var holdsPackedBodies: Bool { (try? identity())?["format"]?.integer ?? 0 >= Self.packingFormatVersion }
 
     /// Raises the format in `device.json`, unless that has been done. Durable on return.
     func raiseFormat(to format: Int) throws(DeviceLogError) {

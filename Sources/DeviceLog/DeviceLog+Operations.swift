@@ -142,6 +142,7 @@ extension DeviceLog {
             return (state.threads, state.isClosed)
         }
         guard !wasClosed else { return }
+        scheduler.close()
         workers.close()
         queue.close()
         maintenance.raise()
@@ -171,11 +172,6 @@ extension DeviceLog {
     }
 
     // MARK: Watching
-
-    package var load: DeviceLoad {
-        let (commits, nanoseconds) = stream.figures.withLock { ($0.commits, $0.syncNanoseconds) }
-        return DeviceLoad(queuedWrites: queue.count, commits: commits, syncNanoseconds: nanoseconds)
-    }
 
     /// Tombstones on the device.
     package var tombstones: Int64 { catalog.memory.withLock { $0.counters.tombstones } }

@@ -28,6 +28,8 @@ package final class DeviceLog: Sendable {
     let standing: Standing
     /// For everything that may block.
     package let workers: DeviceWorkers
+    package var scheduler: DiskScheduler { stream.scheduler }
+    package let packer: BodyPacker
     let watched: WatchedFileSystem
     package var isRotational: Bool { configuration.isRotational }
     package var watch: DiskWatch { watched.watch }
@@ -122,7 +124,6 @@ package final class DeviceLog: Sendable {
         _ configuration: Configuration, _ logger: Logger, _ lock: any File, _ index: any IndexStore
     ) throws(DeviceLogError) {
         self.watched = watched
-        workers = DeviceWorkers(configuration.workers)
         self.directory = directory
         self.standing = standing
         self.configuration = configuration
@@ -156,6 +157,8 @@ package final class DeviceLog: Sendable {
         stream = CommitStream(
             configuration: configuration, catalog: catalog, queue: queue, writer: writer, unconfirmed: unconfirmed,
             reader: reader, space: space, logger: logger)
+        workers = DeviceWorkers(configuration, stream.scheduler)
+        packer = BodyPacker(configuration, stream.compressedSpaces, isAllowed: directory.holdsPackedBodies)
         let hasLosses = found.catalog.memory.withLock { $0.counters.unidentifiedLosses } != 0
         lacksObjects = Atomic(hasLosses)
         state = Mutex(
@@ -177,6 +180,9 @@ package final class DeviceLog: Sendable {
         _ logger: Logger
     ) throws(DeviceLogError) -> Found {
         let catalog = Catalog(index: index)
+        var configuration = configuration
+        // The search for the end of the log reads as far as the longest record can reach.
+        if !directory.holdsPackedBodies { configuration.maximumPackedBody = 0 }
         let recovered = try Recovery(catalog: catalog, files: files, configuration: configuration, logger: logger).run()
         let first = UInt64(recovered.nextSegment) << 32
         let blobs = BlobFiles(
@@ -305,16 +311,20 @@ package final class DeviceLog: Sendable {
             }
             metadata = bytes
         }
-        if case .none = wanted, entry.blob == 0 {
+        let isLong = entry.body.length > configuration.longestInlineRecord && !reader.isDirect
+        if entry.blob == 0, wanted == .none || isLong {
             let (header, bytes) = try reader.metadata(at: entry.body, mayBlock: mayBlock)
             try check(header, key, entry)
-            return object(entry, metadata ?? bytes, header, .inline(ByteBuffer()))
+            if wanted == .none { return object(entry, metadata ?? bytes, header, .inline(ByteBuffer())) }
+            if header.hasPackedBody { return object(entry, metadata ?? bytes, header, try openPacked(header, entry, mayBlock)) }
         }
         var (header, content) = try reader.record(at: entry.body, mayBlock: mayBlock)
         try check(header, key, entry)
         guard let own = content.readSlice(length: Int(header.metadataLength)),
             let body = content.readSlice(length: Int(header.bodyLength))
         else { throw .corrupt }
+        // A direct read has verified a packed body as a whole.
+        if header.hasPackedBody, !reader.isDirect { return object(entry, metadata ?? own, header, try openPacked(header, entry, mayBlock)) }
         let stored: StoredBody =
             entry.blob == 0 ? .inline(try header.originalBody(body)) : .blob(try openBlob(body, header, key, entry))
         return object(entry, metadata ?? own, header, stored)
@@ -332,6 +342,13 @@ package final class DeviceLog: Sendable {
         guard header.kind == .put, header.objectKey == key, header.dataTimestamp == entry.dataTimestamp else {
             throw .corrupt
         }
+    }
+
+    private func openPacked(_ header: RecordHeader, _ entry: ObjectEntry, _ mayBlock: Bool) throws(DeviceLogError) -> StoredBody {
+        let body = try reader.openPacked(
+            header, mayBlock: mayBlock, isLive: { liveBytes(of: header.segment) > 0 },
+            reportDamage: { [weak self] in self?.reportDamage(header.objectKey, entry) })
+        return .blob(body)
     }
 
     private func openBlob(
@@ -395,7 +412,7 @@ package final class DeviceLog: Sendable {
             QueuedOperation(
                 operation: .write(write), completion: completion, size: size, blob: write.blob, isPatient: isPatient,
                 reserveAccess: reserveAccess), isCold: cold != nil)
-        if let cold, error == nil { workers.submit { [self] in lookUp(cold) } }
+        if let cold, error == nil { workers.submit(as: isPatient ? .repair : .request) { [self] in lookUp(cold) } }
         return error
     }
 
@@ -459,6 +476,9 @@ extension Configuration {
         case .put(_, _, let metadata, .inline(let body), _):
             guard metadata.readableBytes <= maximumMetadata, body.readableBytes <= maximumInlineBody else { return nil }
             return metadata.readableBytes + body.readableBytes
+        case .put(_, _, let metadata, .packed(let body), _), .restore(_, _, _, let metadata, .packed(let body)):
+            guard metadata.readableBytes <= maximumMetadata, body.length <= maximumPackedBody else { return nil }
+            return metadata.readableBytes + body.stored.readableBytes
         case .put(_, _, let metadata, .blob(let blob), _):
             guard metadata.readableBytes <= maximumMetadata else { return nil }
             return metadata.readableBytes + 16 + (blob.compresses ? 8 : 4) * (Int(blob.length) / blob.blockSize + 1)

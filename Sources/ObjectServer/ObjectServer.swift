@@ -13,7 +13,6 @@ package final class ObjectServer: StorageHandler {
     let nodes: any NodeDirectory
     let sinks: EventLoopSinks
     let rowsBeside: RowsBeside?
-    let shares: FairShares
     let logger: Logger
     /// Set while a replicator runs.
     let fetchers = Mutex<FetchDesk?>(nil)
@@ -24,12 +23,8 @@ package final class ObjectServer: StorageHandler {
     let earlyBytes = Atomic<Int>(0)
     /// Those that may still come to light elsewhere.
     let givenUpWrites = Atomic<Int>(0)
-    /// Reads and writes of clients since the start.
-    let clientRequests = Atomic<Int64>(0)
     /// Rows that are to be told and have found no room in a log yet.
     let rowsWithoutRoom = Atomic<Int>(0)
-    /// Requests of clients for objects since the start.
-    package var clientRequestCount: Int64 { clientRequests.load(ordering: .relaxed) }
 
     /// How long a container replica has to make a row durable before the update is kept for later.
     static let rowTimeout = TimeAmount.seconds(3)
@@ -40,13 +35,12 @@ package final class ObjectServer: StorageHandler {
     ///   - rowsBeside: of the container server with the same devices, if it is in this process.
     package init(
         devices: [UInt16: DeviceLog], nodes: any NodeDirectory, sinks: EventLoopSinks,
-        rowsBeside: RowsBeside? = nil, shares: FairShares? = nil, logger: Logger
+        rowsBeside: RowsBeside? = nil, logger: Logger
     ) {
         open = Mutex(devices)
         self.nodes = nodes
         self.sinks = sinks
         self.rowsBeside = rowsBeside
-        self.shares = shares ?? FairShares(clock: .system)
         self.logger = logger
     }
 
@@ -137,6 +131,11 @@ extension DeviceLog {
     /// Answers a call from one of the device's threads.
     func reply(to call: ServerCall, inBackground: Bool = false, _ work: @escaping @Sendable () throws -> StorageReply) {
         workers.run(on: call.eventLoop, inBackground: inBackground, work).recover { .failed(StorageFailure(ofJob: $0)) }
+            .whenSuccess { call.reply($0) }
+    }
+
+    func reply(to call: ServerCall, as kind: DiskWork, _ work: @escaping @Sendable () throws -> StorageReply) {
+        workers.run(on: call.eventLoop, as: kind, work).recover { .failed(StorageFailure(ofJob: $0)) }
             .whenSuccess { call.reply($0) }
     }
 }

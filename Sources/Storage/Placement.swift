@@ -1,4 +1,5 @@
 internal import ClusterMap
+internal import Daemon
 package import DeviceLog
 internal import ErasureCoding
 package import Ring
@@ -16,7 +17,7 @@ extension ClusterRings {
     /// The same in two steps. This one does no I/O.
     package func placements(of devices: Set<UInt16>, after before: ClusterRings?) -> [UInt16: DevicePlacement] {
         let earlier = self.before
-        var found = Dictionary(uniqueKeysWithValues: devices.map { ($0, DevicePlacement(compressed: compressedSpaces)) })
+        var found = Dictionary(uniqueKeysWithValues: devices.map { ($0, DevicePlacement(compressed: compressedSpaces, packs: formats >= .release12)) })
         for (space, ring) in allSpaces {
             let all = ring.partitions(of: devices)
             let former = earlier?.ring(of: space)?.grown(to: ring.partPower)
@@ -80,6 +81,7 @@ package struct DevicePlacement: Sendable {
     }
 
     fileprivate let compressed: Set<UInt8>
+    fileprivate let packs: Bool
     fileprivate var spaces: [Space] = []
 
     /// Blocks.
@@ -89,6 +91,8 @@ package struct DevicePlacement: Sendable {
         }
         try log.placed()
         log.compress(spaces: compressed)
+        // Until this succeeds, as it may not on a full disk, such bodies get files.
+        if packs { try? log.allowPackedBodies() }
     }
 }
 

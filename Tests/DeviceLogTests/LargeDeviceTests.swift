@@ -54,14 +54,14 @@ struct LargeDeviceTests {
         let hashes = fill(log, 0..<100)
         var (found, position): ([PathHash], LogPosition?) = ([], .start)
         while let start = position {
-            let page = try log.walk(policy: 0, from: start, limit: 2) { $0.low % 3 != 0 }
+            let page = try LogWalk(log, policy: 0).page(from: start, limit: 2) { $0.low % 3 != 0 }
             found += page.found.map(\.hash)
             position = page.next
         }
         #expect(found == hashes.filter { $0.low % 3 != 0 })
         try log.place(.objects(0), partPower: 14, new: [:], all: Set(0..<10_000))
-        #expect(log.isWorthWalking(policy: 0, partitions: 1000))
-        #expect(!log.isWorthWalking(policy: 0, partitions: 1))
+        #expect(LogWalk(log, policy: 0).isWorthwhile(partitions: 1000))
+        #expect(!LogWalk(log, policy: 0).isWorthwhile(partitions: 1))
     }
 
     @Test func anAuditResumesWhereAnEarlierProcessLeftIt() throws {

@@ -104,16 +104,14 @@ struct AuditorTests {
         log.close()
     }
 
-    @Test func itGivesWayToClients() {
-        var pressure = AuditPressure()
-        func load(queued: Int = 0, commits: UInt64, milliseconds: UInt64) -> DeviceLoad {
-            DeviceLoad(queuedWrites: queued, commits: commits, syncNanoseconds: milliseconds * 1_000_000)
-        }
-        let verdicts = [
-            load(commits: 10, milliseconds: 5000), load(commits: 10, milliseconds: 5000),
-            load(commits: 20, milliseconds: 5010), load(commits: 22, milliseconds: 5060),
-            load(commits: 22, milliseconds: 5060), load(queued: 64, commits: 90, milliseconds: 5061),
-        ].map { pressure.isHigh($0) }
-        #expect(verdicts == [false, false, false, true, false, true])
+    /// 20 TB are read in 27 days, and 10 GB no more than 800 times a year.
+    @Test(arguments: [(20_000_000_000_000, 27 * 86_400), (10_000_000_000, 37_122)] as [(Int64, Int64)])
+    func aPassIsSpreadOverItsPeriod(size: Int64, seconds: Int64) {
+        let schedule = AuditSchedule(size: size)
+        #expect(schedule.isEarly(bytes: size, elapsed: seconds - 100))
+        #expect(!schedule.isEarly(bytes: size, elapsed: seconds + 100))
+        #expect(!schedule.isLate(bytes: size / 2, elapsed: seconds / 2))
+        #expect(schedule.isLate(bytes: size / 2, elapsed: 20 * 86_400))
+        #expect(!schedule.isEarly(bytes: size, elapsed: -86_400))
     }
 }

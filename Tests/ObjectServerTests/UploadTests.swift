@@ -67,6 +67,25 @@ struct UploadTests {
         try await cluster.close()
     }
 
+    /// As a small fragment is.
+    @Test func aShortUploadIsPackedAndCanBeCommittedAgain() async throws {
+        let cluster = try ReplicaCluster(devices: 3, partPower: 2)
+        let device = cluster.primaries(Self.key)[0]
+        let log = try #require(cluster.logs[device])
+        try log.allowPackedBodies()
+        let (address, body) = (ObjectAddress(device: device, policy: 0, hash: Self.key.hash), ByteBuffer(repeating: 7, count: 25_000))
+        _ = try await cluster.converse(
+            [
+                .openUpload(OpenUpload(address: address, expectedLength: 25_000)), .chunk(UploadChunk(bytes: body)),
+                Self.commit(10), Self.commit(30),
+            ], on: device)
+        guard case .live(let object) = try log.object(Self.key, mayBlock: true), case .blob(let reader) = object.body
+        else { throw DeviceLogError.closed }
+        #expect(object.timestamp == 30 && reader.isPacked)
+        #expect(try reader.read(offset: 0, length: 25_000, mayBlock: true) == body)
+        try await cluster.close()
+    }
+
     private static func expectBody(in log: DeviceLog, at time: UInt64) throws {
         guard case .live(let object) = try log.object(key, mayBlock: true), case .blob(let reader) = object.body
         else { throw DeviceLogError.closed }

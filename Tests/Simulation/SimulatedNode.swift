@@ -156,7 +156,7 @@ final class SimulatedNode: @unchecked Sendable {
             logs: logs, names: [:], rings: CurrentRings(rings), times: times,
             surroundings: StorageServices.Surroundings(
                 nodes: table, group: loop, workers: workers, clock: clock, tieBreak: tieBreak(isOfWorkers: true),
-                objectKeys: objectKeys, logger: logger, largeTransferBytes: 4 << 10,
+                objectKeys: objectKeys, logger: logger,
                 mayShard: { [unowned self] in $0.makeSucceededFuture(mayShard()) })
         ) { _, call in call.reply(.failed(StorageFailure(.refused))) }
         let local = LocalNode(handler: services.handler)
@@ -247,6 +247,7 @@ final class SimulatedNode: @unchecked Sendable {
         configuration.segmentSize = segmentSize
         configuration.maximumBatchBytes = 64 << 10
         configuration.maximumInlineBody = 8 << 10
+        configuration.maximumPackedBody = 24 << 10
         configuration.maximumMetadata = 2 << 10
         configuration.blobBlock = 4 << 10
         configuration.blobPiece = 8 << 10
@@ -520,13 +521,13 @@ final class SimulatedNode: @unchecked Sendable {
     /// Files of bodies on a device, and those of them that one of these objects has.
     func bodies(of keys: [ObjectKey], on device: UInt16) throws -> (files: Int, used: Int) {
         guard let log = running?.logs[device], let disk = disks.first(where: { $0.id == device }) else { return (0, 0) }
-        let used = try (keys + log.links().filter { $0.policy == 0 }).count { key in
+        let fragments = try log.contents(of: Fragment.space(of: 0)).map { ObjectKey(policy: Fragment.space(of: 0), hash: $0.0) }
+        let used = try (keys + log.links().filter { $0.policy == 0 } + fragments).count { key in
             guard case .live(let object) = try log.object(key, mayBlock: true) else { return false }
-            if case .blob = object.body { return true }
+            if case .blob(let body) = object.body { return !body.isPacked }
             return false
         }
-        let fragments = try log.contents(of: Fragment.space(of: 0)).count
-        return (disk.files.contents().count { $0.path.contains("/blobs/") }, used + fragments)
+        return (disk.files.contents().count { $0.path.contains("/blobs/") }, used)
     }
 
     /// What a device has of a line of a listing.

@@ -12,7 +12,6 @@ final class TableFetch: @unchecked Sendable {
     private let log: DeviceLog
     private let node: any StorageNode
     private let server: ContainerServer
-    private let clients: ClientPace
     private let eventLoop: any EventLoop
     private(set) var rows = 0
 
@@ -26,7 +25,7 @@ final class TableFetch: @unchecked Sendable {
 
     init(
         own: TableAddress, other: UInt16, log: DeviceLog, node: any StorageNode, server: ContainerServer,
-        clients: ClientPace, on eventLoop: any EventLoop
+        on eventLoop: any EventLoop
     ) {
         self.own = own
         var address = own
@@ -35,7 +34,6 @@ final class TableFetch: @unchecked Sendable {
         self.log = log
         self.node = node
         self.server = server
-        self.clients = clients
         self.eventLoop = eventLoop
     }
 
@@ -104,11 +102,11 @@ final class TableFetch: @unchecked Sendable {
         let wanted = chunks.indices.filter { differs[$0] }
         let promise = eventLoop.makePromise(of: Void.self)
         var firstFailure: (any Error)?
-        BoundedTasks.run(wanted.count, width: Self.width, on: eventLoop, pause: clients.timeToNextStep) {
+        BoundedTasks.run(wanted.count, width: Self.width, on: eventLoop, pause: { [log] in log.scheduler.delay(.repair) }) {
             [self] index in
             let place = wanted[index]
             let first = place == 0 ? after : chunks[place - 1].last
-            let fetched = clients.step { fetch(after: first, through: chunks[place].last) }
+            let fetched = fetch(after: first, through: chunks[place].last)
             fetched.assumeIsolated().whenFailure { firstFailure = firstFailure ?? $0 }
             return fetched
         }.assumeIsolated().whenComplete { _ in

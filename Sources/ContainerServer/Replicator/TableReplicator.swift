@@ -148,8 +148,6 @@ package final class TableReplicator: @unchecked Sendable {
     /// The last passes that left nothing to do for a device: the version of the rings, and when they began.
     private let settled = Mutex<[UInt16: (version: UInt64, began: NIODeadline)]>([:])
     private let updates: Updates
-    private let clientRequests: @Sendable () -> Int64
-    private var paces: [UInt16: ClientPace] = [:]
     private let lanes: DeviceLanes
 
     /// A table that was written so lately differs because writes are under way more often than not.
@@ -163,11 +161,10 @@ package final class TableReplicator: @unchecked Sendable {
     ///   - now: the clock that timestamps are from.
     ///   - interval: from the end of a pass to the next one.
     ///   - reclaimAfter: how old deletions are, at least, when their rows are given up.
-    ///   - clientRequests: how many there were since any time: the replicator gives way to them. Asked on the event loop.
     package init(
         server: ContainerServer, nodes: any NodeDirectory, eventLoop: any EventLoop, logger: Logger,
         interval: TimeAmount = .seconds(30), reclaimAfter: TimeAmount = .hours(1), updates: Updates,
-        clientRequests: @escaping @Sendable () -> Int64 = { 0 }, now: @escaping @Sendable () -> Timestamp,
+        now: @escaping @Sendable () -> Timestamp,
         ringsVersion: @escaping @Sendable () -> UInt64 = { 0 },
         rings: @escaping @Sendable () -> [StorageWire.TableKind: Ring]
     ) {
@@ -180,7 +177,6 @@ package final class TableReplicator: @unchecked Sendable {
         self.ringsVersion = ringsVersion
         self.now = now
         self.updates = updates
-        self.clientRequests = clientRequests
         lanes = DeviceLanes(on: eventLoop)
         misplacedTables = MisplacedTables(server, nodes, control, on: eventLoop)
         reclaim = RowReclaim(server, nodes, settling: reclaimAfter, now: now, on: eventLoop)
@@ -401,10 +397,8 @@ package final class TableReplicator: @unchecked Sendable {
     private func fetch(
         _ table: TableAddress, from other: UInt16, log: DeviceLog, on node: any StorageNode, isGiven: Bool = false
     ) -> EventLoopFuture<Bool> {
-        let clients = paces[table.device] ?? ClientPace(on: eventLoop, requests: clientRequests)
-        paces[table.device] = clients
         let fetch = TableFetch(
-            own: table, other: other, log: log, node: node, server: server, clients: clients, on: eventLoop)
+            own: table, other: other, log: log, node: node, server: server, on: eventLoop)
         // A former holder keeps its heads, and would make a table that was lost since look empty. With a cluster map,
         // a new holder pulls the heads itself while it is out of sync.
         let needsRows = isGiven && table.kind == .container && ringsVersion() > 0

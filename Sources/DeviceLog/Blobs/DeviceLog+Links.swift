@@ -13,6 +13,12 @@ extension DeviceLog {
     /// Makes releases that do not know links refuse the device. Call it before a link is stored. Blocks.
     package func allowLinks() throws(DeviceLogError) { try raiseFormat(to: DeviceDirectory.sharingFormatVersion) }
 
+    /// Packs short streamed bodies from now on, which makes older releases refuse the device. Blocks.
+    package func allowPackedBodies() throws(DeviceLogError) {
+        try raiseFormat(to: DeviceDirectory.packingFormatVersion)
+        packer.allow()
+    }
+
     func raiseFormat(to wanted: Int) throws(DeviceLogError) {
         try format.withLock { (known) throws(DeviceLogError) in
             guard known < wanted else { return }
@@ -27,6 +33,7 @@ extension DeviceLog {
         try allowLinks()
         switch body {
         case .inline(let bytes): return .inline(bytes)
+        case .blob(let reader) where reader.isPacked: return try packer.copy(of: reader)
         case .blob(let reader):
             do throws(FileError) {
                 let users = Int64(try reader.file.linkCount())
@@ -62,7 +69,7 @@ extension DeviceLog {
         var tries = 0
         for relative in relatives where tries < Self.maxTwins {
             guard case .live(let object)? = try? object(relative, mayBlock: true), case .blob(let reader) = object.body,
-                isTwin(relative.hash, object)
+                !reader.isPacked, isTwin(relative.hash, object)
             else { continue }
             tries += 1
             // Damage to a shared file is found for one user at a time, and must not be passed from one to the next.

@@ -186,6 +186,7 @@ extension CommitStream {
         case .inline(let bytes):
             header.bodyTotal = UInt64(bytes.readableBytes)
             record = append(&header, metadata: metadata, inline: bytes)
+        case .packed(let body): record = buffer.append(header, metadata: metadata, packed: body)
         case .blob(let blob):
             guard let description = blob.description else { return .failed(.closed) }
             header.bodyTotal = UInt64(blob.length)

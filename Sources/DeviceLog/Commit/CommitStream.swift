@@ -39,8 +39,8 @@ final class CommitStream: @unchecked Sendable {
     private var next = 0
     /// Of the batch, one after the other.
     private var outcomes: [WriteOutcome] = []
-    /// How many of the batch are writes that clients wait for.
-    private var writes = 0
+    private var use = BatchUse()
+    let scheduler: DiskScheduler
     var newPositions: [LogPosition] = []
     var reservations = Reservations()
     var nextPending: UInt64
@@ -71,6 +71,7 @@ final class CommitStream: @unchecked Sendable {
         self.reader = reader
         self.space = space
         self.logger = logger
+        scheduler = DiskScheduler(configuration)
         buffer = BatchBuffer(reader.recent)
         changes = Changes(catalog)
         nextPending = catalog.memory.withLock { $0.nextPending }
@@ -125,7 +126,7 @@ final class CommitStream: @unchecked Sendable {
         waiting.withUnsafeBufferPointer { fillBatch($0) }
 
         var error = failure
-        if error == nil, buffer.records > 0 { error = writeBuffer() }
+        if error == nil, buffer.records > 0 { error = use.measure(scheduler, queue, writeBuffer) }
         if let error {
             // What of the batch is on the disk nobody knows, and a record there has to find its body. Without a record the next start removes it.
             if failure != nil { waiting.withUnsafeBufferPointer { releaseBlobs($0) } }
@@ -140,8 +141,8 @@ final class CommitStream: @unchecked Sendable {
         let isConfirmation = isConfirming && buffer.records == 1
         if isConfirmation, error == nil { confirmed = writer.head }
         noteFigures(commits: isConfirmation ? 0 : 1, records: error == nil && !isConfirmation ? buffer.records : 0)
-        if error == nil, writes > 0 {
-            lastBatchRecords = writes
+        if error == nil, use.requests > 0 {
+            lastBatchRecords = use.requests
             lastClientBatch.store(Monotonic.nanoseconds(), ordering: .relaxed)
         }
         waiting.withUnsafeBufferPointer { deliver($0) }
@@ -173,9 +174,9 @@ final class CommitStream: @unchecked Sendable {
     private func fillBatch(_ operations: UnsafeBufferPointer<QueuedOperation>) {
         beginBatch()
         first = next
-        writes = 0
+        use = BatchUse()
         while next < operations.count, outcomes.count < configuration.maximumBatchRecords {
-            if next + Self.foresight < operations.count { expect(operations[next + Self.foresight].operation) }
+            if next + Self.foresight < operations.count { operations[next + Self.foresight].operation.prefetch(catalog) }
             let queued = operations[next]
             if failure == nil {
                 let size = maximumRecordLength(queued)
@@ -199,26 +200,13 @@ final class CommitStream: @unchecked Sendable {
         return access != .none && space.room(with: access, segmentSize: configuration.segmentSize) > Int64(buffer.count)
     }
 
-    /// What the index has of an operation is on its way to the processor before that is decided.
-    private func expect(_ operation: Operation) {
-        guard case .write(let write) = operation else { return }
-        switch write {
-        case .put(let key, _, _, _, _): catalog.index.expect(key)
-        case .row(let table, let row, _): row.name.withUnsafeBytes { catalog.index.expect(table, $0) }
-        case .listed(let both):
-            expect(.write(both.write))
-            both.row.name.withUnsafeBytes { catalog.index.expect(both.table, $0) }
-        default: return
-        }
-    }
-
     private func beginBatch() {
         buffer.begin(segment: writer.segment, offset: writer.offset, batch: writer.takeBatch(), lead: writer.lead)
     }
 
     private func finish(_ queued: QueuedOperation, _ outcome: WriteOutcome) {
         outcomes.append(outcome)
-        if queued.isUrgentWrite { writes += 1 }
+        use.add(queued)
         next += 1
     }
 

@@ -127,7 +127,7 @@ extension DeviceLog {
         var left = milliseconds
         repeat {
             // A device that is being filled at full speed would give half of its disk to zeros.
-            let isFilling = isBehind && stream.writer.isWritingBulk
+            let isFilling = (isBehind || isRotational) && stream.writer.isWritingBulk
             let isWanted = !isFilling && stream.writer.wantsSpare(after: Self.busyBytes) && hasRoomForDraft
             if isWanted { prepareSpare() }
             let time = isWanted && stream.writer.isDrafting ? min(Self.draftingPeriod, left) : left

@@ -85,6 +85,18 @@ final class RecentLog: Sendable {
             return buffer
         }
     }
+
+    /// Fills `buffer` if all of its bytes are here, and returns whether they are.
+    func read(segment: UInt32, offset: Int, into buffer: UnsafeMutableRawBufferPointer) -> Bool {
+        let (target, count) = (UInt(bitPattern: buffer.baseAddress), buffer.count)
+        return state.withLock { state in
+            let found = state.blocks.first { $0.segment == segment && offset >= $0.start && offset + count <= $0.end }
+            guard let found, let memory = found.memory?.baseAddress else { return false }
+            UnsafeMutableRawPointer(bitPattern: target)?
+                .copyMemory(from: memory + found.place + offset - found.start, byteCount: count)
+            return true
+        }
+    }
 }
 
 extension UnsafeMutableRawBufferPointer {

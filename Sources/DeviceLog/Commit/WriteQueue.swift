@@ -20,6 +20,19 @@ enum Operation: Sendable {
     case confirmBatch
     /// Differences that no record tells are settled by a full comparison with the other replicas.
     case forgetLosses
+
+    /// Sends what the index has of it on its way to the processor, before it is decided.
+    func prefetch(_ catalog: Catalog) {
+        guard case .write(let write) = self else { return }
+        switch write {
+        case .put(let key, _, _, _, _): catalog.index.expect(key)
+        case .row(let table, let row, _): row.name.withUnsafeBytes { catalog.index.expect(table, $0) }
+        case .listed(let both):
+            Operation.write(both.write).prefetch(catalog)
+            both.row.name.withUnsafeBytes { catalog.index.expect(both.table, $0) }
+        default: return
+        }
+    }
 }
 
 /// An operation and who waits for it.
@@ -44,9 +57,6 @@ struct QueuedOperation: Sendable {
         default: false
         }
     }
-
-    /// Whether a client waits for it.
-    var isUrgentWrite: Bool { if case .write = operation { !isPatient } else { false } }
 }
 
 /// Operations waiting for the commit stream.
@@ -107,6 +117,8 @@ final class WriteQueue: Sendable {
 
     /// Without the held writes.
     var count: Int { state.withLock { $0.operations.count } }
+    /// Whether a client waits for one of them.
+    var hasUrgent: Bool { state.withLock { $0.urgent > 0 } }
     var holdsWrites: Bool { state.withLock { !$0.held.isEmpty } }
 
     /// Nil when it was taken, otherwise why not. Internal operations have no limit: their callers pace themselves.

@@ -6,7 +6,7 @@ internal import Synchronization
 extension DeviceLog {
     /// Records copied between two waits for the commit stream, and their bytes, if they are not one: the writes of clients are in the same batches,
     /// and wait for all that is in them. Where space is short or the disk is idle, so many that a hard disk seldom seeks.
-    private static let stride = (records: 64, bytes: 32 << 10)
+    private static let stride = (records: 256, bytes: 256 << 10)
     private static let longStride = (records: 2048, bytes: 2 << 20)
     /// The scan brings records up to this size into the page cache, so they need no read of their own.
     private static let prefetchedBytes: UInt32 = 16 << 10
@@ -100,18 +100,23 @@ extension DeviceLog {
         var group: [RecordHeader] = []
         var bytes = 0
         var urgency = assess(garbage, passed: 0)
+        scheduler.begin(.compaction)
+        defer { scheduler.leave(.compaction) }
         while liveBytes(of: segment) > 0 {
             let event = try scanner.next()
             if case .record(let header) = event {
-                // A long stride reads in order: going back for its live records would cost a seek for each.
-                if header.length <= Self.prefetchedBytes || urgency != .routine { try scanner.prefetch(header) }
+                // Going back for the live records would cost a seek for each.
+                if header.length <= Self.prefetchedBytes || urgency != .routine || isRotational { try scanner.prefetch(header) }
                 group.append(header)
                 bytes += Int(header.length)
             }
             let isEnd = event == .end
             let stride = urgency == .routine ? Self.stride : Self.longStride
             if group.count >= stride.records || bytes >= stride.bytes || isEnd {
-                guard configuration.compactionSteering?.advance(Int64(bytes), urgency) ?? true else { throw DeviceLogError.closed }
+                scheduler.leave(.compaction)
+                let goesOn = configuration.compactionSteering?.advance(Int64(bytes), urgency) ?? true
+                if urgency == .shortOfSpace { scheduler.begin(.compaction) } else { scheduler.enter(.compaction) }
+                guard goesOn else { throw DeviceLogError.closed }
                 // Where the index is damaged, the commit stream meets that too, and the segment is set aside.
                 let counting = group.filter { (try? mayCount($0)) ?? true }
                 // Before the copies, so that the writes that this admits share their sync.
@@ -130,7 +135,7 @@ extension DeviceLog {
     private func assess(_ garbage: Int64, passed: Int) -> CompactionSteering.Urgency {
         let pressure = gauge.pressure
         if configuration.driver == .threads { queue.admitWrites(garbage: pressure == .critical ? passed : nil) }
-        return pressure > .none || isShortOfSpace(garbage) ? .shortOfSpace : gauge.isIdle ? .idle : .routine
+        return pressure > .none || isShortOfSpace(garbage) ? .shortOfSpace : scheduler.isShared(.compaction) || configuration.driver == .manual ? .routine : .idle
     }
 
     private func isShortOfSpace(_ garbage: Int64) -> Bool {

@@ -3,7 +3,7 @@ internal import Logging
 /// Keeps the log's own overhead (spare segments and garbage) from filling a device.
 extension DeviceLog {
     var gauge: PressureGauge {
-        PressureGauge(configuration: configuration, space: space, stream: stream, workers: workers)
+        PressureGauge(configuration: configuration, space: space, stream: stream)
     }
 
     /// Whether a spare segment may be prepared. A new one must still be affordable when it is complete.

@@ -5,7 +5,6 @@ struct PressureGauge {
     let configuration: Configuration
     let space: SpaceGauge
     let stream: CommitStream
-    let workers: DeviceWorkers
 
     /// The shares of garbage from which a segment is compacted when the device is near its reserve, and very near.
     private static let garbageWhenFull = (high: 0.125, critical: 0.0625)
@@ -13,8 +12,6 @@ struct PressureGauge {
     /// The same on a device to which no client has written for `restAfter` nanoseconds.
     private static let garbageAtRest = 0.25
     private static let restAfter: UInt64 = 10_000_000_000
-    /// Nanoseconds without a client's write or read from the disk, after which compaction may take the whole disk.
-    private static let idleAfter: UInt64 = 250_000_000
 
     /// How close the device is to refusing writes.
     enum Pressure: Comparable {
@@ -51,12 +48,9 @@ struct PressureGauge {
             case .high: Self.garbageWhenFull.high
             case .none: isAgo(stream.lastClientBatch, atLeast: Self.restAfter) ? Self.garbageAtRest : 1
             }
-        return share > enough && garbage > 2 * Int64(configuration.longest.record)
-    }
-
-    /// Whether clients leave the disk alone.
-    var isIdle: Bool {
-        isAgo(stream.lastClientBatch, atLeast: Self.idleAfter) && isAgo(workers.lastUrgentJob, atLeast: Self.idleAfter)
+        let packed =
+            configuration.longestRecord(packing: configuration.longestPackedBody) + configuration.maximumMetadata
+        return share > enough && garbage > Int64(max(2 * configuration.longestInlineRecord, packed))
     }
 
     /// Never with the manual driver, whose results must not depend on a clock.

@@ -39,6 +39,12 @@ extension RecordHeader {
 
     /// Returns the bytes of the object, given those of the record.
     func originalBody(_ stored: ByteBuffer) throws(DeviceLogError) -> ByteBuffer {
+        if hasPackedBody {
+            guard bodyTotal <= stored.readableBytes,
+                let body = stored.getSlice(at: stored.writerIndex - Int(bodyTotal), length: Int(bodyTotal))
+            else { throw .corrupt }
+            return body
+        }
         guard hasCompressedBody else { return stored }
         guard let body = stored.withUnsafeReadableBytes({ CompressedBody.decompress($0, length: bodyTotal) }) else {
             throw .corrupt

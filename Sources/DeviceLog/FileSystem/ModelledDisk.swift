@@ -5,6 +5,7 @@ internal import Synchronization
 ///
 /// A control file says how, and may change at any time: `hdd` (8 ms for a seek or a sync, 200 MB/s, 64 MiB of page
 /// cache), `hang`, `crawl` (a second for each transfer) or `fail`. With anything else, the disk is as it is.
+/// `hdd 3` is a hard disk that takes three times as long for everything.
 package final class ModelledDisk: FileSystem {
     private struct Place: Hashable {
         let file: Int
@@ -13,6 +14,7 @@ package final class ModelledDisk: FileSystem {
 
     private struct State {
         var mode = ""
+        var slowness: UInt64 = 1
         var checked: UInt64 = 0
         /// Where the head is, and when it has done all that it was asked.
         var head = (file: 0, offset: Int64(0))
@@ -36,7 +38,9 @@ package final class ModelledDisk: FileSystem {
             let now = Monotonic.nanoseconds()
             if now - state.checked > 50_000_000 {
                 let text = (try? base.readFile(control, limit: 64)) ?? []
-                (state.mode, state.checked) = (String(decoding: text.prefix { $0 > 32 }, as: UTF8.self), now)
+                let words = text.split { $0 <= 32 }.map { String(decoding: $0, as: UTF8.self) }
+                (state.mode, state.checked) = (words.first ?? "", now)
+                state.slowness = words.last.flatMap { UInt8($0) }.map { UInt64($0) } ?? 1
             }
             return state.mode
         }
@@ -75,7 +79,8 @@ package final class ModelledDisk: FileSystem {
             let gap = offset - state.head.offset
             let isNear = count != nil && file == state.head.file && gap >= -Int64(directAlignment)
             let approach = isNear ? min(Self.seek, UInt64(max(0, gap)) * Self.nanosecondsPerByte) : Self.seek
-            state.free = max(state.free, now) + approach + UInt64(count ?? 0) * Self.nanosecondsPerByte
+            state.free =
+                max(state.free, now) + (approach + UInt64(count ?? 0) * Self.nanosecondsPerByte) * state.slowness
             if let count { state.head = (file, offset + Int64(count)) }
             if state.cached.recent.count > Self.cachedPages { state.cached = ([], state.cached.recent) }
             state.cached.recent.formUnion(pages)

@@ -12,33 +12,49 @@ package final class DeviceWorkers: Sendable {
         var next: UInt64 = 0
     }
 
-    /// Threads start when they are needed and end when they are idle.
-    private static let threads = 8
     private static let maxWaiting = 4096
 
-    private let pool: WorkerPool
-    private let ownsPool: Bool
+    /// Transfers and repairs have their own, because they wait for their turns in them. Threads start when they are
+    /// needed and end when they are idle.
+    private let pools: (requests: WorkerPool, transfers: WorkerPool, repairs: WorkerPool)
+    private let ownPools: [WorkerPool]
+    private let scheduler: DiskScheduler
     private let state = Mutex(State())
     private let avoided = Atomic(false)
-    /// When somebody last waited for a job, in nanoseconds.
-    let lastUrgentJob = Atomic<UInt64>(0)
 
-    init(_ given: WorkerPool?) {
-        pool = given ?? WorkerPool(named: "disk", threads: Self.threads)
-        ownsPool = given == nil
+    init(_ configuration: Configuration, _ scheduler: DiskScheduler) {
+        self.scheduler = scheduler
+        // An SSD serves many reads at once, as long as there are cores to ask for them.
+        let threads = configuration.isRotational ? 8 : min(max(8, 2 * System.coreCount), 64)
+        func pool(_ name: String, _ threads: Int) -> WorkerPool {
+            configuration.workers ?? WorkerPool(named: name, threads: threads)
+        }
+        pools = (pool("disk", threads), pool("transfer", threads), pool("repair", threads / 2))
+        ownPools = configuration.workers == nil ? [pools.requests, pools.transfers, pools.repairs] : []
         // An empty pool starts no thread, and so cannot fail.
-        if ownsPool { try? pool.start() }
+        for pool in ownPools { try? pool.start() }
+    }
+
+    private func pool(for kind: DiskWork) -> WorkerPool {
+        kind == .request ? pools.requests : kind == .transfer ? pools.transfers : pools.repairs
     }
 
     var isAvoided: Bool { avoided.load(ordering: .relaxed) }
 
     /// Fails with `DeviceLogError.busy`, `.unresponsive` or `.closed`, or with the work's error.
     ///
-    /// - Parameter inBackground: for long work that no client waits for. One such job runs at a time.
+    /// - Parameter inBackground: for long work that no client waits for. One such job runs at a time, as a repair.
     package func run<Value: Sendable>(
         on eventLoop: any EventLoop, inBackground: Bool = true, _ work: @escaping @Sendable () throws -> Value
     ) -> EventLoopFuture<Value> {
-        if !inBackground { lastUrgentJob.store(Monotonic.nanoseconds(), ordering: .relaxed) }
+        run(on: eventLoop, as: inBackground ? .repair : .request, inBackground: inBackground, work)
+    }
+
+    /// The same for work of any kind, of which several jobs run at once.
+    package func run<Value: Sendable>(
+        on eventLoop: any EventLoop, as kind: DiskWork, inBackground: Bool = false,
+        _ work: @escaping @Sendable () throws -> Value
+    ) -> EventLoopFuture<Value> {
         let promise = eventLoop.makePromise(of: Value.self)
         let id: UInt64? = state.withLock { state in
             guard !isAvoided, state.waiting.count < Self.maxWaiting else { return nil }
@@ -50,9 +66,11 @@ package final class DeviceWorkers: Sendable {
             promise.fail(isAvoided ? DeviceLogError.unresponsive : .busy)
             return promise.futureResult
         }
-        pool.submit(inBackground: inBackground) { [self] activity in
+        pool(for: kind).submit(inBackground: inBackground) { [self] activity in
             guard state.withLock({ $0.waiting[id] != nil }) else { return }
-            let result = activity == .active ? Result(catching: work) : .failure(DeviceLogError.closed)
+            let result: Result<Value, any Error> =
+                activity == .active
+                ? scheduler.perform(kind) { Result(catching: work) } : .failure(DeviceLogError.closed)
             if state.withLock({ $0.waiting.removeValue(forKey: id) }) != nil { promise.completeWith(result) }
         }
         return promise.futureResult
@@ -60,7 +78,16 @@ package final class DeviceWorkers: Sendable {
 
     /// For work that nobody waits for and that must not be dropped, such as removing a file. The caller bounds it.
     package func submit(inBackground: Bool = false, _ work: @escaping @Sendable () -> Void) {
-        pool.submit(inBackground: inBackground) { _ in work() }
+        pool(for: inBackground ? .repair : .request).submit(inBackground: inBackground) { _ in work() }
+    }
+
+    /// The same for work that others depend on. It counts as this kind, but does not wait for a turn.
+    package func submit(as kind: DiskWork, _ work: @escaping @Sendable () -> Void) {
+        pools.requests.submit { [scheduler] _ in
+            scheduler.begin(kind)
+            work()
+            scheduler.leave(kind)
+        }
     }
 
     /// Returns whether that is a change.
@@ -76,5 +103,5 @@ package final class DeviceWorkers: Sendable {
     }
 
     /// Waits for the running jobs.
-    func close() { if ownsPool { pool.close() } }
+    func close() { for pool in ownPools { pool.close() } }
 }

@@ -6,6 +6,8 @@ package enum WriteBody: Sendable {
     case inline(ByteBuffer)
     /// Must be sealed.
     case blob(StagedBlob)
+    /// From a `BodyPacker`.
+    case packed(PackedBody)
 }
 
 /// What must hold for an object put, beside being newer.

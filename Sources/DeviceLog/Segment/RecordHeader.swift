@@ -35,8 +35,10 @@ struct RecordHeader: Equatable {
     static let flagEvicted: UInt8 = 8
     /// The body, or some blocks of its blob, are compressed.
     static let flagCompressed: UInt8 = 16
+    /// The body is a `PackedBody`.
+    static let flagPacked: UInt8 = 32
     /// Those that describe the body, and stay with it when it is copied to another record.
-    static let bodyFlags = flagBlob | flagCompressed
+    static let bodyFlags = flagBlob | flagCompressed | flagPacked
 
     var kind: RecordKind
     /// Storage policy of an object, kind of a table.

@@ -10,6 +10,8 @@ final class SegmentFiles: Sendable {
         var nextSpare = 0
         /// The segment that `create` last started on; a retry after a full disk may find its own file.
         var created: UInt32?
+        /// How many packed bodies of each segment are open.
+        var readers: [UInt32: Int] = [:]
     }
 
     /// Files held open; beyond it one is dropped and opened again when needed.
@@ -127,13 +129,20 @@ final class SegmentFiles: Sendable {
 
     private var draft: String { "\(directory)/draft" }
 
+    func changeReaders(of segment: UInt32, by change: Int) {
+        state.withLock { state in
+            let count = state.readers[segment, default: 0] + change
+            state.readers[segment] = count > 0 ? count : nil
+        }
+    }
+
     /// Gives up a segment: its file is kept for reuse or removed.
     func recycle(_ segment: UInt32, mayKeep: Bool) throws(FileError) {
         // Closed outside the lock, which event loops take.
         withExtendedLifetime(state.withLock { $0.open.removeValue(forKey: segment) }) {}
         let spare: String? = state.withLock { state in
             state.lengths[segment] = nil
-            guard mayKeep, state.spares.count < maximumSpares else { return nil }
+            guard mayKeep, state.readers[segment] == nil, state.spares.count < maximumSpares else { return nil }
             state.nextSpare += 1
             return "spare-\(String(segment, radix: 16))-\(state.nextSpare)"
         }

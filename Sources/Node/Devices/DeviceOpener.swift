@@ -19,10 +19,6 @@ package struct DeviceOpener: Sendable {
     /// Bytes of each device's block cache.
     private let indexMemory: Int
 
-    /// Bytes of old segments per second and device. Clients wait for the same commits, and garbage does no harm while
-    /// more is free than that. The pace does not count when less is free, or on an idle disk.
-    private static let compactionPace: Int64 = 512 << 10
-
     /// - Parameter devices: how many the node has at its start. Their block caches share a sixteenth of its memory.
     package init(clusterID: String, devices: Int, logger: Logger) {
         indexMemory = max(ProcessMemory.available() / 16 / max(devices, 4), 4 << 20)
@@ -46,7 +42,7 @@ package struct DeviceOpener: Sendable {
             }
         }
         try ClusterDirectory.makeDirectory(device.directory)
-        let compactor = WorkerControl(name: "compactor-\(device.name)", unit: .bytes, pace: Self.compactionPace)
+        let compactor = WorkerControl(name: "compactor-\(device.name)", unit: .bytes)
         var configuration = Configuration()
         configuration.indexMemory = indexMemory
         let models = getenv("RINGFORT_TEST_DISKS").map { String(cString: $0) }
@@ -55,11 +51,7 @@ package struct DeviceOpener: Sendable {
         configuration.isRotational = models != nil || BlockDevice.isRotational(holding: device.directory)
         configuration.compactionSteering = CompactionSteering(
             begin: { compactor.beginPass(total: $0) },
-            advance: { bytes, urgency in
-                // A pace that an operator has set holds on an idle disk too.
-                let mayHurry = urgency == .idle && compactor.settings.pace == Self.compactionPace
-                return compactor.advance(bytes, isHurried: urgency == .shortOfSpace || mayHurry)
-            },
+            advance: { compactor.advance($0, isHurried: $1 == .shortOfSpace) },
             end: { compactor.endPass() })
         let log = try DeviceLog.open(
             directory: device.directory, identity: DeviceIdentity(clusterID: clusterID, deviceID: Int(device.id)),

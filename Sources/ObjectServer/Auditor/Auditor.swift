@@ -1,17 +1,14 @@
 package import Daemon
 package import DeviceLog
-import Glibc
 package import Logging
-import NIOCore
 package import Ring
-import StorageWire
 import Synchronization
 
 /// Reads the devices of a node from their disks, all at once and again and again, so that damage is found before the last
 /// sound copy is gone.
 ///
-/// It keeps to the pace of its `control`, in bytes per second over all devices, and to a quarter of it on a device that clients write to.
-/// At the default pace, a device that falls behind its `period` is read as fast as its clients allow.
+/// Each device follows its `AuditSchedule`, within the pace of `control`, in bytes per second over all devices. One that falls behind
+/// ignores the default pace, and gets the disk time of a repair. A pass that an operator begins, or paces, has no schedule.
 package final class Auditor: Sendable {
     /// Asks the other replicas for a copy in place of a damaged one: device, storage policy, object.
     package typealias Repair = @Sendable (UInt16, UInt8, PathHash) -> Void
@@ -31,20 +28,18 @@ package final class Auditor: Sendable {
 
     /// Seconds within which every byte is read.
     package static let period: Int64 = 30 * 86_400
-    /// Per device. A disk of 10 TB takes two weeks.
+    /// Per device, at most. A disk of 10 TB takes two weeks.
     private static let defaultPace: Int64 = 8 << 20
     /// A start has other things to read.
     private static let firstRest: UInt64 = 60
     /// Between two passes over devices that hold little.
     private static let rest: UInt64 = 600
-    /// How long a step waits for clients at most, so that it comes to an end on a disk that is always busy.
-    private static let longestYield = 20
-    private static let yieldMicroseconds: UInt32 = 50_000
+
+    /// Nanoseconds after which a device that is ahead of its schedule looks again.
+    private static let scheduleTick: UInt64 = 4_000_000_000
 
     private static let niceness: Int32 = 10
-    /// While clients write: their commits wait for what is read.
-    private static let slowness = 4.0
-    /// Then it reads so many bytes at a time, or one of a hundred commits would wait for a large piece.
+    /// Bytes that it reads at a time from an SSD that clients use, or one commit in a hundred would wait for a large piece.
     private static let gentlePiece = 128 << 10
 
     package let control: WorkerControl
@@ -53,6 +48,9 @@ package final class Auditor: Sendable {
     private let clock: WallClock
     private let usualPace: Int64
     private let state = Mutex(State())
+    /// Whether an operator has asked for the current pass.
+    private let isRequested = Atomic(false)
+    private let changed = Wakeup()
 
     private struct State {
         var thread: ServiceThread?
@@ -71,6 +69,10 @@ package final class Auditor: Sendable {
         self.repair = repair
         control = WorkerControl(name: "auditor", unit: .bytes, pace: usualPace)
         use(devices)
+        control.onChange { [weak self] in
+            self?.isRequested.store(true, ordering: .relaxed)
+            self?.changed.change()
+        }
     }
 
     /// Other devices are read from now on.
@@ -91,6 +93,7 @@ package final class Auditor: Sendable {
     /// Ends it and waits for its thread; before the devices are closed.
     package func stop() {
         control.stop()
+        changed.change()
         let thread = state.withLock { state in
             defer { state.thread = nil }
             return state.thread
@@ -163,6 +166,7 @@ package final class Auditor: Sendable {
                 let busy = running.withLock { running in devices.filter { running.contains(ObjectIdentifier($0.log)) } }
                 guard !busy.isEmpty else {
                     if control.step(0) == .stop { return false }
+                    auditor.isRequested.store(false, ordering: .relaxed)
                     control.endPass()
                     return true
                 }
@@ -197,11 +201,10 @@ package final class Auditor: Sendable {
             let (log, clock) = (device.log, auditor.clock)
             var checkpoint = log.auditCheckpoint ?? AuditCheckpoint(since: clock.seconds)
             var savedAt: Int64?
-            var pressure = AuditPressure()
-            var clients = ClientWatch(isBusy: false)
+            var work = DiskWork.audit
             weak var current: DeviceAudit?
             let audit = DeviceAudit(
-                log, mostAtOnce: { clients.isBusy ? Auditor.gentlePiece : .max },
+                log, mostAtOnce: { !log.isRotational && log.scheduler.isShared(work) ? Auditor.gentlePiece : .max },
                 advance: { [auditor, progress] count, part in
                     let now = clock.seconds
                     checkpoint.bytes += Int64(count)
@@ -210,37 +213,37 @@ package final class Auditor: Sendable {
                         log.save(checkpoint)
                         savedAt = now
                     }
-                    Auditor.giveWay(to: log, &pressure, auditor.control)
-                    clients.note(requests: Int64(log.load.commits), now: .now())
-                    let isHurried = auditor.control.settings.pace == auditor.usualPace && checkpoint.isLate(on: log, now: now)
-                    return progress.advance(count, part, isHurried: isHurried, slowness: clients.isBusy ? Auditor.slowness : 1)
+                    log.scheduler.leave(work)
+                    defer { log.scheduler.enter(work) }
+                    let isLate = auditor.awaitSchedule(of: log, checkpoint)
+                    work = isLate ? .repair : .audit
+                    return progress.advance(count, part, isHurried: isLate)
                 },
                 found: { [auditor] in auditor.found($0, on: device) })
             current = audit
             audit.position = checkpoint.position
             progress.add((try? audit.size()) ?? 0)
-            defer { log.save(checkpoint) }
+            log.scheduler.enter(work)
+            defer {
+                log.scheduler.leave(work)
+                log.save(checkpoint)
+            }
             if try audit.run() { checkpoint = AuditCheckpoint(since: clock.seconds) }
         }
     }
 
-    private static func giveWay(to log: DeviceLog, _ pressure: inout AuditPressure, _ control: WorkerControl) {
-        var waits = 0
-        while pressure.isHigh(log.load), waits < longestYield, control.step(0) != .stop {
-            usleep(yieldMicroseconds)
-            waits += 1
+    /// Blocks while a device is ahead of its schedule. Returns whether it is behind.
+    private func awaitSchedule(of log: DeviceLog, _ checkpoint: AuditCheckpoint) -> Bool {
+        while control.settings.pace == usualPace, control.step(0) != .stop, !log.isAvoided {
+            let (seen, elapsed) = (changed.changes, clock.seconds - checkpoint.since)
+            let statistics = log.recentStatistics
+            let schedule = AuditSchedule(size: statistics.totalBytes - statistics.freeBytes)
+            guard schedule.isEarly(bytes: checkpoint.bytes, elapsed: elapsed), !isRequested.load(ordering: .relaxed) else {
+                return schedule.isLate(bytes: checkpoint.bytes, elapsed: elapsed)
+            }
+            changed.wait(after: seen, nanoseconds: Self.scheduleTick)
         }
-    }
-}
-
-extension AuditCheckpoint {
-    /// Whether less has been read than an even pace would have, with a tenth of the period to spare.
-    fileprivate func isLate(on log: DeviceLog, now: Int64) -> Bool {
-        let due = Double(now - since) / (Double(Auditor.period) * 0.9)
-        // Counting is not worth it while the pace is ample for any disk.
-        guard due > 0.001 else { return false }
-        let statistics = log.recentStatistics
-        return Double(bytes) < Double(statistics.totalBytes - statistics.freeBytes) * due
+        return false
     }
 }
 
@@ -273,11 +276,11 @@ private final class AuditProgress: Sendable {
         }
     }
 
-    func advance(_ count: Int, _ part: DeviceAudit.Part, isHurried: Bool, slowness: Double) -> Bool {
+    func advance(_ count: Int, _ part: DeviceAudit.Part, isHurried: Bool) -> Bool {
         counts.withLock { counts in
             if part == .log { counts.readOfKnown += Int64(count) } else { counts.bodies += Int64(count) }
             control.note(total: counts.total)
         }
-        return control.advance(Int64(count), isHurried: isHurried, slowness: slowness)
+        return control.advance(Int64(count), isHurried: isHurried)
     }
 }

@@ -22,7 +22,6 @@ package final class Expirer: @unchecked Sendable {
     /// Counts the objects that were removed.
     package let control = WorkerControl(name: "expirer", unit: .objects)
     private let passes: PassSchedule
-    private let clients: ClientPace
 
     private struct Places {
         var rings: @Sendable () -> [UInt8: Ring]
@@ -48,7 +47,6 @@ package final class Expirer: @unchecked Sendable {
 
     private static let batch = 256
     private static let width = 4
-    private static let patientBatches = 16
     /// Each further primary begins so many intervals later.
     private static let patience: Int64 = 10
     private static let timeout = TimeAmount.seconds(10)
@@ -68,7 +66,6 @@ package final class Expirer: @unchecked Sendable {
         self.logger = logger
         self.interval = interval
         passes = PassSchedule(on: eventLoop, interval: interval)
-        clients = ClientPace(on: eventLoop) { [server] in server.clientRequestCount }
         self.now = now
         places = Places(rings: rings, rowTarget: rowTarget, replicas: replicas)
     }
@@ -97,9 +94,8 @@ package final class Expirer: @unchecked Sendable {
         }.map { [control] in control.endPass() }
     }
 
-    /// - Parameter batches: how many there were in this pass: with too many it gives way to nobody, or it would never be through.
     private func expire(
-        on device: UInt16, _ log: DeviceLog, after last: ExpiryIndex.Entry?, batches: Int = 0
+        on device: UInt16, _ log: DeviceLog, after last: ExpiryIndex.Entry?
     ) -> EventLoopFuture<Void> {
         guard !passes.isStopped else { return eventLoop.makeSucceededVoidFuture() }
         let seconds = now() - interval.nanoseconds / 1_000_000_000
@@ -109,18 +105,15 @@ package final class Expirer: @unchecked Sendable {
             try Self.look(into: log, of: device, rings: rings, seconds: seconds, step: step, after: last)
         }.flatMap { [self] found in
             for entry in found.obsolete { ExpiryIndex.forget(entry, in: log, server, on: eventLoop) }
-            let givesWay = batches < Self.patientBatches && clients.isBusy
             return BoundedTasks.run(
-                found.expired.count, width: givesWay ? 1 : Self.width, on: eventLoop,
-                pause: { [self] in
-                    control.timeToNextStep() ?? (givesWay ? clients.timeToNextStep() : nil)
-                }
+                found.expired.count, width: Self.width, on: eventLoop,
+                pause: { [self] in control.timeToNextStep() ?? log.scheduler.delay(.repair) }
             ) { [self] index in
-                clients.step { remove(found.expired[index], on: device, log) }
+                remove(found.expired[index], on: device, log)
             }.flatMap { [self] in
                 found.isWhole
                     ? eventLoop.makeSucceededVoidFuture()
-                    : expire(on: device, log, after: found.last, batches: batches + 1)
+                    : expire(on: device, log, after: found.last)
             }
         }.flatMapErrorThrowing { [control] error in
             control.note(error: "cannot read the expiring objects on device \(device): \(error)")

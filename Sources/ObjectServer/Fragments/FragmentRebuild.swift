@@ -23,7 +23,7 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
     private var opened = 0
     private var pieces: [ByteBuffer?] = []
     private var pieceLength = 0
-    private var blob: StagedBlob?
+    private var blob: (any StagedBody)?
     private var isOver = false
 
     private static let timeout = TimeAmount.seconds(15)
@@ -58,7 +58,7 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
             }
             let address = ObjectAddress(device: source.device, policy: key.policy, hash: key.hash)
             let call = node.call(
-                .readObject(ReadObject(address: address, wanted: .body, isOwn: true)),
+                .readObject(ReadObject(address: address, wanted: .body, isOwn: true, isRepair: true)),
                 deadline: eventLoop.now + Self.timeout, on: eventLoop, receiver: self, tag: number)
             if isOver { call.end() } else { calls.append(call) }
         }
@@ -76,17 +76,16 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
         case .body(let bytes) where bytes.readableBytes == pieceLength && tag < pieces.count:
             pieces[tag] = bytes
             guard pieces.allSatisfy({ $0 != nil }) else { return }
-            server.shares.admit(bytes: pieceLength, on: eventLoop) { [self] in
-                if !isOver { append(pieces.compactMap { $0 }) }
-            }
+            append(pieces.compactMap { $0 })
         case .failed(let failure): end(.failed(failure))
         default: fail(.busy, "a source of the fragment has changed")
         }
     }
 
     private func stage() {
-        run { [log, length, key] in
-            try log.stageBlob(expectedLength: length, policy: key.policy)
+        run { [log, length, key] () -> any StagedBody in
+            try log.packer.stage(length: length, policy: key.policy)
+                ?? log.stageBlob(expectedLength: length, policy: key.policy)
         } then: { [self] staged in
             blob = staged
             readNext()
@@ -119,11 +118,11 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
         }
     }
 
-    private func submit(_ blob: StagedBlob) {
+    private func submit(_ blob: any StagedBody) {
         endCalls()
         let write = Write.restore(
             key, timestamp: timestamp.rawValue, dataTimestamp: Fragment.dataTimestamp(index: index).rawValue,
-            metadata: sources[0].head, body: .blob(blob))
+            metadata: sources[0].head, body: blob.body)
         server.submit(write, to: log, on: eventLoop, isPatient: true) { [self] outcome in
             switch outcome {
             case .stored: end(.stored(bytes: length))
@@ -134,7 +133,7 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
     }
 
     private func run<Value: Sendable>(_ work: @escaping @Sendable () throws -> Value, then: @escaping (Value) -> Void) {
-        log.workers.run(on: eventLoop, inBackground: false, work).assumeIsolated().whenComplete { [self] result in
+        log.workers.run(on: eventLoop, as: .repair, work).assumeIsolated().whenComplete { [self] result in
             switch result {
             case .success(let value): then(value)
             case .failure(let error):

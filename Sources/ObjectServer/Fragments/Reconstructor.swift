@@ -60,7 +60,7 @@ final class Reconstructor: @unchecked Sendable {
     private let settings: FragmentSettings
     private let now: @Sendable () -> Timestamp
     private let eventLoop: any EventLoop
-    private let rebuilds: TaskGate
+    private let rebuilds, smallRebuilds: TaskGate
     /// Bodies whose fate depends on their age. The monotonic clock decides, so that clock skew deletes nothing.
     private var sightings: [ObjectKey: (first: NIODeadline, last: NIODeadline)] = [:]
 
@@ -68,10 +68,13 @@ final class Reconstructor: @unchecked Sendable {
     /// Bodies that had too few fragments, and the objects that they belong to.
     private var incomplete: [ObjectKey: PathHash] = [:]
 
-    private static let timeout = TimeAmount.seconds(5)
+    private static let timeout = TimeAmount.seconds(10)
     private static let maximumSightings = 100_000
     /// Each holds a piece of every source in memory.
     private static let rebuildsAtOnce = 4
+    /// Those whose sources have at most so many bytes together. Many of them share one commit.
+    private static let small = (bytes: Int64(512 << 10), atOnce: 64)
+    private static let maximumWaiting = 8192
 
     init(
         _ server: ObjectServer, settings: FragmentSettings, now: @escaping @Sendable () -> Timestamp,
@@ -81,7 +84,8 @@ final class Reconstructor: @unchecked Sendable {
         self.settings = settings
         self.now = now
         self.eventLoop = eventLoop
-        rebuilds = TaskGate(width: Self.rebuildsAtOnce, maximumWaiting: 1024, on: eventLoop)
+        rebuilds = TaskGate(width: Self.rebuildsAtOnce, maximumWaiting: Self.maximumWaiting, on: eventLoop)
+        smallRebuilds = TaskGate(width: Self.small.atOnce, maximumWaiting: Self.maximumWaiting, on: eventLoop)
     }
 
     /// Never fails. `stored` means that the device needs nothing of this body from `source` any more.
@@ -97,7 +101,7 @@ final class Reconstructor: @unchecked Sendable {
         else { return failed(.busy, "the storage policy is not known here yet") }
         let key = ObjectKey(policy: space, hash: version.hash)
         if version.kind == .tombstone { return write(.delete(key, timestamp: version.timestamp.rawValue), to: log) }
-        let read = log.workers.run(on: eventLoop, inBackground: false) { () -> (ObjectVersion, ByteBuffer?) in
+        let read = log.workers.run(on: eventLoop, as: .repair) { () -> (ObjectVersion, ByteBuffer?) in
             let own = (try? log.version(of: key)) ?? .absent
             return (own, own.kind == .quarantined ? try? log.quarantinedMetadata(key) : nil)
         }
@@ -281,7 +285,7 @@ final class Reconstructor: @unchecked Sendable {
         let timestamp = max(
             sealedAt ?? Fragment.dataTimestamp(index: index), Timestamp(rawValue: subject.own.timestamp))
         let (head, length, data) = (sources[0].head, sources[0].length, Fragment.dataTimestamp(index: index))
-        return subject.log.workers.run(on: eventLoop, inBackground: false) { [log = subject.log, key = subject.key] in
+        return subject.log.workers.run(on: eventLoop, as: .repair) { [log = subject.log, key = subject.key] in
             log.twin(of: key, head: head, dataTimestamp: data, length: length)
         }.assumeIsolated().flatMap { [self] twin -> EventLoopFuture<Outcome> in
             if let twin {
@@ -291,7 +295,8 @@ final class Reconstructor: @unchecked Sendable {
                         body: twin),
                     to: subject.log)
             }
-            let outcome = rebuilds.run { [self] in
+            let gate = length * Int64(sources.count) <= Self.small.bytes ? smallRebuilds : rebuilds
+            let outcome = gate.run { [self] in
                 FragmentRebuild(
                     subject.key, index: index, timestamp: timestamp, scheme: subject.placement.scheme, from: sources,
                     to: subject.log, server: server, on: eventLoop
@@ -319,7 +324,8 @@ final class Reconstructor: @unchecked Sendable {
     ) -> EventLoopFuture<[StorageReply]> {
         let replies = devices.map { device in
             let address = ObjectAddress(device: device, policy: key.policy, hash: key.hash)
-            let read = StorageRequest.readObject(ReadObject(address: address, wanted: wanted, isOwn: isOwn))
+            let read = StorageRequest.readObject(
+                ReadObject(address: address, wanted: wanted, isOwn: isOwn, isRepair: true))
             return server.nodes.node(ofDevice: device)?.ask(read, within: Self.timeout, on: eventLoop)
                 ?? eventLoop.makeSucceededFuture(.failed(StorageFailure(.noDevice)))
         }

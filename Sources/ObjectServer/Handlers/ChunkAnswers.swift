@@ -7,6 +7,8 @@ import NIOCore
 struct ChunkAnswers {
     /// Bytes that may wait for the disks of a node: all its uploads share them.
     private static let memory = 36 << 20
+    /// On hard disks, where what waits is written without a seek.
+    private static let memoryForRuns = 96 << 20
     /// Those of one upload: what comes while a disk makes some megabytes durable.
     private static let most = 12 << 20
     /// When there are so many uploads that each would have less than this, none has any: they keep the disks busy anyway.
@@ -18,7 +20,8 @@ struct ChunkAnswers {
     private var written = 0
 
     /// Bytes that an upload may have waiting and answered, where there are so many uploads, and all others have so much of it.
-    static func ahead(uploads: Int, others: Int) -> Int {
+    static func ahead(uploads: Int, others: Int, isRotational: Bool = false) -> Int {
+        let memory = isRotational ? memoryForRuns : memory
         let share = memory / max(1, uploads)
         return share < least ? 0 : max(0, min(share, most, memory - others))
     }

@@ -2,20 +2,10 @@ import Daemon
 import DeviceLog
 import NIOCore
 import StorageWire
-import Synchronization
 
 extension ObjectServer {
     func readRange(_ read: ReadRange, call: ServerCall) {
         guard let log = device(read.address.device, call: call) else { return }
-        clientRequests.add(1, ordering: .relaxed)
-        guard !shares.isSmall(read: read.length) else {
-            shares.noteSmallRead()
-            return send(read, from: log, call: call)
-        }
-        shares.admit(bytes: read.length, on: call.eventLoop) { [self] in send(read, from: log, call: call) }
-    }
-
-    private func send(_ read: ReadRange, from log: DeviceLog, call: ServerCall) {
         do throws(DeviceLogError) {
             let state = try Self.state(for: read, in: log, mayBlock: false)
             if read.length >= OpenBody.shortestUncopied, case .live(let object) = state,
@@ -27,7 +17,7 @@ extension ObjectServer {
             }
             call.reply(try Self.response(to: read, state, mayBlock: false))
         } catch .wouldBlock {
-            log.reply(to: call) {
+            log.reply(to: call, as: DiskWork(reading: read.length)) {
                 try Self.response(to: read, Self.state(for: read, in: log, mayBlock: true), mayBlock: true)
             }
         } catch {

@@ -9,7 +9,6 @@ extension ObjectServer {
         guard let log = device(read.address.device, call: call) else { return }
         let key = ObjectKey(policy: read.address.policy, hash: read.address.hash)
         if !read.isOwn {
-            clientRequests.add(1, ordering: .relaxed)
             switch log.standing(of: key) {
             case .full: break
             case .behind(let source): return readBehind(read, from: log, source: source, call: call)
@@ -19,9 +18,9 @@ extension ObjectServer {
         do throws(DeviceLogError) {
             if read.wanted == .version { return call.reply(Self.reply(try log.version(of: key, mayBlock: false))) }
             let state = try log.object(key, body: Self.body(read.wanted), mayBlock: false)
-            answer(state, from: log, wanted: read.wanted, call: call)
+            answer(read, state, from: log, call: call)
         } catch .wouldBlock {
-            readOnWorker(log, key, read.wanted, call)
+            readOnWorker(read, log, key, call)
         } catch {
             call.reply(.failed(StorageFailure(error)))
         }
@@ -39,13 +38,7 @@ extension ObjectServer {
         guard read.length > 0, read.length <= ReadBody.maximumLength, read.offset >= 0,
             read.offset <= reader.length - Int64(read.length)
         else { return body.end(place, .failed(StorageFailure(.malformed, "beyond the body")), call) }
-        if shares.isSmall(read: read.length) {
-            shares.noteSmallRead()
-            return send(read, of: body, at: place, call: call)
-        }
-        shares.admit(bytes: read.length, on: call.eventLoop) { [self] in
-            if call.session === body { send(read, of: body, at: place, call: call) }
-        }
+        send(read, of: body, at: place, call: call)
     }
 
     private func send(_ read: ReadBody, of body: OpenBody, at place: Int, call: ServerCall) {
@@ -59,7 +52,7 @@ extension ObjectServer {
         do throws(DeviceLogError) {
             body.end(place, .body(try reader.read(offset: read.offset, length: read.length, mayBlock: false)), call)
         } catch .wouldBlock {
-            body.log.workers.run(on: call.eventLoop, inBackground: false) {
+            body.log.workers.run(on: call.eventLoop, as: body.isRepair ? .repair : DiskWork(reading: read.length)) {
                 try reader.read(offset: read.offset, length: read.length, mayBlock: true)
             }.whenComplete { result in
                 // The call may have ended meanwhile, and have another session.
@@ -74,29 +67,29 @@ extension ObjectServer {
         }
     }
 
-    private func readOnWorker(_ log: DeviceLog, _ key: ObjectKey, _ wanted: ReadObject.Wanted, _ call: ServerCall) {
-        if wanted == .version { return log.reply(to: call) { Self.reply(try log.version(of: key)) } }
-        log.workers.run(on: call.eventLoop, inBackground: false) {
+    private func readOnWorker(_ read: ReadObject, _ log: DeviceLog, _ key: ObjectKey, _ call: ServerCall) {
+        let (wanted, kind) = (read.wanted, read.isRepair ? DiskWork.repair : .request)
+        if wanted == .version { return log.reply(to: call, as: kind) { Self.reply(try log.version(of: key)) } }
+        log.workers.run(on: call.eventLoop, as: kind) {
             try log.object(key, body: Self.body(wanted), mayBlock: true)
         }.whenComplete { [self] result in
             switch result {
-            case .success(let state): answer(state, from: log, wanted: wanted, call: call)
+            case .success(let state): answer(read, state, from: log, call: call)
             case .failure(let error): call.reply(.failed(StorageFailure(ofJob: error)))
             }
         }
     }
 
-    private func answer(_ state: ObjectState, from log: DeviceLog, wanted: ReadObject.Wanted, call: ServerCall) {
+    private func answer(_ read: ReadObject, _ state: ObjectState, from log: DeviceLog, call: ServerCall) {
+        let wanted = read.wanted
         switch state {
         case .absent: call.reply(.absent)
         case .tombstone(let timestamp): call.reply(.tombstone(Timestamp(rawValue: timestamp)))
         case .live(let object):
             var body: ByteBuffer?
             switch object.body {
-            case .inline(let bytes):
-                body = bytes
-                shares.noteSmallRead()
-            case .blob(let reader): if wanted == .body { call.session = OpenBody(reader: reader, of: log) }
+            case .inline(let bytes): body = bytes
+            case .blob(let reader): if wanted == .body { call.session = OpenBody(reader: reader, of: log, isRepair: read.isRepair) }
             }
             call.reply(
                 .object(
@@ -124,12 +117,18 @@ extension ObjectServer {
     }
 }
 
+extension DiskWork {
+    /// Of a client's read of so many bytes of a large body.
+    init(reading length: Int) { self = length <= 64 << 10 ? .request : .transfer }
+}
+
 /// A large body that a call reads from; the open file keeps its bytes whatever is written meanwhile.
 ///
 /// Pieces are read side by side, and some come from memory while others wait for the disk: the answers go out in the order of the messages.
 final class OpenBody {
     let reader: BlobReader
     let log: DeviceLog
+    let isRepair: Bool
     private var begun = 0
     private var answered = 0
     /// Answers that wait for one before them.
@@ -145,7 +144,9 @@ final class OpenBody {
 
     func isNext(_ place: Int) -> Bool { place == answered }
 
-    init(reader: BlobReader, of log: DeviceLog) { (self.reader, self.log) = (reader, log) }
+    init(reader: BlobReader, of log: DeviceLog, isRepair: Bool = false) {
+        (self.reader, self.log, self.isRepair) = (reader, log, isRepair)
+    }
 
     /// The place of a message in the order.
     func begin() -> Int {

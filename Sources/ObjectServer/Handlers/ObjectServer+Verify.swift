@@ -16,7 +16,7 @@ extension ObjectServer {
             return call.reply(.failed(StorageFailure(.busy, "other copies are being verified")))
         }
         let key = ObjectKey(policy: address.policy, hash: address.hash)
-        log.workers.run(on: call.eventLoop, inBackground: false) { Self.verified(try log.verify(key)) }
+        log.workers.run(on: call.eventLoop, as: .transfer) { Self.verified(try log.verify(key)) }
             .recover { .failed(StorageFailure(ofJob: $0)) }.whenSuccess { [self] reply in
                 verifications.wrappingSubtract(1, ordering: .relaxed)
                 call.reply(reply)

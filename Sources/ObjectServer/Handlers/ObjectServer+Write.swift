@@ -1,4 +1,5 @@
 import DeviceLog
+import ErasureCoding
 import NIOCore
 import Ring
 import StorageWire
@@ -7,7 +8,6 @@ import Synchronization
 extension ObjectServer {
     func put(_ put: PutObject, call: ServerCall) {
         guard let log = device(put.address, row: put.row, call: call) else { return }
-        shares.noteSmallWrite()
         let key = ObjectKey(policy: put.address.policy, hash: put.address.hash)
         ExpiryIndex.note(put.head, of: key, timestamp: put.timestamp.rawValue, in: log, self, on: call.eventLoop)
         let write = Write.put(
@@ -42,10 +42,12 @@ extension ObjectServer {
         ExpiryIndex.note(update.head, of: key, timestamp: update.timestamp.rawValue, in: log, self, on: call.eventLoop)
         let write = Write.updateMetadata(
             key, timestamp: update.timestamp.rawValue, baseDataTimestamp: update.base.rawValue, metadata: update.head)
+        // Nobody waits for the seal of a fragment.
+        let isSeal = Fragment.isSpace(update.address.policy)
         // On a full store, the owner may have to lift a legal hold in order to delete.
         submit(
             write, to: log, at: update.address, call: call, timestamp: update.timestamp, row: update.row,
-            source: .head(update.head, policy: update.address.policy), reserveAccess: .limited)
+            source: .head(update.head, policy: update.address.policy), isPatient: isSeal, reserveAccess: .limited)
     }
 
     /// The device of a write. Who names a row counts on the device as a primary: it must be one, or a proxy with an older ring would acknowledge what those
@@ -64,7 +66,6 @@ extension ObjectServer {
         _ write: consuming Write, to log: DeviceLog, at address: ObjectAddress, call: ServerCall, timestamp: Timestamp,
         row: RowTarget?, source: ContainerRow.Source, isPatient: Bool = false, reserveAccess: ReserveAccess = .none
     ) {
-        if !isPatient { clientRequests.add(1, ordering: .relaxed) }
         guard var row = ContainerRow.make(source, for: row, timestamp: timestamp) else {
             return call.reply(.failed(StorageFailure(.malformed, "the head can't be read")))
         }

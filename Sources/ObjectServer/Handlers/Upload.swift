@@ -21,8 +21,9 @@ extension ObjectServer {
 final class Upload: @unchecked Sendable {
     private let server: ObjectServer
     private let log: DeviceLog
-    /// `nil` until its file has been created.
-    private var blob: StagedBlob?
+    /// `nil` until its file has been created, if it needs one.
+    private var blob: (any StagedBody)?
+    private var expectedLength: Int64?
     private let address: ObjectAddress
     private unowned let call: ServerCall
     private var waiting: [ByteBuffer] = []
@@ -35,7 +36,8 @@ final class Upload: @unchecked Sendable {
     private var isCommitting = false
     private var isWorking = false
     private var isSealed = false
-    private var isShort = false
+    private var gathering: Scheduled<Void>?
+    private var hasGathered = false
     /// The bytes have become an object: their file is the log's from then on.
     private var isStored = false
     private var isAbandoned = false
@@ -44,6 +46,13 @@ final class Upload: @unchecked Sendable {
 
     /// Commits that may wait for each other: the proxy sends a further one when another replica holds something newer.
     private static let maximumCommits = 8
+    /// Up to this size it counts as a small request. A virtual disk's flushes wait behind such uploads.
+    private static let shortLength: Int64 = 768 << 10
+    /// A hard disk is given so many bytes at once, or what has come in this time.
+    private static let longestRun = 8 << 20
+    private static let gatherTime = TimeAmount.milliseconds(200)
+
+    private var kind: DiskWork { expectedLength ?? .max <= Self.shortLength ? .request : .transfer }
 
     init(server: ObjectServer, log: DeviceLog, address: ObjectAddress, call: ServerCall) {
         self.server = server
@@ -54,16 +63,16 @@ final class Upload: @unchecked Sendable {
     }
 
     deinit {
-        if isShort { server.shares.endShortUpload() }
         server.uploads.subtract(1, ordering: .relaxed)
         server.earlyBytes.subtract(countedEarly, ordering: .relaxed)
     }
 
     /// Chunks may arrive before the reply to this, and are answered after it.
     func open(expectedLength: Int64?) {
-        isShort = server.shares.beginUpload(length: expectedLength)
-        run({ [log, address, reserveAccess] in
-            try log.stageBlob(expectedLength: expectedLength, policy: address.policy, reserveAccess: reserveAccess)
+        self.expectedLength = expectedLength
+        let packed = log.packer.stage(length: expectedLength, policy: address.policy)
+        run(onDisk: packed == nil, { [log, address, reserveAccess] () -> any StagedBody in
+            try packed ?? log.stageBlob(expectedLength: expectedLength, policy: address.policy, reserveAccess: reserveAccess)
         }) { [self] staged in
             blob = staged
             // The caller does not end a call that has failed.
@@ -79,14 +88,17 @@ final class Upload: @unchecked Sendable {
         }
         waiting.append(bytes)
         answers.receive(bytes.readableBytes)
+        if blob != nil, failure == nil { answerChunks() }
         work()
-        if blob != nil { answerChunks() }
     }
 
     private func answerChunks() {
         let others = server.earlyBytes.load(ordering: .relaxed) - countedEarly
         let uploads = server.uploads.load(ordering: .relaxed)
-        let ahead = server.shares.isContended ? 0 : ChunkAnswers.ahead(uploads: uploads, others: others)
+        // A small write's sync waits for all that the disk has been given.
+        let isSharing = !log.isRotational && log.scheduler.delay(.transfer) != nil
+        let ahead =
+            isSharing ? 0 : ChunkAnswers.ahead(uploads: uploads, others: others, isRotational: log.isRotational)
         while !isAbandoned, let count = answers.next(ahead: ahead) { call.reply(.accepted(bytes: count)) }
         server.earlyBytes.add(answers.early - countedEarly, ordering: .relaxed)
         countedEarly = answers.early
@@ -104,12 +116,13 @@ final class Upload: @unchecked Sendable {
     func abandon() {
         isAbandoned = true
         waiting.removeAll()
+        gathering.take()?.cancel()
         discardIfIdle()
     }
 
     /// A commit that the log has outlives its caller: its outcome decides whether the file is an object's.
     private func discardIfIdle() {
-        guard isAbandoned, !isWorking, !isCommitting, !isStored, let blob else { return }
+        guard isAbandoned, !isWorking, !isCommitting, !isStored, let blob, blob.usesDisk else { return }
         log.workers.submit { blob.discard() }
     }
 
@@ -126,7 +139,7 @@ final class Upload: @unchecked Sendable {
         guard let blob else { return }
         if !waiting.isEmpty { return appendWaiting(to: blob) }
         guard let commit = commits.first else { return }
-        if isStored {
+        if isStored, let blob = blob as? StagedBlob {
             restage(blob)
         } else if isSealed {
             submit(commit, blob)
@@ -135,50 +148,50 @@ final class Upload: @unchecked Sendable {
         }
     }
 
-    private func appendWaiting(to blob: StagedBlob) {
-        var (count, bytes) = (0, 0)
-        let limit = server.shares.isContended ? FairShares.contendedJobBytes : .max
-        while count < waiting.count, bytes < limit {
-            bytes += waiting[count].readableBytes
-            count += 1
-        }
-        guard !pauses(before: bytes) else { return }
-        let chunks = Array(waiting.prefix(count))
-        waiting.removeFirst(count)
-        run({ [log] in
-            for chunk in chunks {
-                try blob.append(chunk)
-                if blob.isSyncDue() { log.workers.submit { blob.syncAhead() } }
-            }
+    private func appendWaiting(to blob: any StagedBody) {
+        let chunks = waiting
+        let bytes = chunks.reduce(0) { $0 + $1.readableBytes }
+        guard !gathers(beyond: bytes, for: blob) else { return }
+        waiting.removeAll()
+        run(onDisk: blob.usesDisk, { [log, kind] in
+            guard blob.usesDisk else { return try chunks.forEach(blob.append) }
+            try log.scheduler.inOneRun { try chunks.forEach(blob.append) }
+            if blob.isSyncDue() { log.workers.submit(as: kind) { blob.syncAhead() } }
         }) { [self] written in
             guard written != nil else { return }
-            answers.noteWritten(chunks.reduce(0) { $0 + $1.readableBytes })
+            answers.noteWritten(bytes)
             answerChunks()
         }
     }
 
-    /// Whether small requests have their turn. The work then goes on later.
-    private func pauses(before bytes: Int) -> Bool {
-        if isShort, server.shares.exemptsShortUploads { return false }
-        guard let delay = server.shares.delay(bytes: bytes) else { return false }
-        isWorking = true
-        call.eventLoop.assumeIsolated().scheduleTask(in: delay) { [self, call] in
-            withExtendedLifetime(call) {
-                isWorking = false
-                if isAbandoned { discardIfIdle() } else { work() }
+    /// Whether more chunks are awaited, so that a hard disk writes many for one seek. The work then goes on later.
+    private func gathers(beyond bytes: Int, for blob: any StagedBody) -> Bool {
+        // A chunk that has had no answer may keep the next ones from coming.
+        guard log.isRotational, blob.usesDisk, commits.isEmpty, bytes < Self.longestRun, bytes <= answers.early,
+            blob.length + Int64(bytes) != expectedLength, !hasGathered
+        else {
+            gathering.take()?.cancel()
+            hasGathered = false
+            return false
+        }
+        if gathering == nil {
+            gathering = call.eventLoop.assumeIsolated().scheduleTask(in: Self.gatherTime) { [self, call] in
+                withExtendedLifetime(call) {
+                    (gathering, hasGathered) = (nil, true)
+                    work()
+                }
             }
         }
         return true
     }
 
-    private func seal(_ blob: StagedBlob) {
-        guard !pauses(before: 0) else { return }
-        run({ try blob.seal() }) { [self] sealed in isSealed = sealed != nil }
+    private func seal(_ blob: any StagedBody) {
+        run(onDisk: blob.usesDisk, { try blob.seal() }) { [self] sealed in isSealed = sealed != nil }
     }
 
     /// The bytes are an object of an earlier time already, or were until another one replaced it: a later one needs a file of its own.
     private func restage(_ stored: StagedBlob) {
-        run({ [log, address, reserveAccess] in
+        run(onDisk: true, { [log, address, reserveAccess] () -> StagedBlob in
             guard let old = stored.reader() else { throw DeviceLogError.closed }
             let blob = try log.stageBlob(expectedLength: old.length, policy: address.policy, reserveAccess: reserveAccess)
             while blob.length < old.length {
@@ -190,9 +203,12 @@ final class Upload: @unchecked Sendable {
     }
 
     /// - Parameter finish: gets `nil` if the job has failed.
-    private func run<Value: Sendable>(_ job: @escaping @Sendable () throws -> Value, then finish: @escaping (Value?) -> Void) {
+    private func run<Value: Sendable>(
+        onDisk: Bool, _ job: @escaping @Sendable () throws -> Value, then finish: @escaping (Value?) -> Void
+    ) {
         isWorking = true
-        log.workers.run(on: call.eventLoop, inBackground: false, job).assumeIsolated().whenComplete { [self, call] result in
+        let done = onDisk ? log.workers.run(on: call.eventLoop, as: kind, job) : call.eventLoop.submit(job)
+        done.assumeIsolated().whenComplete { [self, call] result in
             withExtendedLifetime(call) {
                 isWorking = false
                 if isAbandoned { return discardIfIdle() }
@@ -203,7 +219,7 @@ final class Upload: @unchecked Sendable {
         }
     }
 
-    private func submit(_ commit: CommitUpload, _ blob: StagedBlob) {
+    private func submit(_ commit: CommitUpload, _ blob: any StagedBody) {
         guard
             let row = ContainerRow.make(
                 .head(commit.head, policy: address.policy), for: commit.row, timestamp: commit.timestamp)
@@ -220,7 +236,7 @@ final class Upload: @unchecked Sendable {
             commit.head, of: key, timestamp: commit.timestamp.rawValue, in: log, server, on: call.eventLoop)
         let write = Write.put(
             key, timestamp: commit.timestamp.rawValue,
-            metadata: commit.head, body: .blob(blob), condition: WriteCondition(commit.condition))
+            metadata: commit.head, body: blob.body, condition: WriteCondition(commit.condition))
         let completion = ObjectWrite(
             server: server, log: log, call: call, timestamp: commit.timestamp,
             row: row)

@@ -3,7 +3,6 @@ import ErasureCoding
 import NIOCore
 import Ring
 import StorageWire
-import Synchronization
 
 extension ObjectServer {
     func link(_ link: LinkObject, call: ServerCall) {
@@ -12,7 +11,6 @@ extension ObjectServer {
         guard log.standing(of: key) != .foreign else {
             return call.reply(.failed(StorageFailure(.busy, "the partition is not this device's")))
         }
-        clientRequests.add(1, ordering: .relaxed)
         log.workers.run(on: call.eventLoop, inBackground: false) { () -> WriteBody? in
             let source = ObjectKey(policy: key.policy, hash: PathHash(high: key.hash.high, low: link.source))
             guard try log.version(of: key).kind == .absent,

@@ -17,7 +17,6 @@ final class MisplacedObjects: @unchecked Sendable {
     private let server: ObjectServer
     private let fetcher: ObjectFetcher
     private let control: WorkerControl
-    private let clients: ClientPace
     private let eventLoop: any EventLoop
     /// Objects that all their primaries have, and that are gone from here.
     private(set) var evicted = 0
@@ -35,14 +34,14 @@ final class MisplacedObjects: @unchecked Sendable {
     private static let timeout = TimeAmount.seconds(60)
     private static let page = FetchObjects.maximumHashes
     /// While clients are at work.
-    private static let smallPage = 32
+    private static let smallPage = 256
     /// Partitions that are given away together, and such groups at once.
     private static let partitionsPerGroup = 64
     private static let width = 2
 
     init(
         device: UInt16, policy: UInt8, ring: Ring, log: DeviceLog, server: ObjectServer, fetcher: ObjectFetcher,
-        control: WorkerControl, clients: ClientPace, on eventLoop: any EventLoop,
+        control: WorkerControl, on eventLoop: any EventLoop,
         progress: @escaping (MisplacedObjects) -> Void
     ) {
         self.device = device
@@ -52,7 +51,6 @@ final class MisplacedObjects: @unchecked Sendable {
         self.server = server
         self.fetcher = fetcher
         self.control = control
-        self.clients = clients
         self.eventLoop = eventLoop
         self.progress = progress
     }
@@ -93,16 +91,14 @@ final class MisplacedObjects: @unchecked Sendable {
     }
 
     private func give(_ partitions: [UInt32], from first: PathHash) -> EventLoopFuture<Void> {
-        if let time = control.timeToNextStep() ?? clients.timeToNextStep() {
+        if let time = control.timeToNextStep() {
             return eventLoop.scheduleTask(in: time) {}.futureResult.flatMap { [self] in give(partitions, from: first) }
         }
         let query = VersionQuery(
             device: device, policy: policy, partPower: ring.partPower, partitions: partitions, first: first,
-            limit: clients.isBusy ? Self.smallPage : Self.page)
-        return clients.step {
-            log.workers.run(on: eventLoop) { [log] in try log.versions(query) }.flatMap { [self] page in
-                give(page.versions).map { page }
-            }
+            limit: log.scheduler.isShared(.repair) ? Self.smallPage : Self.page)
+        return log.workers.run(on: eventLoop) { [log] in try log.versions(query) }.flatMap { [self] page in
+            give(page.versions).map { page }
         }.flatMap { [self] page in
             guard !page.isWhole, let next = page.versions.last?.hash.successor else {
                 return eventLoop.makeSucceededVoidFuture()

@@ -50,7 +50,9 @@ final class ObjectBatch: @unchecked Sendable {
         return promise.futureResult
     }
 
-    private func askNext() {
+    private func askNext() { log.scheduler.whenDue(.repair, on: eventLoop, ask) }
+
+    private func ask() {
         let first = answered
         let query = ObjectsQuery(device: source, policy: policy, hashes: versions[first...].map(\.hash))
         node.ask(.replication(.objects(query)), within: Self.timeout, on: eventLoop).assumeIsolated().whenSuccess {

@@ -34,7 +34,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     private let onWritten: (WriteOutcome, ObjectReply?) -> Void
     private var call: (any StorageCall)?
     private var object: ObjectReply?
-    private var blob: StagedBlob?
+    private var blob: (any StagedBody)?
     private var asked: Int64 = 0
     private var isOver = false
 
@@ -61,7 +61,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     func start(from source: UInt16, on node: any StorageNode) -> EventLoopFuture<Outcome> {
         let address = ObjectAddress(device: source, policy: key.policy, hash: key.hash)
         let call = node.call(
-            .readObject(ReadObject(address: address, wanted: .body, isOwn: true)),
+            .readObject(ReadObject(address: address, wanted: .body, isOwn: true, isRepair: true)),
             deadline: eventLoop.now + Self.timeout, on: eventLoop, receiver: self, tag: 0)
         // The reply may have come within the call.
         if !isOver { self.call = call }
@@ -87,10 +87,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
             } then: { [self, object] twin in
                 if let twin { submit(twin) } else { stage(object) }
             }
-        case .body(let bytes):
-            server.shares.admit(bytes: bytes.readableBytes, on: eventLoop) { [self] in
-                if !isOver { append(bytes) }
-            }
+        case .body(let bytes): append(bytes)
         case .failed(let failure): end(.failed(failure))
         default: end(.failed(StorageFailure(.malformed, "not an answer to a read")))
         }
@@ -99,8 +96,9 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     // MARK: A large body
 
     private func stage(_ object: ObjectReply) {
-        run { [log, key, reserveAccess] () throws(DeviceLogError) in
-            try log.stageBlob(expectedLength: object.bodyLength, policy: key.policy, reserveAccess: reserveAccess)
+        run { [log, key, reserveAccess] () throws(DeviceLogError) -> any StagedBody in
+            if let packed = log.packer.stage(length: object.bodyLength, policy: key.policy) { return packed }
+            return try log.stageBlob(expectedLength: object.bodyLength, policy: key.policy, reserveAccess: reserveAccess)
         } then: {
             [self] blob in
             self.blob = blob
@@ -120,8 +118,8 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
         guard let blob, Int64(bytes.readableBytes) == asked - blob.length else {
             return end(.failed(StorageFailure(.malformed, "a piece of another length than was asked for")))
         }
-        run { () throws(DeviceLogError) in
-            try blob.append(bytes)
+        run { [log] () throws(DeviceLogError) in
+            try log.scheduler.inOneRun { () throws(DeviceLogError) in try blob.append(bytes) }
             if blob.isSyncDue() { blob.syncAhead() }
         } then: { [self] in
             askNext()
@@ -135,14 +133,14 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
         run { () throws(DeviceLogError) in
             try blob.seal()
         } then: { [self] in
-            submit(.blob(blob))
+            submit(blob.body)
         }
     }
 
     private func run<Value: Sendable>(
         _ work: @escaping @Sendable () throws(DeviceLogError) -> Value, then next: @escaping (Value) -> Void
     ) {
-        log.workers.run(on: eventLoop, inBackground: false) { try work() }.assumeIsolated().whenComplete { [self] result in
+        log.workers.run(on: eventLoop, as: .repair) { try work() }.assumeIsolated().whenComplete { [self] result in
             guard !isOver else { return }
             switch result {
             case .success(let value): next(value)
@@ -161,7 +159,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
         let write = Write.restore(
             key, timestamp: object.timestamp.rawValue, dataTimestamp: object.dataTimestamp.rawValue,
             metadata: object.head, body: body)
-        server.submit(write, to: log, on: eventLoop, reserveAccess: reserveAccess) { [self] in completed($0) }
+        server.submit(write, to: log, on: eventLoop, isPatient: true, reserveAccess: reserveAccess) { [self] in completed($0) }
     }
 
     private func completed(_ outcome: WriteOutcome) {

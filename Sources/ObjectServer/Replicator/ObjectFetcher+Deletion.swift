@@ -65,7 +65,7 @@ extension ObjectFetcher {
         }
         if endNothing { return eventLoop.makeSucceededFuture(deletions.map { _ in nil }) }
         // Many small reads: the one thread of the background would keep the questions of other nodes waiting.
-        return log.workers.run(on: eventLoop, inBackground: false) { [rowTarget] in
+        return log.workers.run(on: eventLoop, as: .repair) { [rowTarget] in
             log.readAhead(deletions.map(\.key), atMost: Self.readAheadBytes)
             return deletions.map { deletion in
                 let policy = deletion.key.policy

@@ -72,7 +72,7 @@ final class ObjectFetcher: @unchecked Sendable {
             log: log,
             singles: TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop),
             batches: TaskGate(width: Self.batchesAtOnce, maximumWaiting: Self.maximumBatchesWaiting, on: eventLoop),
-            fragments: TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop))
+            fragments: TaskGate(width: 2 * Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop))
         gates[device] = new
         return new
     }

@@ -43,9 +43,9 @@ package final class ObjectReplicator: @unchecked Sendable {
         package var settledVersion: UInt64?
     }
 
-    /// Objects that are fetched together while clients are at work.
-    private static let smallBatch = 16
-    /// Of one group of partitions, without clients: some are read there while others are written here.
+    /// Objects that are fetched together at a pace that an operator has set.
+    private static let pacedBatch = 16
+    /// Of one group of partitions: some are read there while others are written here.
     private static let batchesAtOnce = 4
 
     private let server: ObjectServer
@@ -63,7 +63,6 @@ package final class ObjectReplicator: @unchecked Sendable {
     private let fragments: FragmentSettings?
     private let fragmentScan: FragmentScan
     private let linkSweep: LinkSweep?
-    private var paces: [UInt16: ClientPace] = [:]
     private let lanes: DeviceLanes
     private var current = Figures()
     private let shared = Mutex(Figures())
@@ -167,14 +166,28 @@ package final class ObjectReplicator: @unchecked Sendable {
         let version = ringsVersion()
         let rings = rings().sorted { $0.key < $1.key }
         let wasShort = !shortSpaces.isEmpty
-        return BoundedTasks.run(rings.count, width: 1, on: eventLoop) { [self] index in
-            let (policy, ring) = rings[index]
+        return plan(device, log, rings).flatMap { [self] in run($0, device, log, version) }.map { [self] in
+            guard server.devices[device] === log else { return }
+            let isDone = !unfinished.contains(device)
+            remainders.withLock { $0[device, default: Remainder()].settledVersion = isDone ? version : nil }
+            settled.withLock { $0[device] = isDone ? (version, began) : nil }
+            if isDone, !wasShort, shortSpaces.isEmpty { forgetLosses(on: [device]) }
+        }
+    }
+
+    private func run(_ steps: [PassStep], _ device: UInt16, _ log: DeviceLog, _ version: UInt64) -> EventLoopFuture<Void> {
+        BoundedTasks.run(steps.count, width: 1, on: eventLoop) { [self] index in
+            let (policy, ring) = (steps[index].space, steps[index].ring)
             guard server.devices[device] === log, !log.isAvoided, !passes.isStopped else {
                 unfinished.insert(device)
                 return eventLoop.makeSucceededVoidFuture()
             }
+            if let (backfill, tier) = steps[index].backfill {
+                control.note(activity: "backfills device \(device)")
+                return backfill.run(tier)
+            }
             damaged[device] = nil
-            return backfill(device, log, policy, ring).flatMap { [self] in compare(device, log, policy, ring) }.flatMap { [self] alike in
+            return compare(device, log, policy, ring).flatMap { [self] alike in
                 giveAway(device, log, policy, ring).assumeIsolated().flatMap { [self] in
                     damage.retry(damaged[device] ?? [], policy: policy, on: device)
                 }.nonisolated().flatMap { [self] in
@@ -189,27 +202,26 @@ package final class ObjectReplicator: @unchecked Sendable {
                         partitions: ring.firstPlaces(of: device, in: alike))
                 }
             }.recover { [self] _ in unfinished.insert(device) }
-        }.map { [self] in
-            guard server.devices[device] === log else { return }
-            let isDone = !unfinished.contains(device)
-            remainders.withLock { $0[device, default: Remainder()].settledVersion = isDone ? version : nil }
-            settled.withLock { $0[device] = isDone ? (version, began) : nil }
-            if isDone, !wasShort, shortSpaces.isEmpty { forgetLosses(on: [device]) }
         }
     }
 
-    private func backfill(_ device: UInt16, _ log: DeviceLog, _ policy: UInt8, _ ring: Ring) -> EventLoopFuture<Void> {
-        guard log.isBehind, !Fragment.isSpace(policy) else { return eventLoop.makeSucceededVoidFuture() }
-        control.note(activity: "backfills device \(device)")
-        return Backfill(device, log, policy: policy, ring, server: server, on: eventLoop) { [self] in
-            fetch($0, policy, to: device, from: $1, clients: $2)
-        }.run()
-    }
-
-    private func clients(of device: UInt16) -> ClientPace {
-        let pace = paces[device] ?? ClientPace(on: eventLoop) { [server] in server.clientRequestCount }
-        paces[device] = pace
-        return pace
+    /// What a pass does for a device, with the partitions that have the fewest copies left first.
+    private func plan(_ device: UInt16, _ log: DeviceLog, _ rings: [(key: UInt8, value: Ring)]) -> EventLoopFuture<[PassStep]> {
+        let spaces = rings.map { space, ring -> EventLoopFuture<[PassStep]> in
+            let rest = PassStep(space: space, ring: ring)
+            guard log.isBehind, !log.isAvoided else { return eventLoop.makeSucceededFuture([rest]) }
+            let scheme = Fragment.policy(ofSpace: space).flatMap { fragments?.placement($0)?.fragments?.scheme }
+            let backfill = Backfill(device, log, space: space, ring, needed: scheme?.data ?? 1, server: server, on: eventLoop) {
+                [self] in fetch($0, space, to: device, from: $1)
+            }
+            return backfill.plan().map { tiers in
+                tiers.map { PassStep(space: space, ring: ring, margin: $0.margin, backfill: (backfill, $0)) }
+                    + [PassStep(space: space, ring: ring, margin: tiers.last?.margin ?? 0)]
+            }
+        }
+        return EventLoopFuture.whenAllSucceed(spaces, on: eventLoop).map { spaces in
+            spaces.joined().sorted { ($0.margin, $0.backfill == nil ? 1 : 0, $0.space) < ($1.margin, $1.backfill == nil ? 1 : 0, $1.space) }
+        }
     }
 
     private func lacksDevices(space: UInt8) -> Bool {
@@ -299,7 +311,7 @@ package final class ObjectReplicator: @unchecked Sendable {
             let comparison = PairComparison(
                 own: device, other: other, policy: policy, partPower: ring.partPower, isSuccessor: isSuccessor,
                 log: log, node: node, on: eventLoop
-            ) { [self] versions in fetch(versions, policy, to: device, from: other, clients: clients(of: device)) }
+            ) { [self] versions in fetch(versions, policy, to: device, from: other) }
             return comparison.run(shared).assumeIsolated().map { [self] in
                 for partition in behind.isEmpty ? [] : shared where !comparison.unsettled.contains(partition) {
                     guard let source = behind[partition] else { continue }
@@ -332,23 +344,15 @@ package final class ObjectReplicator: @unchecked Sendable {
 
     /// What of it could not be brought.
     private func fetch(
-        _ versions: [ReplicaVersion], _ policy: UInt8, to device: UInt16, from source: UInt16, clients: ClientPace
+        _ versions: [ReplicaVersion], _ policy: UInt8, to device: UInt16, from source: UInt16
     ) -> EventLoopFuture<[PathHash]> {
         var missing: [PathHash] = []
-        var rest = versions[...]
-        // As many as small batches would need: clients may come and go meanwhile, and what finds nothing left ends at once.
-        let steps = (versions.count + Self.smallBatch - 1) / Self.smallBatch
-        return BoundedTasks.run(
-            steps, width: Self.batchesAtOnce, on: eventLoop,
-            pause: { [self] in rest.isEmpty ? nil : control.timeToNextStep() ?? clients.timeToNextStep() }
-        ) { [self] _ in
-            let batch = Array(rest.prefix(clients.isBusy ? Self.smallBatch : ObjectsQuery.maximumHashes))
-            rest = rest.dropFirst(batch.count)
-            guard !batch.isEmpty else { return eventLoop.makeSucceededVoidFuture() }
+        let batches = versions.parts(of: control.settings.pace > 0 ? Self.pacedBatch : ObjectsQuery.maximumHashes)
+        return BoundedTasks.run(batches.count, width: Self.batchesAtOnce, on: eventLoop, pause: control.timeToNextStep) {
+            [self] index in
+            let batch = batches[index]
             _ = control.step(Int64(batch.count))
-            return clients.step {
-                fetcher.fetch(batch, policy: policy, to: device, from: source)
-            }.assumeIsolated().map { [self] outcomes in
+            return fetcher.fetch(batch, policy: policy, to: device, from: source).assumeIsolated().map { [self] outcomes in
                 for (version, outcome) in zip(batch, outcomes) {
                     guard case .failed(let failure) = outcome else { continue }
                     missing.append(version.hash)
@@ -369,7 +373,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         let isExcused = shortSpaces.contains(policy) && ring.devices.contains { $0?.id == Int(device) && $0?.weight != 0 }
         let misplaced = MisplacedObjects(
             device: device, policy: policy, ring: ring, log: log, server: server, fetcher: fetcher, control: control,
-            clients: clients(of: device), on: eventLoop
+            on: eventLoop
         ) { [self] misplaced in
             guard !isExcused else { return }
             remainders.withLock {
@@ -408,6 +412,14 @@ package final class ObjectReplicator: @unchecked Sendable {
             losses.run().and(fetcher.reconstructor?.lostObjects() ?? eventLoop.makeSucceededFuture([])).map { $0 + $1 }
         }
     }
+}
+
+/// One step of a pass over a device: a part of a key space's backfill, or everything that follows that.
+private struct PassStep {
+    var space: UInt8
+    var ring: Ring
+    var margin = 0
+    var backfill: (Backfill, Backfill.Tier)?
 }
 
 extension Ring {

@@ -39,7 +39,7 @@ extension ObjectServer {
     func objects(_ query: ObjectsQuery, call: ServerCall) {
         guard let log = device(query.device, call: call) else { return }
         // Many small reads: one thread would make them wait for each other.
-        log.reply(to: call, inBackground: false) { .replication(.objects(log.replicaObjects(query))) }
+        log.reply(to: call, as: .repair) { .replication(.objects(log.replicaObjects(query))) }
     }
 }
 
@@ -54,7 +54,10 @@ extension DeviceLog {
             query.hashes.lazy.map { ObjectKey(policy: query.policy, hash: $0) }, atMost: ObjectsQuery.maximumBytes)
         var objects: [ReplicaObject] = []
         var bytes = 0
-        for hash in query.hashes where bytes < ObjectsQuery.maximumBytes {
+        // Scattered objects on a busy hard disk would outlast the caller's timeout.
+        let isLate = scheduler.timer(.milliseconds(100))
+        for hash in query.hashes {
+            guard objects.isEmpty || bytes < ObjectsQuery.maximumBytes && !isLate() else { break }
             let object = replicaObject(ObjectKey(policy: query.policy, hash: hash))
             if case .object(let reply) = object {
                 bytes += reply.head.readableBytes + (reply.body?.readableBytes ?? 0)

@@ -108,30 +108,28 @@ package final class Updater: @unchecked Sendable {
         if lanes.isIdle { control.beginPass(total: nil) }
         lanes.run(server.devices) { device, log in
             let done = eventLoop.makePromise(of: Void.self)
-            sendPending(of: device, log, ClientPace(on: eventLoop) { [server] in server.clientRequestCount }, done)
+            sendPending(of: device, log, done)
             return done.futureResult
         }.whenSuccess { [self] in if lanes.isIdle { control.endPass() } }
     }
 
-    private func sendPending(of device: UInt16, _ log: DeviceLog, _ clients: ClientPace, _ done: EventLoopPromise<Void>) {
+    private func sendPending(of device: UInt16, _ log: DeviceLog, _ done: EventLoopPromise<Void>) {
         let isRepaired = repairs[device]?.log === log && repairs[device]?.isDone == true
         let began = isRepaired && server.rowsWithoutRoom.load(ordering: .acquiring) == 0 ? eventLoop.now : nil
-        log.workers.run(on: eventLoop, inBackground: false) { try log.pendingUpdates(limit: Self.batch) }.assumeIsolated().whenComplete { [self] result in
+        log.workers.run(on: eventLoop, as: .repair) { try log.pendingUpdates(limit: Self.batch) }.assumeIsolated().whenComplete { [self] result in
             guard let pending = try? result.get() else { return done.succeed() }
             let steps = pending.map { Item(log: log, id: $0.id, payload: $0.payload) }.parts(of: Self.width)
             var isEverythingTaken = true
             BoundedTasks.run(
                 steps.count, width: 1, on: eventLoop,
-                pause: { [self] in control.timeToNextStep() ?? clients.timeToNextStep() }
+                pause: { [self] in control.timeToNextStep() ?? log.scheduler.delay(.repair) }
             ) { [self] index in
-                clients.step {
-                    EventLoopFuture.whenAllSucceed(steps[index].map { send($0) }, on: eventLoop).assumeIsolated().map {
-                        if $0.contains(false) { isEverythingTaken = false }
-                    }.nonisolated()
-                }
+                EventLoopFuture.whenAllSucceed(steps[index].map { send($0) }, on: eventLoop).assumeIsolated().map {
+                    if $0.contains(false) { isEverythingTaken = false }
+                }.nonisolated()
             }.assumeIsolated().whenSuccess { [self] in
                 guard isEverythingTaken else { return done.succeed() }
-                guard pending.count < Self.batch else { return sendPending(of: device, log, clients, done) }
+                guard pending.count < Self.batch else { return sendPending(of: device, log, done) }
                 if let began, repairs[device]?.log === log { settled.withLock { $0[device] = began } }
                 done.succeed()
             }

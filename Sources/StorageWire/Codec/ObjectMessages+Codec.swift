@@ -88,7 +88,7 @@ extension ReadObject {
     func encode(into buffer: inout ByteBuffer) {
         buffer.write(address)
         buffer.writeInteger(wanted.rawValue)
-        buffer.write(isOwn)
+        buffer.writeInteger(UInt8(isOwn ? 1 : 0) | (isRepair ? 2 : 0))
     }
 
     init(from reader: inout WireReader) throws(WireError) {
@@ -96,7 +96,9 @@ extension ReadObject {
         let number = try reader.integer(UInt8.self)
         guard let wanted = Wanted(rawValue: number) else { throw .malformed("wanted part \(number)") }
         self.wanted = wanted
-        isOwn = try reader.flag()
+        let flags = try reader.integer(UInt8.self)
+        guard flags < 4 else { throw .malformed("flags \(flags) of a read") }
+        (isOwn, isRepair) = (flags & 1 != 0, flags & 2 != 0)
     }
 }
 

@@ -132,8 +132,11 @@ package struct ReadObject: Sendable {
     package var wanted: Wanted
     /// What the device itself has is wanted: while it is behind it asks no others.
     package var isOwn: Bool
+    /// Whether the disk reads it, and its body, in the time that it has for repairs.
+    package var isRepair: Bool
 
-    package init(address: ObjectAddress, wanted: Wanted, isOwn: Bool = false) {
+    package init(address: ObjectAddress, wanted: Wanted, isOwn: Bool = false, isRepair: Bool = false) {
+        self.isRepair = isRepair
         self.address = address
         self.wanted = wanted
         self.isOwn = isOwn

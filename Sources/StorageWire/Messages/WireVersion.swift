@@ -18,8 +18,9 @@ package struct WireVersion: RawRepresentable, Hashable, Comparable, Sendable, Cu
     package static let version9 = WireVersion(rawValue: 9)
     package static let version10 = WireVersion(rawValue: 10)
     package static let version11 = WireVersion(rawValue: 11)
+    package static let version12 = WireVersion(rawValue: 12)
     /// Those that this program speaks.
-    package static let spoken = version2...version11
+    package static let spoken = version2...version12
 
     package static func < (left: WireVersion, right: WireVersion) -> Bool { left.rawValue < right.rawValue }
 
@@ -56,6 +57,11 @@ extension StorageRequest {
 
     /// The request without the optional fields that a peer does not know.
     package func fitted(to version: WireVersion) -> StorageRequest {
+        guard version < .version12 else { return self }
+        if case .readObject(var read) = self {
+            read.isRepair = false
+            return .readObject(read)
+        }
         guard version < .version11 else { return self }
         if case .replication(.tables(var query)) = self {
             query.partPower = nil

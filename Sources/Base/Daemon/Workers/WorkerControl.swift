@@ -148,15 +148,13 @@ package final class WorkerControl: Sendable {
 
     /// As `step`, for a thread: blocks as long as pace and pause demand. False: return, the process ends.
     ///
-    /// - Parameters:
-    ///   - isHurried: the pace does not count now, a pause still does.
-    ///   - slowness: as for `step`.
-    package func advance(_ amount: Int64, isHurried: Bool = false, slowness: Double = 1) -> Bool {
+    /// - Parameter isHurried: the pace does not count now, a pause still does.
+    package func advance(_ amount: Int64, isHurried: Bool = false) -> Bool {
         var amount = amount
         while true {
             let seen = wakeup.changes
             // What is done in a hurry leaves no debt to wait off later.
-            let step = step(amount, slowness: isHurried ? 0 : slowness)
+            let step = step(amount, slowness: isHurried ? 0 : 1)
             amount = 0
             switch step {
             case .proceed: return true

@@ -1,0 +1,67 @@
+internal import Glibc
+package import Ring
+internal import Synchronization
+
+/// Lists objects in the order of the log, so that a hard disk can hand them over without seeking.
+package struct LogWalk {
+    private let log: DeviceLog
+    private let policy: UInt8
+
+    /// What a hard disk reads in the time of one seek.
+    private static let bytesPerSeek: Int64 = 1_600_000
+    /// A page ends after so many bytes of wanted records, which the page cache still has when they are fetched, or of log.
+    private static let pageBytes: (wanted: UInt32, passed: UInt32) = (4 << 20, 32 << 20)
+    /// After a longer record only one page is read, since the next one is probably long too, and may not be wanted.
+    private static let longRecord: UInt32 = 16 << 10
+
+    package init(_ log: DeviceLog, policy: UInt8) { (self.log, self.policy) = (log, policy) }
+
+    /// Whether passing over the whole log is quicker than seeking each object of so many of the device's partitions.
+    package func isWorthwhile(partitions: Int) -> Bool {
+        guard log.isRotational else { return false }
+        let (objects, bytes) = log.catalog.memory.withLock { ($0.counters.objects, $0.liveBytes.values.reduce(0, +)) }
+        let share = Double(partitions) / Double(max(partitions, log.standing.memberCount(.objects(policy)), 1))
+        return Double(objects) * share * Double(Self.bytesPerSeek) > Double(bytes)
+    }
+
+    /// The next current puts from a position on, and where to continue; `nil` at the end. Compaction may move some out
+    /// of the way, so this only speeds up a comparison. Blocks.
+    package func page(
+        from start: LogPosition, limit: Int, isWanted: (PathHash) -> Bool
+    ) throws(DeviceLogError) -> (found: [(hash: PathHash, timestamp: UInt64)], next: LogPosition?) {
+        let segments = log.catalog.memory.withLock { $0.liveBytes.filter { $0.value > 0 }.keys }
+        guard let segment = segments.filter({ $0 >= start.segment }).min() else { return ([], nil) }
+        let first = max(segment == start.segment ? start.offset : 0, UInt32(SegmentHeader.reserved))
+        let following = LogPosition(segment: segment &+ 1, offset: 0)
+        var found: [(hash: PathHash, timestamp: UInt64)] = []
+        do throws(FileError) {
+            let file = try log.files.openAnew(segment)
+            let head = log.stream.writer.headForOthers
+            let end =
+                segment == head.segment ? UInt32(clamping: head.offset) : try SegmentSeal.read(segment, from: file)?.end
+            guard let end, first < end else { return ([], following) }
+            file.readNothingAhead()
+            var (wantedBytes, shortBytes): (UInt32, UInt32) = (0, 0)
+            let scanner = try SegmentScanner(
+                segment: segment, file: file, from: first, end: end, minimumBatch: 0,
+                mostAtOnce: { shortBytes < Self.longRecord ? directAlignment : .max })
+            while found.count < limit, wantedBytes < Self.pageBytes.wanted,
+                scanner.offset - first < Self.pageBytes.passed
+            {
+                guard case .record(let header) = try scanner.next() else { return (found, following) }
+                shortBytes = header.length < Self.longRecord ? shortBytes + header.length : 0
+                guard header.kind == .put, header.objectKey.policy == policy, isWanted(header.hash),
+                    (try? log.catalog.object(header.objectKey))?.body == header.location
+                else { continue }
+                found.append((header.hash, header.timestamp))
+                wantedBytes += header.length
+                // Its fetch would otherwise take the disk's head back to where the scanner skipped.
+                try scanner.prefetch(header)
+            }
+            return (found, LogPosition(segment: segment, offset: scanner.offset))
+        } catch {
+            guard error.errno == ENOENT else { throw DeviceLogError(error) }
+            return (found, following)
+        }
+    }
+}
