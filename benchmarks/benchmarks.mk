@@ -2,7 +2,7 @@
 .PHONY: bench-network bench-compute bench-failover bench-databases bench-metering bench-orchestration bench
 .PHONY: bench-cluster bench-listings bench-s3 bench-compression bench-s3-peers bench-builds bench-previous bench-images bench-volumes
 .PHONY: bench-replication
-.PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-s3-daily bench-commands bench-audit
+.PHONY: bench-dashboard bench-peers bench-identity bench-scale bench-disks bench-s3-daily bench-commands bench-audit
 
 # New ports on a real OVN, against ovn-nbctl and at two sizes; then load balancers. As root. `make bench-network ARGS="--ports 2000"`.
 bench-network: release
@@ -65,6 +65,12 @@ bench-scale: release
 	scripts/install-dependencies peers
 	swift build $(RELEASE) --product ringfort-bench
 	.venv/bin/python benchmarks/Scale/bench.py $(ARGS)
+
+# Uploads, rebuilds and drains on modelled hard disks in slow motion. `make bench-disks ARGS="--only drain"`.
+bench-disks: release
+	scripts/install-dependencies test
+	scripts/install-dependencies peers
+	TMPDIR=/dev/shm .venv/bin/python benchmarks/Scale/disks.py $(ARGS)
 
 # What small requests cost the server through the S3 API, against the Swift API.
 bench-s3: release
