@@ -158,7 +158,7 @@ package final class DeviceLog: Sendable {
             configuration: configuration, catalog: catalog, queue: queue, writer: writer, unconfirmed: unconfirmed,
             reader: reader, space: space, logger: logger)
         workers = DeviceWorkers(configuration, stream.scheduler)
-        packer = BodyPacker(configuration, stream.compressedSpaces, isAllowed: directory.holdsPackedBodies)
+        packer = BodyPacker(configuration, stream, isAllowed: directory.holdsPackedBodies)
         let hasLosses = found.catalog.memory.withLock { $0.counters.unidentifiedLosses } != 0
         lacksObjects = Atomic(hasLosses)
         state = Mutex(

@@ -119,6 +119,25 @@ struct PackedBodyTests {
         #expect(log.statistics().corruptRecords == 0)
     }
 
+    @Test func oneBitExplainsDamageOnlyInItsOwnBlock() {
+        var stored = Array(PackedBody([content(1, 10_000)], blockSize: 4096).stored.readableBytesView)
+        func explains(_ byte: Int) -> Bool {
+            stored.withUnsafeBytes { PackedBody.mayHaveChanged(byte: byte, in: $0, length: 10_000) }
+        }
+        stored[5000] ^= 1
+        #expect([3, 100, 5000, 9000].map(explains) == [false, false, true, false])
+        stored[9000] ^= 1
+        #expect(!explains(5000))
+    }
+
+    @Test func aFullDeviceRefusesBeforeTheFirstByte() throws {
+        let log = try open()
+        files.plan.capacity = try files.space(at: "/device").total - files.space(at: "/device").free
+        #expect(!log.put(1, at: 1).isStored)
+        #expect(log.packer.stage(length: 100, policy: 0) == nil)
+        #expect(throws: DeviceLogError.full) { try log.stageBlob(expectedLength: 100) }
+    }
+
     @Test func aCopyHasItsOwnRecord() throws {
         let log = try open()
         try pack(1, 60_000, in: log)

@@ -43,6 +43,8 @@ package final class DeviceAudit {
     private let advance: (Int, Part) -> Bool
     /// Everything before it has been read in this pass. Set it to resume an earlier process's pass.
     package var position = LogPosition.start
+    /// The segments of this pass, in ascending order.
+    private var segments: [UInt32] = []
     /// Stretches without a record to which nothing refers: what a failed write left, or damaged garbage. They stay so.
     private var harmless: Set<Stretch> = []
     /// The head of the log when the pass began: all before it is durable.
@@ -97,12 +99,20 @@ package final class DeviceAudit {
         return size
     }
 
+    /// About which part of the log lies before `position`.
+    package var progress: Double {
+        guard !segments.isEmpty else { return 0 }
+        let length = position.segment == head.segment ? head.offset : Int64(log.configuration.segmentSize)
+        let part = min(1, Double(position.offset) / Double(max(1, length)))
+        return (Double(segments.count { $0 < position.segment }) + part) / Double(segments.count)
+    }
+
     /// One pass; false when `advance` ended it.
     package func run() throws(DeviceLogError) -> Bool {
         if position == .start, try !auditIndex() { return false }
         settleHead()
         try searchMissingSegments()
-        let segments = try listSegments().filter { $0 <= head.segment }.sorted()
+        segments = try listSegments().filter { $0 <= head.segment }.sorted()
         for segment in segments where segment >= position.segment {
             position = max(position, LogPosition(segment: segment, offset: UInt32(SegmentHeader.reserved)))
             guard try audit(segment) else { return false }

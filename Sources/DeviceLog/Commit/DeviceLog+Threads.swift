@@ -105,6 +105,7 @@ extension DeviceLog {
                 wantsTrim = true
             }
             let room = space.room()
+            packer.hasRoom.store(room > 0, ordering: .relaxed)
             if !gauge.canAffordSpare(room: room) { removeSpares() }
             removal.takeTurn(
                 blobs, isUrgent: removal.isUnderWay && room <= 0, mayKeep: room > blobs.spareLimit,

@@ -83,6 +83,8 @@ extension DeviceLog {
         where segment < current && segment < floor && !given.contains(segment) && size > 0 {
             let live = liveBytes(of: segment)
             garbage += size - live
+            // Its space would not come back while a client reads from it.
+            if pressure > .none, files.hasReaders(segment) { continue }
             let share = 1 - Double(live) / Double(size)
             let isWorthIt = gauge.isWorthCompacting(garbage: size - live, share: share, under: pressure)
             if isWorthIt, share > best?.share ?? 0 { best = (segment, share) }

@@ -28,17 +28,19 @@ extension StagedBlob: StagedBody {
 /// Gathers short streamed bodies in memory, so that they join the group commit and need no file of their own.
 package final class BodyPacker: Sendable {
     private let configuration: Configuration
-    private let compressedSpaces: CompressedSpaces
+    private let stream: CommitStream
     private let isAllowed: Atomic<Bool>
+    /// As the maintenance thread has last measured it.
+    let hasRoom = Atomic(true)
     private let reserved = Atomic<Int>(0)
 
     /// Bytes of the bodies that are being gathered. Further bodies get a file.
     private static let memory = 32 << 20
 
     /// - Parameter isAllowed: whether the device has the format already.
-    init(_ configuration: Configuration, _ spaces: CompressedSpaces, isAllowed: Bool) {
+    init(_ configuration: Configuration, _ stream: CommitStream, isAllowed: Bool) {
         self.configuration = configuration
-        compressedSpaces = spaces
+        self.stream = stream
         self.isAllowed = Atomic(isAllowed)
     }
 
@@ -48,8 +50,10 @@ package final class BodyPacker: Sendable {
     package func stage(length: Int64?, policy: UInt8) -> (any StagedBody)? {
         // Only the blocks of a file are compressed.
         guard let length, length > 0, length <= configuration.longestPackedBody, isAllowed.load(ordering: .acquiring),
-            !compressedSpaces.contains(policy)
+            !stream.compressedSpaces.contains(policy)
         else { return nil }
+        // A full device has to refuse before the first byte, while a handoff can still step in. Creating a file does.
+        guard hasRoom.load(ordering: .relaxed), !stream.figures.withLock({ $0.isFull }) else { return nil }
         guard reserved.add(Int(length), ordering: .relaxed).newValue <= Self.memory else {
             reserved.subtract(Int(length), ordering: .relaxed)
             return nil

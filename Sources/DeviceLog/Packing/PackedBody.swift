@@ -42,6 +42,18 @@ package struct PackedBody: Sendable {
         let checksums = (0..<blocks).map { start.get(UInt32.self, at: 4 + 4 * $0) }
         return BlobDescription(id: 0, blockSize: size, checksums: checksums)
     }
+
+    /// Whether the block checksums of a damaged body agree that the damage is all in this byte.
+    static func mayHaveChanged(byte: Int, in stored: UnsafeRawBufferPointer, length: UInt64) -> Bool {
+        guard length < stored.count else { return false }
+        let start = stored.count - Int(length)
+        guard let table = description(stored.part(0, start), length: length) else { return byte < start }
+        let size = Int(table.blockSize)
+        let damaged = table.checksums.indices.filter {
+            CRC32C.checksum(stored.part(start + $0 * size, min(size, Int(length) - $0 * size))) != table.checksums[$0]
+        }
+        return byte >= start && damaged == [(byte - start) / size]
+    }
 }
 
 extension RecordHeader {

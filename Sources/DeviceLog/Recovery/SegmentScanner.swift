@@ -117,6 +117,10 @@ final class SegmentScanner {
         guard damaged.count == 1, let (start, count, checksum) = damaged.first,
             let bit = CRC32C.changedBit(in: bytes.part(start, count), checksum: checksum), bit < count * 8
         else { return false }
+        // In a long body one bit explains a torn write by chance too often.
+        if header.hasPackedBody, start == metadata, !PackedBody.mayHaveChanged(byte: bit / 8, in: bytes.part(start, count), length: header.bodyTotal) {
+            return false
+        }
         return try isWritten(sectorOf: Int(offset) + RecordHeader.size + start + bit / 8, in: header)
     }
 

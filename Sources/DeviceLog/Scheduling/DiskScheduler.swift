@@ -92,8 +92,12 @@ package final class DiskScheduler: Sendable {
 
     /// Calls `body` on the event loop when the work may go on, at once if possible.
     package func whenDue(_ work: DiskWork, on eventLoop: any EventLoop, _ body: @escaping () -> Void) {
-        guard let delay = delay(work) else { return body() }
-        eventLoop.assumeIsolated().scheduleTask(in: delay) { [self] in whenDue(work, on: eventLoop, body) }
+        let deadline = eventLoop.now + .nanoseconds(Int64(work.maximumWait))
+        func look() {
+            guard let delay = delay(work), eventLoop.now < deadline else { return body() }
+            eventLoop.assumeIsolated().scheduleTask(in: delay, look)
+        }
+        look()
     }
 
     /// Whether work that goes first has used the disk recently.

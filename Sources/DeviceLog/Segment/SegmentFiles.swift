@@ -129,6 +129,8 @@ final class SegmentFiles: Sendable {
 
     private var draft: String { "\(directory)/draft" }
 
+    func hasReaders(_ segment: UInt32) -> Bool { state.withLock { $0.readers[segment] != nil } }
+
     func changeReaders(of segment: UInt32, by change: Int) {
         state.withLock { state in
             let count = state.readers[segment, default: 0] + change

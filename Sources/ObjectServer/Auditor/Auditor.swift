@@ -215,7 +215,7 @@ package final class Auditor: Sendable {
                     }
                     log.scheduler.leave(work)
                     defer { log.scheduler.enter(work) }
-                    let isLate = auditor.awaitSchedule(of: log, checkpoint)
+                    let isLate = auditor.awaitSchedule(of: log, checkpoint, progress: current?.progress ?? 0)
                     work = isLate ? .repair : .audit
                     return progress.advance(count, part, isHurried: isLate)
                 },
@@ -233,13 +233,15 @@ package final class Auditor: Sendable {
     }
 
     /// Blocks while a device is ahead of its schedule. Returns whether it is behind.
-    private func awaitSchedule(of log: DeviceLog, _ checkpoint: AuditCheckpoint) -> Bool {
+    private func awaitSchedule(of log: DeviceLog, _ checkpoint: AuditCheckpoint, progress: Double) -> Bool {
         while control.settings.pace == usualPace, control.step(0) != .stop, !log.isAvoided {
             let (seen, elapsed) = (changed.changes, clock.seconds - checkpoint.since)
             let statistics = log.recentStatistics
             let schedule = AuditSchedule(size: statistics.totalBytes - statistics.freeBytes)
-            guard schedule.isEarly(bytes: checkpoint.bytes, elapsed: elapsed), !isRequested.load(ordering: .relaxed) else {
-                return schedule.isLate(bytes: checkpoint.bytes, elapsed: elapsed)
+            // Shared and compressed bodies make a pass read more bytes than the disk holds.
+            let bytes = min(checkpoint.bytes, Int64(progress * Double(schedule.size)))
+            guard schedule.isEarly(bytes: bytes, elapsed: elapsed), !isRequested.load(ordering: .relaxed) else {
+                return schedule.isLate(bytes: bytes, elapsed: elapsed)
             }
             changed.wait(after: seen, nanoseconds: Self.scheduleTick)
         }

@@ -141,7 +141,7 @@ extension ObjectServer {
         if read.wanted == .version, isCommon { return call.reply(holding.reply) }
         let device = read.address.device
         desk.eventLoop.flatSubmit {
-            desk.fetcher.fetch(version, policy: key.policy, to: device, from: holding.device)
+            desk.fetcher.fetch(version, policy: key.policy, to: device, from: holding.device, isAwaited: true)
         }.hop(to: call.eventLoop).whenSuccess { [self] outcome in
             switch outcome {
             case .failed(let failure): call.reply(.failed(failure))

@@ -154,7 +154,7 @@ final class Upload: @unchecked Sendable {
         guard !gathers(beyond: bytes, for: blob) else { return }
         waiting.removeAll()
         run(onDisk: blob.usesDisk, { [log, kind] in
-            guard blob.usesDisk else { return try chunks.forEach(blob.append) }
+            guard blob.usesDisk, kind == .transfer else { return try chunks.forEach(blob.append) }
             try log.scheduler.inOneRun { try chunks.forEach(blob.append) }
             if blob.isSyncDue() { log.workers.submit(as: kind) { blob.syncAhead() } }
         }) { [self] written in

@@ -30,6 +30,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     private let eventLoop: any EventLoop
     private let promise: EventLoopPromise<Outcome>
     private let renewal: Renewal?
+    private let isAwaited: Bool
     private let reserveAccess: ReserveAccess
     private let onWritten: (WriteOutcome, ObjectReply?) -> Void
     private var call: (any StorageCall)?
@@ -40,13 +41,16 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
 
     private static let timeout = TimeAmount.seconds(15)
 
-    /// - Parameter onWritten: hears what became of the write here, and of what object; nil for a deletion.
+    /// - Parameters:
+    ///   - isAwaited: a client waits for it, so it does not queue behind repairs.
+    ///   - onWritten: hears what became of the write here, and of what object; nil for a deletion.
     init(
-        _ key: ObjectKey, to device: UInt16, _ log: DeviceLog, fetcher: ObjectFetcher, renewal: Renewal? = nil,
+        _ key: ObjectKey, to device: UInt16, _ log: DeviceLog, fetcher: ObjectFetcher, renewal: Renewal? = nil, isAwaited: Bool = true,
         reserveAccess: ReserveAccess = .none, onWritten: @escaping (WriteOutcome, ObjectReply?) -> Void
     ) {
         self.reserveAccess = reserveAccess
         self.renewal = renewal
+        self.isAwaited = isAwaited
         self.onWritten = onWritten
         self.key = key
         self.log = log
@@ -61,7 +65,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     func start(from source: UInt16, on node: any StorageNode) -> EventLoopFuture<Outcome> {
         let address = ObjectAddress(device: source, policy: key.policy, hash: key.hash)
         let call = node.call(
-            .readObject(ReadObject(address: address, wanted: .body, isOwn: true, isRepair: true)),
+            .readObject(ReadObject(address: address, wanted: .body, isOwn: true, isRepair: !isAwaited)),
             deadline: eventLoop.now + Self.timeout, on: eventLoop, receiver: self, tag: 0)
         // The reply may have come within the call.
         if !isOver { self.call = call }
@@ -119,6 +123,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
             return end(.failed(StorageFailure(.malformed, "a piece of another length than was asked for")))
         }
         run { [log] () throws(DeviceLogError) in
+            guard blob.usesDisk else { return try blob.append(bytes) }
             try log.scheduler.inOneRun { () throws(DeviceLogError) in try blob.append(bytes) }
             if blob.isSyncDue() { blob.syncAhead() }
         } then: { [self] in
@@ -140,7 +145,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
     private func run<Value: Sendable>(
         _ work: @escaping @Sendable () throws(DeviceLogError) -> Value, then next: @escaping (Value) -> Void
     ) {
-        log.workers.run(on: eventLoop, as: .repair) { try work() }.assumeIsolated().whenComplete { [self] result in
+        log.workers.run(on: eventLoop, as: isAwaited ? .transfer : .repair) { try work() }.assumeIsolated().whenComplete { [self] result in
             guard !isOver else { return }
             switch result {
             case .success(let value): next(value)
@@ -159,7 +164,7 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
         let write = Write.restore(
             key, timestamp: object.timestamp.rawValue, dataTimestamp: object.dataTimestamp.rawValue,
             metadata: object.head, body: body)
-        server.submit(write, to: log, on: eventLoop, isPatient: true, reserveAccess: reserveAccess) { [self] in completed($0) }
+        server.submit(write, to: log, on: eventLoop, isPatient: !isAwaited, reserveAccess: reserveAccess) { [self] in completed($0) }
     }
 
     private func completed(_ outcome: WriteOutcome) {

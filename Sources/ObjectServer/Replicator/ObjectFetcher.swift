@@ -61,7 +61,7 @@ final class ObjectFetcher: @unchecked Sendable {
 
     private struct Gates {
         weak var log: DeviceLog?
-        let singles, batches: TaskGate
+        let singles, awaited, batches: TaskGate
         /// Work on fragments reads records, which can wait for `singles`, and clients must not wait behind rebuilds.
         let fragments: TaskGate
     }
@@ -71,6 +71,7 @@ final class ObjectFetcher: @unchecked Sendable {
         let new = Gates(
             log: log,
             singles: TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop),
+            awaited: TaskGate(width: Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop),
             batches: TaskGate(width: Self.batchesAtOnce, maximumWaiting: Self.maximumBatchesWaiting, on: eventLoop),
             fragments: TaskGate(width: 2 * Self.singlesAtOnce, maximumWaiting: Self.maximumSinglesWaiting, on: eventLoop))
         gates[device] = new
@@ -78,9 +79,11 @@ final class ObjectFetcher: @unchecked Sendable {
     }
 
     /// Brings `version` or something newer of an object to a device of this node; at once when it is there. On the event loop; never fails.
+    ///
+    /// - Parameter isAwaited: a client waits for it.
     func fetch(
         _ version: ReplicaVersion, policy: UInt8, to device: UInt16, from source: UInt16,
-        reserveAccess: ReserveAccess = .none
+        reserveAccess: ReserveAccess = .none, isAwaited: Bool = false
     ) -> EventLoopFuture<ObjectFetch.Outcome> {
         let place = Place(device: device, key: ObjectKey(policy: policy, hash: version.hash))
         if let known = underWay[place] {
@@ -89,7 +92,7 @@ final class ObjectFetcher: @unchecked Sendable {
             guard isOwnCase || VersionDifference.isBetter(version, than: known.version) else { return known.outcome }
             // Something older comes, from another replica.
             return known.outcome.flatMap { [self] _ in
-                self.fetch(version, policy: policy, to: device, from: source, reserveAccess: reserveAccess)
+                self.fetch(version, policy: policy, to: device, from: source, reserveAccess: reserveAccess, isAwaited: isAwaited)
             }
         }
         guard let log = server.devices[device] else {
@@ -100,8 +103,9 @@ final class ObjectFetcher: @unchecked Sendable {
         let before = lastOfFamily[family] ?? eventLoop.makeSucceededFuture(.nothing)
         let fetch = before.flatMap { [self] _ -> EventLoopFuture<ObjectFetch.Outcome> in
             let gates = self.gates(of: device, log)
-            let started = (Fragment.isSpace(policy) ? gates.fragments : gates.singles).run { [self] in
-                start(version, place, log, source, reserveAccess)
+            let gate = Fragment.isSpace(policy) ? gates.fragments : isAwaited ? gates.awaited : gates.singles
+            let started = gate.run { [self] in
+                start(version, place, log, source, reserveAccess, isAwaited)
             }
             return started ?? failed(.busy, "too many fetches wait")
         }
@@ -121,12 +125,12 @@ final class ObjectFetcher: @unchecked Sendable {
     /// - Parameter versions: at most `ObjectsQuery.maximumHashes`.
     func fetch(
         _ versions: [ReplicaVersion], policy: UInt8, to device: UInt16, from source: UInt16,
-        reserveAccess: ReserveAccess = .none
+        reserveAccess: ReserveAccess = .none, isAwaited: Bool = false
     ) -> EventLoopFuture<[ObjectFetch.Outcome]> {
         guard !versions.isEmpty else { return eventLoop.makeSucceededFuture([]) }
-        if Fragment.isSpace(policy) || reserveAccess != .none {
+        if Fragment.isSpace(policy) || reserveAccess != .none || isAwaited {
             let outcomes = versions.map {
-                self.fetch($0, policy: policy, to: device, from: source, reserveAccess: reserveAccess)
+                self.fetch($0, policy: policy, to: device, from: source, reserveAccess: reserveAccess, isAwaited: isAwaited)
             }
             return EventLoopFuture.whenAllSucceed(outcomes, on: eventLoop)
         }
@@ -151,7 +155,8 @@ final class ObjectFetcher: @unchecked Sendable {
     }
 
     private func start(
-        _ version: ReplicaVersion, _ place: Place, _ log: DeviceLog, _ source: UInt16, _ reserveAccess: ReserveAccess
+        _ version: ReplicaVersion, _ place: Place, _ log: DeviceLog, _ source: UInt16, _ reserveAccess: ReserveAccess,
+        _ isAwaited: Bool
     ) -> EventLoopFuture<ObjectFetch.Outcome> {
         if Fragment.isSpace(place.key.policy) {
             return reconstructor?.reconcile(version, space: place.key.policy, on: place.device, log, from: source)
@@ -169,7 +174,7 @@ final class ObjectFetcher: @unchecked Sendable {
         guard let node = server.nodes.node(ofDevice: source) else {
             return failed(.unreachable, "no node has device \(source)")
         }
-        return ObjectFetch(place.key, to: place.device, log, fetcher: self, reserveAccess: reserveAccess) {
+        return ObjectFetch(place.key, to: place.device, log, fetcher: self, isAwaited: isAwaited, reserveAccess: reserveAccess) {
             [self] outcome, object in
             settle(outcome, of: object, place.key, from: source, on: place.device, log)
         }.start(from: source, on: node)

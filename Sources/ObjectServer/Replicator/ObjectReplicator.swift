@@ -453,9 +453,11 @@ extension ObjectServer {
             let versions = fetch.hashes.map {
                 ReplicaVersion(hash: $0, timestamp: Timestamp(rawValue: .max), kind: .live)
             }
+            // The repair of a read asks for one object.
             let batches = versions.parts(of: ObjectsQuery.maximumHashes).map {
                 desk.fetcher.fetch(
-                    $0, policy: fetch.policy, to: fetch.device, from: fetch.source, reserveAccess: fetch.reserveAccess)
+                    $0, policy: fetch.policy, to: fetch.device, from: fetch.source, reserveAccess: fetch.reserveAccess,
+ isAwaited: versions.count == 1)
             }
             EventLoopFuture.whenAllSucceed(batches, on: desk.eventLoop).whenComplete { result in
                 let flags = ((try? result.get()) ?? []).joined().map { outcome in

@@ -36,7 +36,7 @@ class LoneNodeTests(DiskTestCase):
         node = self.nodes[0]
         node.stop()
         facts = node.data / "devices/d1/device.json"
-        facts.write_text(facts.read_text().replace('"format": 1', '"format": 99'))
+        facts.write_text(facts.read_text().replace('"format": ', '"format": 99'))
         with self.assertRaisesRegex(AssertionError, "a newer ringfort wrote it"):
             node.start()
 

@@ -20,6 +20,8 @@ from harness.volume_api import VolumeAPI
 from harness.waiting import eventually
 
 KIB, MIB = 1 << 10, 1 << 20
+# The smallest body whose fragments have files of their own. Shorter ones are packed into the log.
+FILED = MIB + 4
 COLD = {"X-Storage-Policy": "cold"}
 
 
@@ -185,7 +187,7 @@ class ClientTests(ErasureTestCase):
 
 class TooFewDevicesTests(ErasureTestCase):
     def test_the_cluster_settles_and_frees_space_without_a_lost_device(self):
-        bodies = {str(number): data(100_000, number) for number in range(8)}
+        bodies = {str(number): data(FILED, number) for number in range(8)}
         for key, body in bodies.items():
             self.bucket.put_object(Key=key, Body=body)
         eventually(lambda: is_sound(self.store, self.name), "all fragments are stored")
@@ -218,7 +220,7 @@ class MovedPlaceTests(ErasureTestCase):
 
         command("device", "add", self.store.data / "devices/d7")
         command("rebalance", "status", "--watch")
-        self.bucket.put_object(Key="o", Body=data(MIB))
+        self.bucket.put_object(Key="o", Body=data(FILED))
         eventually(lambda: is_sound(self.store, self.name), "all fragments are stored")
         first, *_, last = places()
         command("workers", "pause", "object-replicator")
@@ -230,7 +232,7 @@ class MovedPlaceTests(ErasureTestCase):
         command("workers", "resume", "object-replicator")
         eventually(lambda: is_sound(self.store, self.name), "each fragment is in its place")
         eventually(lambda: len(blobs(self.store)) == 6, "no other fragment is left")
-        self.assert_holds("o", data(MIB))
+        self.assert_holds("o", data(FILED))
 
 
 class DiskTests(ErasureTestCase):
@@ -251,6 +253,11 @@ class DiskTests(ErasureTestCase):
         eventually(lambda: blob_bytes(self.store) == 6 * MIB, "only the last body is stored")
         self.assert_holds("o", data(4 * MIB, 2))
 
+    def test_small_fragments_have_no_files(self):
+        self.bucket.put_object(Key="o", Body=data(MIB))
+        self.assertEqual((len(fragments(self.store, f"{self.name}/o")), blobs(self.store)), (6, []))
+        self.assert_holds("o", data(MIB)[300_000:600_001], Range="bytes=300000-600000")
+
     def test_two_damaged_fragments_are_read_around_and_rebuilt(self):
         body = data(3 * MIB + 17)
         self.bucket.put_object(Key="o", Body=body)
@@ -268,7 +275,7 @@ class DiskTests(ErasureTestCase):
         self.assert_ranges("o", body)
 
     def test_an_object_with_too_few_fragments_is_named_as_lost(self):
-        self.bucket.put_object(Key="o", Body=data(MIB))
+        self.bucket.put_object(Key="o", Body=data(FILED))
         eventually(lambda: is_sound(self.store, f"{self.name}/o"), "all fragments are stored")
         lost = {place["device"]["device"] for place in fragments(self.store, f"{self.name}/o")[:3]}
         self.restart(lambda: [path.unlink() for path in blobs(self.store) if lost & set(path.parts)])
@@ -291,7 +298,7 @@ class DiskTests(ErasureTestCase):
             self.assertTrue(is_sound(self.store, self.name))
 
     def test_fragments_follow_a_rebalance(self):
-        bodies = {str(number): data(100_000, number) for number in range(12)}
+        bodies = {str(number): data(FILED if number % 2 else 100_000, number) for number in range(12)}
         for key, body in bodies.items():
             self.bucket.put_object(Key=key, Body=body)
         ringfort("device", "add", "--data", self.store.data, self.store.data / "devices/d7")
@@ -301,7 +308,7 @@ class DiskTests(ErasureTestCase):
         ringfort("rebalance", "status", "--watch", "--data", self.store.data, timeout=180)
         self.assertTrue(is_sound(self.store, self.name))
         self.assertEqual([path for path in blobs(self.store) if "d1" in path.parts], [])
-        self.assertEqual(blob_bytes(self.store), 12 * 150_000)
+        self.assertEqual(blob_bytes(self.store), 6 * FILED * 3 // 2)
 
 
 class NodeTests(JoinTestCase):

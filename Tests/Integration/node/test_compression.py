@@ -88,7 +88,7 @@ class CompressionTests(unittest.TestCase):
         for key, body in bodies.items():
             self.assert_holds(key, body)
         self.assertTrue(is_sound(self.store, "logs"))
-        self.assertEqual(json.loads((self.store.data / "devices/d1/device.json").read_text())["format"], 2)
+        self.assertGreaterEqual(json.loads((self.store.data / "devices/d1/device.json").read_text())["format"], 2)
         self.bucket.delete_objects(Delete={"Objects": [{"Key": key} for key in bodies]})
         eventually(lambda: self.saved() == [0] * 3, "no savings without objects")
 

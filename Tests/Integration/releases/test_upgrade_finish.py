@@ -12,7 +12,7 @@ from harness.nodes import Node
 from harness.ringfort import ROOT, free_port, ringfort, ringfort_json
 from harness.waiting import eventually
 
-SHARED_BODIES = 3
+PACKED_BODIES = 4
 
 
 def upgrade(node, verb):
@@ -91,7 +91,12 @@ class FinishTests(unittest.TestCase):
         self.assertIn("ringfort upgrade finish", ringfort(*set_class, check=False).stderr)
 
         self.assertFalse(upgrade(node, "finish")["rollback_possible"])
-        eventually(lambda: self.device_format_after_a_copy(node) == SHARED_BODIES, "copies share their bytes")
+
+        def copies_share_bytes():
+            is_raised = self.device_format_after_a_copy(node) == PACKED_BODIES
+            return is_raised and any(path.stat().st_nlink > 1 for path in node.data.glob("devices/*/blobs/*/*"))
+
+        eventually(copies_share_bytes, "copies share their bytes")
         self.assertNotIn("upgrade-unfinished", checks(node))
         ringfort(*set_class)
 

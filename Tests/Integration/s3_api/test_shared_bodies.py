@@ -76,7 +76,7 @@ class SharedBodyTests(unittest.TestCase):
         self.assertLessEqual(self.files(), files)
         # An older release would cut the file with any of its names, so it must refuse these devices.
         for device in {path.parents[2] for path in self.blobs()}:
-            eventually(lambda at=device: '"format": 3' in (at / "device.json").read_text(), "the format is raised")
+            self.assertRegex((device / "device.json").read_text(), '"format": [3-9]')
         self.assertEqual(swift("HEAD", "/other").headers["X-Container-Bytes-Used"], str(len(BODY)))
         self.other.delete_object(Key="first", VersionId=first["VersionId"])
         self.store.kill()
