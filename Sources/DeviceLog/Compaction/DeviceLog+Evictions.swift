@@ -4,17 +4,16 @@ internal import Synchronization
 /// Evictions leave an entry in the index, so that no older record of the object counts again. When such records are gone the entry can go too.
 extension DeviceLog {
     private static let page = 4096
-    /// As `Configuration.evictionBacklog`, as a share of all entries: one in so many.
-    private static let backlogShare = 4
 
     /// Forgets the evictions of objects and rows of which the log has no older record. When too many others wait, says from which segments on the log is
-    /// rewritten for them. A walk over the index; blocks.
+    /// rewritten for them. A walk over the index, unless the `EvictionLedger` rules both out; blocks.
     ///
     /// - Returns: how many were forgotten.
     @discardableResult
     package func forgetEvictions() throws(DeviceLogError) -> Int {
         guard let oldest = try segmentSizes().keys.min() else { return 0 }
-        var walk = EvictionWalk(oldest: oldest)
+        guard catalog.memory.withLock({ $0.evictions.beginWalk(oldestSegment: oldest) }) else { return 0 }
+        var walk = EvictionWalk(oldest: oldest, backlog: configuration.evictionBacklog)
         var forgotten = 0
         var start: ObjectKey? = ObjectKey(policy: 0, hash: PathHash(high: 0, low: 0))
         while let first = start {
@@ -34,8 +33,8 @@ extension DeviceLog {
             }
         }
         forgotten += try forgetEvictedRows(&walk)
-        let isTooMuch = walk.waiting > max(configuration.evictionBacklog, walk.entries / Self.backlogShare)
-        state.withLock { $0.rewriteBefore = isTooMuch ? walk.lastWaiting : 0 }
+        state.withLock { $0.rewriteBefore = walk.rewriteBefore }
+        catalog.memory.withLock { walk.end(forgotten: forgotten, in: &$0.evictions) }
         return forgotten
     }
 
@@ -64,14 +63,33 @@ extension DeviceLog {
 
 /// What a walk over the index finds of evictions. Pure.
 struct EvictionWalk {
+    /// As `Configuration.evictionBacklog`, as a share of all entries: one in so many.
+    private static let backlogShare = 4
+
     /// The oldest segment of the log.
     let oldest: UInt32
-    private(set) var entries = 0
+    private let backlog: Int
+    private var entries = 0
+    private var forgettable = 0
     /// Evictions that older segments hold back, and the segment before which all would have to go.
-    private(set) var waiting = 0
-    private(set) var lastWaiting: UInt32 = 0
+    private var waiting = EvictionTally()
+    private var lastWaiting: UInt32 = 0
 
-    init(oldest: UInt32) { self.oldest = oldest }
+    /// - Parameter backlog: `Configuration.evictionBacklog`.
+    init(oldest: UInt32, backlog: Int) {
+        self.oldest = oldest
+        self.backlog = backlog
+    }
+
+    /// The segment before which the log is to be rewritten; 0 unless too many evictions wait.
+    var rewriteBefore: UInt32 { waiting.count > backlogLimit ? lastWaiting : 0 }
+
+    private var backlogLimit: Int { max(backlog, entries / Self.backlogShare) }
+
+    /// Records what still waits. A walk that could not forget all that was due is not recorded, and so is repeated.
+    func end(forgotten: Int, in ledger: inout EvictionLedger) {
+        if forgotten == forgettable { ledger.endWalk(leaving: waiting, backlogLimit: backlogLimit) }
+    }
 
     /// Whether the entry can be forgotten.
     mutating func visit(_ entry: ObjectEntry) -> Bool {
@@ -85,8 +103,11 @@ struct EvictionWalk {
     /// Whether an eviction that was first written to this segment can be forgotten.
     mutating func visitEviction(firstIn segment: UInt32) -> Bool {
         // Records as old as the eviction itself may be in the same segment.
-        if segment < oldest { return true }
-        waiting += 1
+        if segment < oldest {
+            forgettable += 1
+            return true
+        }
+        waiting.add(firstIn: segment)
         lastWaiting = max(lastWaiting, segment + 1)
         return false
     }

@@ -16,6 +16,9 @@ final class Catalog: Sendable {
         /// Blobs whose records are superseded, to be removed.
         var retiredBlobs: [UInt64] = []
         var gaps = RowGaps()
+        var tableChanges = ChangeJournal<TableKey>()
+        var linkChanges = ChangeJournal<ObjectKey>()
+        var evictions = EvictionLedger()
 
         static func emptyLayer(firstPending: UInt64) -> MemoryLayer {
             MemoryLayer(rows: 1 << 16, firstPending: firstPending)
@@ -24,6 +27,8 @@ final class Catalog: Sendable {
 
     let index: any IndexStore
     let memory = Mutex(Memory())
+    /// The results of `IndexSelection`s, by their names.
+    let selections = Mutex<[String: any Sendable]>([:])
 
     init(index: any IndexStore) {
         self.index = index
@@ -106,6 +111,8 @@ final class Catalog: Sendable {
                 memory.counters.add(change.new.kind, 1)
                 memory.counters.savedWords += Int64(change.new.savedWords) - Int64(change.old?.savedWords ?? 0)
                 memory.digests.toggle(change.key, change.new.version)
+                if change.key.mayBeLink { memory.linkChanges.note(change.key) }
+                if change.new.kind == .evicted { active.evictions.add(firstIn: change.new.data.segment) }
             }
             for change in changes.rows {
                 let old = change.old?.kind
@@ -117,8 +124,12 @@ final class Catalog: Sendable {
                     memory.counters.rows += 1
                     memory.gaps.noteLive(change.key)
                 }
+                if change.new.kind == .evicted { active.evictions.add(firstIn: UInt32(clamping: change.new.count)) }
             }
-            for change in changes.tables { active.tables[change.key] = change.state }
+            for change in changes.tables {
+                active.tables[change.key] = change.state
+                memory.tableChanges.note(change.key)
+            }
             for (id, entry) in changes.pending {
                 active.set(pending: id, to: entry)
                 memory.nextPending = max(memory.nextPending, id + 1)
@@ -154,6 +165,9 @@ final class Catalog: Sendable {
     func finishFlush() throws(DeviceLogError) {
         guard let changes = memory.withLock({ $0.flushing }) else { return }
         try index.apply(changes)
-        memory.withLock { $0.flushing = nil }
+        memory.withLock { memory in
+            memory.flushing = nil
+            memory.evictions.note(flushed: changes.layer.evictions)
+        }
     }
 }

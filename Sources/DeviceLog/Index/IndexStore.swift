@@ -111,6 +111,7 @@ final class MemoryLayer: @unchecked Sendable {
     var firstPending: UInt64 = 0
     /// False: no longer referred to.
     var blobs: [UInt64: Bool] = [:]
+    var evictions = EvictionTally()
 
     var count: Int { objects.count + rowCount + tables.count + pending.count }
     var isEmpty: Bool { count == 0 && blobs.isEmpty }

@@ -12,6 +12,8 @@ final class RunIndex: IndexStore, @unchecked Sendable {
         let state: IndexState?
         /// Of `runs`.
         private let filters: [KeyFilter.View]
+        /// Set once a walk has found no pending update, which is looked for every second.
+        let hasNoPending = Atomic(false)
 
         init(runs: [Run], state: IndexState?) {
             self.runs = runs
@@ -210,6 +212,8 @@ final class RunIndex: IndexStore, @unchecked Sendable {
     // MARK: Ranges
 
     func pending(from first: UInt64, limit: Int) throws(DeviceLogError) -> [(id: UInt64, entry: PendingEntry)] {
+        let version = try version
+        guard !version.hasNoPending.load(ordering: .relaxed) else { return [] }
         var found: [(id: UInt64, entry: PendingEntry)] = []
         try walk(.pending, from: IndexSpace.pending.key(first)) { (key, value) throws(DeviceLogError) in
             guard found.count < limit else { return false }
@@ -217,6 +221,7 @@ final class RunIndex: IndexStore, @unchecked Sendable {
             found.append((id: UInt64(bigEndian: key.loadUnaligned(as: UInt64.self)), entry: entry))
             return true
         }
+        if found.isEmpty, first == 0, limit > 0 { version.hasNoPending.store(true, ordering: .relaxed) }
         return found
     }
 
