@@ -12,28 +12,11 @@ extension ContainerServer {
     package func deletedAccounts(
         on device: UInt16, from first: PathHash, limit: Int, eventLoop: any EventLoop
     ) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)> {
-        guard let log = devices[device] else { return eventLoop.makeSucceededFuture(([], nil)) }
-        return log.workers.run(on: eventLoop) { try log.deletedAccounts(from: first, limit: limit) }
-    }
-}
-
-extension DeviceLog {
-    func deletedAccounts(
-        from first: PathHash, limit: Int
-    ) throws(DeviceLogError) -> (tables: [TableHead], next: PathHash?) {
-        var accounts: [TableHead] = []
-        var next: PathHash?
-        try tables(.account, from: first, through: HashRange.all.last) { hash, info, stats in
-            guard accounts.count < limit else {
-                next = hash
-                return false
-            }
+        let accounts = HeadSelection("deleted", of: .account) { info, stats in
             // A head that can't be read is the auditor's; the account is found on another of its replicas.
-            if stats.total.rows > 0, let info, let head = try? TableHead(decoding: info), head.isDeletedAccount {
-                accounts.append(head)
-            }
-            return true
+            guard stats.total.rows > 0, let head = try? TableHead(decoding: info) else { return nil }
+            return head.isDeletedAccount ? head : nil
         }
-        return (accounts, next)
+        return accounts.page(of: devices[device], from: first, limit: limit, on: eventLoop)
     }
 }

@@ -27,21 +27,32 @@ extension ContainerServer {
     }
 }
 
+extension TableSummary {
+    fileprivate init(_ hash: PathHash, _ info: ByteBuffer?, _ stats: TableStats) {
+        self.init(
+            hash: hash, rows: stats.digest, head: info.flatMap { try? TableHead(decoding: $0).digest } ?? 0,
+            lastChange: Timestamp(rawValue: stats.lastChange))
+    }
+}
+
 extension DeviceLog {
-    func summaries(_ query: TableQuery) throws(DeviceLogError) -> TablePage {
+    func summaries(_ query: TableQuery) throws -> TablePage {
         var page = TablePage(tables: [], isWhole: true)
-        let table = TableAddress(device: query.device, kind: query.kind, hash: query.range.first)
-        try tables(table.key.kind, from: query.range.first, through: query.range.last) { hash, info, stats in
-            guard page.tables.count < query.limit else {
-                page.isWhole = false
-                return false
+        func add(_ summary: TableSummary) -> Bool {
+            guard summary.hash <= query.range.last else { return false }
+            page.isWhole = page.tables.count < query.limit
+            if page.isWhole { page.tables.append(summary) }
+            return page.isWhole
+        }
+        let kind = TableAddress(device: query.device, kind: query.kind, hash: query.range.first).key.kind
+        // A client may be waiting for one table, and must not wait for a walk through all.
+        if query.limit == 1 || query.range.first == query.range.last {
+            try tables(kind, from: query.range.first, through: query.range.last) { add(TableSummary($0, $1, $2)) }
+        } else {
+            let all = IndexSelection("summaries", tables: kind) { _, table, info, stats in
+                TableSummary(table.hash, info, stats)
             }
-            page.tables.append(
-                TableSummary(
-                    hash: hash, rows: stats.digest,
-                    head: info.flatMap { try? TableHead(decoding: $0).digest } ?? 0,
-                    lastChange: Timestamp(rawValue: stats.lastChange)))
-            return true
+            try all.forEach(in: self, from: query.range.first) { add($1) }
         }
         return page
     }

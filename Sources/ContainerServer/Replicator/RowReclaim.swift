@@ -138,31 +138,34 @@ final class RowReclaim: @unchecked Sendable {
 }
 
 extension DeviceLog {
-    /// The tables of which the device is the first primary, each with the time after which its deletions are still to be told to another store, and
+    /// The tables with deleted rows of which the device is the first primary, each with the time after which its deletions are still to be told to another store, and
     /// where to go on; nil: that was all. Blocks.
     fileprivate func tables(
         _ run: RowReclaim.Run, from first: PathHash, limit: Int, now: Timestamp
-    ) throws(DeviceLogError) -> (tables: [(hash: PathHash, before: Timestamp?)], next: PathHash?) {
+    ) throws -> (tables: [(hash: PathHash, before: Timestamp?)], next: PathHash?) {
         var found: [(hash: PathHash, before: Timestamp?)] = []
-        var next: PathHash?
         let kind = TableAddress(device: run.device, kind: run.kind, hash: first).key.kind
-        try tables(kind, from: first, through: HashRange.all.last) { hash, info, stats in
-            guard found.count < limit else {
-                next = hash
-                return false
+        let withDeletedRows = IndexSelection<Void>("with deleted rows", tables: kind) { log, table, _, _ in
+            var hasRow = false
+            try log.scan(table, kind: .deleted, from: .first) { _, _ in
+                hasRow = true
+                return .stop
             }
-            if stats.digest != 0, run.ring.primaries(of: hash).deviceIDs.first == run.device {
-                var before: Timestamp?
-                if let info, ShardState.isIn(info) || TableHead.mayBeSynced(info), let head = try? TableHead(decoding: info) {
-                    before = head.unsentDeletions(at: now)
-                    // A copy from the tables that it has replaced may still be on its way.
-                    if let activated = head.sharding?.activated, activated >= run.before { return true }
-                }
-                found.append((hash, before))
-            }
-            return true
+            return hasRow ? () : nil
         }
-        return (found, next)
+        let page = try withDeletedRows.page(of: self, from: first, limit: limit)
+        for (hash, _) in page.entries where run.ring.primaries(of: hash).deviceIDs.first == run.device {
+            var before: Timestamp?
+            if let info = try tableInfo(TableKey(kind: kind, hash: hash)).info,
+                ShardState.isIn(info) || TableHead.mayBeSynced(info), let head = try? TableHead(decoding: info)
+            {
+                before = head.unsentDeletions(at: now)
+                // A copy from the tables that it has replaced may still be on its way.
+                if let activated = head.sharding?.activated, activated >= run.before { continue }
+            }
+            found.append((hash, before))
+        }
+        return (found, page.next)
     }
 
     /// Which of the rows are here, deleted at that time. Blocks.

@@ -100,12 +100,13 @@ extension ContainerServer {
     package func containers(
         on device: UInt16, from first: PathHash, withMoreRowsThan rows: Int64, limit: Int, eventLoop: any EventLoop
     ) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)> {
-        heads(on: device, from: first, limit: limit, eventLoop: eventLoop) { info, stats in
+        let containers = HeadSelection("sharded, or over \(rows) rows") { info, stats in
             guard stats.total.rows > rows || ShardState.isIn(info), let head = try? TableHead(decoding: info),
                 head.sharding?.table ?? ShardLayout.root == ShardLayout.root
             else { return nil }
             return head
         }
+        return containers.page(of: devices[device], from: first, limit: limit, on: eventLoop)
     }
 }
 

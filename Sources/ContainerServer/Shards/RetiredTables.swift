@@ -11,9 +11,15 @@ struct RetiredTables: Sendable {
     let control: WorkerControl
     let eventLoop: any EventLoop
 
+    /// In one pass.
+    private static let maxTables = 1_024
+    private static let fencedWithRows = HeadSelection("fenced, with rows") { info, stats in
+        stats.digest != 0 && ShardState.stage(of: info) != .open ? try? TableHead(decoding: info) : nil
+    }
+
     /// Returns whether no fenced table has rows left, which could undo a deletion in a shard. Never fails.
     func run(_ device: UInt16, _ log: DeviceLog) -> EventLoopFuture<Bool> {
-        log.workers.run(on: eventLoop) { try log.fencedTablesWithRows() }.flatMap { tables in
+        log.workers.run(on: eventLoop) { try Self.fencedWithRows.first(Self.maxTables, in: log) }.flatMap { tables in
             guard !tables.isEmpty else { return eventLoop.makeSucceededFuture(true) }
             let retired = tables.filter { $0.head.sharding?.stage == .retired }
             return BoundedTasks.run(retired.count, width: 4, on: eventLoop, pause: control.timeToNextStep) {
@@ -22,7 +28,9 @@ struct RetiredTables: Sendable {
                 return drain(table, head, log, after: []).recover {
                     control.note(error: "the rows of a replaced shard could not be forwarded: \($0)")
                 }
-            }.flatMap { log.workers.run(on: eventLoop) { try log.fencedTablesWithRows().isEmpty } }
+            }.flatMap {
+                log.workers.run(on: eventLoop) { try Self.fencedWithRows.first(Self.maxTables, in: log).isEmpty }
+            }
         }.recover { _ in false }
     }
 
@@ -46,21 +54,5 @@ struct RetiredTables: Sendable {
                 .flatMap { server.perform(evictions, on: log, eventLoop) }
                 .flatMap { _ in drain(table, head, log, after: last.name) }
         }
-    }
-}
-
-extension DeviceLog {
-    /// Blocks.
-    fileprivate func fencedTablesWithRows() throws(DeviceLogError) -> [(hash: PathHash, head: TableHead)] {
-        var found: [(hash: PathHash, head: TableHead)] = []
-        try tables(.container, from: HashRange.all.first, through: HashRange.all.last) { hash, info, stats in
-            if stats.digest != 0, ShardState.stage(of: info) != .open, let info,
-                let head = try? TableHead(decoding: info)
-            {
-                found.append((hash, head))
-            }
-            return found.count < 1_024
-        }
-        return found
     }
 }
