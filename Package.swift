@@ -487,8 +487,8 @@ let package = Package(
         tests(
             "ObjectServerTests",
             [
-                "ObjectServer", "ContainerServer", "Daemon", "StorageWire", "DeviceLog", "Ring", nioCore, nioPosix,
-                logging,
+                "ObjectServer", "ContainerServer", "Daemon", "StorageWire", "DeviceLog", "ErasureCoding", "Ring",
+                nioCore, nioPosix, logging,
             ]),
         tests(
             "ContainerServerTests",

@@ -125,6 +125,16 @@ final class ReplicaCluster: Sendable {
             })
     }
 
+    /// The link sweep of a device's node.
+    func linkSweep(_ device: UInt16) -> LinkSweep {
+        let placement = PolicyPlacement(ring: today)
+        let settings = FragmentSettings(orphanAge: .hours(1), lostRecordAge: .hours(1)) { _ in placement }
+        return LinkSweep(servers[device]!, settings: settings, now: { .never }, on: group.next())
+    }
+
+    /// Reads and writes of single objects, on all nodes.
+    var objectRequests: Int64 { servers.values.reduce(0) { $0 + $1.clientRequestCount } }
+
     /// The answer of a device to anything.
     func ask(_ request: StorageRequest, on device: UInt16) async throws -> StorageReply {
         let loop = group.next()

@@ -43,6 +43,15 @@ enum ExpiryIndex {
     }
 
     private static let table = TableKey(kind: .expiry, hash: PathHash(high: 0, low: 0))
+    /// The time of the first entry.
+    private static let earliest = IndexSelection<Int64>("earliest", tables: .expiry) { log, table, _, _ in
+        var seconds: Int64?
+        try log.scan(table, from: .first) { name, row in
+            seconds = Entry(name: name, timestamp: row.timestamp)?.seconds
+            return seconds == nil ? .next : .stop
+        }
+        return seconds
+    }
 
     /// Notes when an object with this head ceases to be, if ever. To be called before the object is submitted.
     static func note(
@@ -58,7 +67,11 @@ enum ExpiryIndex {
     /// Entries until `seconds`, in the order of time and behind `last`. Blocks.
     static func due(
         in log: DeviceLog, until seconds: Int64, after last: Entry?, limit: Int
-    ) throws(DeviceLogError) -> [Entry] {
+    ) throws -> [Entry] {
+        if last == nil {
+            let first = try earliest.page(of: log, from: table.hash, limit: 1).entries.first
+            guard let first, first.value <= seconds else { return [] }
+        }
         var entries: [Entry] = []
         try log.scan(table, from: last.map { .after($0.name) } ?? .first) { name, row in
             guard let entry = Entry(name: name, timestamp: row.timestamp) else { return .next }

@@ -7,7 +7,8 @@ import StorageWire
 
 /// Deletes the links of copies that have been replaced or deleted, by the same rules as unused fragments.
 ///
-/// A partition's first primary does it. Each pass goes on through the index for a while. Unchecked: bound to its event loop.
+/// A partition's first primary does it. The device remembers its links, and each pass goes on through them for a while.
+/// A copy's record is looked up only if the digest around it has changed. Unchecked: bound to its event loop.
 final class LinkSweep: @unchecked Sendable {
     private struct Space: Hashable {
         var device: UInt16
@@ -17,16 +18,33 @@ final class LinkSweep: @unchecked Sendable {
     /// One walk through a key space.
     private struct Cycle {
         var next = PathHash(high: 0, low: 0)
-        var passes = 0
-        var steps = 0
-        var hasLinks = false
         /// Whether the current step has deleted one.
         var hasGarbage = false
-        /// Passes to skip before it begins.
-        var rest = 0
         /// Since when links have had no record or no seal: those that this cycle has met, and the one before.
         var sightings: [PathHash: NIODeadline] = [:]
         var earlier: [PathHash: NIODeadline] = [:]
+    }
+
+    /// What is kept from one cycle to the next, until the ring changes or a day has passed.
+    private struct Knowledge {
+        var ring: Ring
+        var end: NIODeadline
+        /// The links that were in use when they were last examined.
+        var inUse: [PathHash: Evidence] = [:]
+    }
+
+    /// As long as both stay the same, so does the record that a link was found to belong to.
+    private struct Evidence: Equatable {
+        var sealedAt: Timestamp?
+        /// Of the hashes around the record, on its first replica.
+        var digest: UInt64
+    }
+
+    /// What the device remembers of a link.
+    private struct Summary: Sendable {
+        /// `nil` if the link could not be read.
+        var owner: PathHash?
+        var sealedAt: Timestamp?
     }
 
     private struct Link: Sendable {
@@ -42,16 +60,19 @@ final class LinkSweep: @unchecked Sendable {
     private let now: @Sendable () -> Timestamp
     private let eventLoop: any EventLoop
     private var cycles: [Space: Cycle] = [:]
+    private var knowledge: [Space: Knowledge] = [:]
 
     private static let timePerPass = TimeAmount.seconds(3)
     /// While it finds garbage, which is recognized at once only as long as the copies' tombstones are there.
     private static let extraTime = TimeAmount.seconds(60)
     private static let timeout = TimeAmount.seconds(5)
-    /// Index entries and links of one step.
-    private static let (maxEntries, maxLinks) = (65_536, 64)
+    private static let linksPerStep = 128
     private static let width = 16
-    /// After a cycle that found no link, it rests so many times as many passes as that went on for.
-    private static let restFactor = 20
+    private static let knowledgeLifetime = TimeAmount.hours(24)
+    /// The finest digests that devices have in memory.
+    private static let digestPower = 16
+    /// Of one key space of a device. Further links have their records looked up in every cycle.
+    private static let maxInUse = 65_536
     private static let maxSightings = 100_000
 
     init(
@@ -67,80 +88,119 @@ final class LinkSweep: @unchecked Sendable {
     /// Never fails.
     func run(_ device: UInt16, _ log: DeviceLog, keys: UInt8, _ ring: Ring) -> EventLoopFuture<Void> {
         let space = Space(device: device, keys: keys)
-        guard cycles[space, default: Cycle()].rest == 0 else {
-            cycles[space]?.rest -= 1
-            return eventLoop.makeSucceededVoidFuture()
+        if knowledge[space].map({ $0.ring !== ring || $0.end < eventLoop.now }) ?? true {
+            knowledge[space] = Knowledge(ring: ring, end: eventLoop.now + Self.knowledgeLifetime)
+            Self.links(space, ring).reset(in: log)
         }
         return step(space, log, ring, until: eventLoop.now + Self.timePerPass).recover { _ in }
     }
 
     private func step(_ space: Space, _ log: DeviceLog, _ ring: Ring, until end: NIODeadline) -> EventLoopFuture<Void> {
         let first = cycles[space, default: Cycle()].next
-        return log.workers.run(on: eventLoop) { try Self.links(space, log, ring, from: first) }.flatMap {
-            [self] links, next in
-            BoundedTasks.run(links.count, width: Self.width, on: eventLoop) { [self] in
-                examine(links[$0], space, ring)
+        let page = log.workers.run(on: eventLoop) {
+            try Self.links(space, ring).page(of: log, from: first, limit: Self.linksPerStep)
+        }
+        return page.flatMap { [self] links, next in
+            digests(around: links.compactMap(\.value.owner), space).flatMap { [self] digests in
+                BoundedTasks.run(links.count, width: Self.width, on: eventLoop) { [self] in
+                    let (hash, link) = links[$0]
+                    return isInUse(hash, link, digest: link.owner.flatMap { digests[$0] }, space).flatMap { [self] in
+                        $0 ? eventLoop.makeSucceededVoidFuture() : examine(hash, space, log, ring)
+                    }
+                }
             }.flatMap { [self] in
                 var cycle = cycles.removeValue(forKey: space) ?? Cycle()
-                cycle.hasLinks = cycle.hasLinks || !links.isEmpty
                 let goesOn = next != nil && eventLoop.now < (cycle.hasGarbage ? end + Self.extraTime : end)
                 cycle.hasGarbage = false
-                if let next {
-                    cycle.next = next
-                    cycle.steps += 1
-                    if !goesOn { cycle.passes += 1 }
-                } else {
-                    // An index that fits into one pass may still take seconds of each.
-                    let rest = max(Self.restFactor * cycle.passes, min(4 * cycle.steps, Self.restFactor))
-                    cycle = Cycle(rest: cycle.hasLinks ? 0 : rest, earlier: cycle.sightings)
-                }
+                if let next { cycle.next = next } else { cycle = Cycle(earlier: cycle.sightings) }
                 cycles[space] = cycle
                 return goesOn ? step(space, log, ring, until: end) : eventLoop.makeSucceededVoidFuture()
             }
         }
     }
 
-    /// Blocks.
-    private static func links(
-        _ space: Space, _ log: DeviceLog, _ ring: Ring, from first: PathHash
-    ) throws -> ([Link], next: PathHash?) {
-        var (keys, entries, next) = ([ObjectKey](), 0, PathHash?.none)
-        try log.versions(policy: space.keys, from: first, through: HashRange.all.last) { key, version in
-            guard entries < maxEntries, keys.count < maxLinks else {
-                next = key.hash
-                return false
+    /// The links that the device is the first primary of.
+    private static func links(_ space: Space, _ ring: Ring) -> IndexSelection<Summary> {
+        IndexSelection("swept", linksIn: space.keys) { log, key in
+            guard ring.primaries(of: key.hash).deviceIDs.first == space.device else { return nil }
+            do {
+                return try link(key, in: log).map { Summary(owner: $0.owner, sealedAt: $0.sealedAt) }
+            } catch {
+                return Summary()
             }
-            entries += 1
-            if BodyLink.mayBe(key.hash), version.kind == .live,
-                ring.primaries(of: key.hash).deviceIDs.first == space.device
-            {
-                keys.append(key)
-            }
-            return true
         }
-        let links = keys.compactMap { key -> Link? in
-            guard case .live(var object)? = try? log.object(key, body: .none, mayBlock: true),
-                // `FragmentScan` leaves all fragments whose keys look like links' to this sweep.
-                Fragment.isSpace(space.keys) || BodyLink(head: object.metadata) != nil,
-                let owner = Fragment.object(ofHead: object.metadata)
-            else { return nil }
-            object.body = .inline(ByteBuffer())
-            return Link(key: key, owner: owner, object: object)
-        }
-        return (links, next)
     }
 
-    private func examine(_ link: Link, _ space: Space, _ ring: Ring) -> EventLoopFuture<Void> {
-        let record = ObjectKey(policy: Fragment.policy(ofSpace: space.keys) ?? space.keys, hash: link.owner)
-        let replicas = settings.placement(record.policy)?.replicas.primaries(of: link.owner).deviceIDs ?? []
-        guard let first = replicas.first else { return eventLoop.makeSucceededVoidFuture() }
+    /// Blocks.
+    private static func link(_ key: ObjectKey, in log: DeviceLog) throws -> Link? {
+        guard case .live(var object) = try log.object(key, body: .none, mayBlock: true),
+            // `FragmentScan` leaves all fragments whose keys look like links' to this sweep.
+            Fragment.isSpace(key.policy) || BodyLink(head: object.metadata) != nil,
+            let owner = Fragment.object(ofHead: object.metadata)
+        else { return nil }
+        object.body = .inline(ByteBuffer())
+        return Link(key: key, owner: owner, object: object)
+    }
+
+    private func record(of owner: PathHash, _ space: Space) -> (key: ObjectKey, replicas: [UInt16]) {
+        let key = ObjectKey(policy: Fragment.policy(ofSpace: space.keys) ?? space.keys, hash: owner)
+        return (key, settings.placement(key.policy)?.replicas.primaries(of: owner).deviceIDs ?? [])
+    }
+
+    /// For each record, the digest of the hashes around it on its first replica, if that replies. Never fails.
+    private func digests(around owners: [PathHash], _ space: Space) -> EventLoopFuture<[PathHash: UInt64]> {
+        var byDevice: [UInt16: [PathHash]] = [:]
+        for owner in owners {
+            if let device = record(of: owner, space).replicas.first { byDevice[device, default: []].append(owner) }
+        }
+        let replies = byDevice.sorted { $0.key < $1.key }.compactMap { device, owners in
+            let ranges = owners.map { UInt32($0.partition(partPower: Self.digestPower)) }
+            let query = DigestQuery(
+                device: device, policy: record(of: owners[0], space).key.policy, partPower: UInt8(Self.digestPower),
+                partitions: Set(ranges).sorted())
+            let reply = server.nodes.node(ofDevice: device)?
+                .ask(.replication(.digests(query)), within: Self.timeout, on: eventLoop)
+            return reply?.map { reply -> [(PathHash, UInt64)] in
+                guard case .replication(.digests(let digests)) = reply else { return [] }
+                let byRange = Dictionary(uniqueKeysWithValues: zip(query.partitions, digests))
+                return zip(owners, ranges).compactMap { owner, range in byRange[range].map { (owner, $0) } }
+            }
+        }
+        return EventLoopFuture.whenAllSucceed(replies, on: eventLoop).map {
+            Dictionary($0.joined()) { first, _ in first }
+        }
+    }
+
+    /// Whether the record has the body that the link was sealed for. If no replica replies, it is taken to.
+    ///
+    /// - Parameter digest: was taken before this call, so that any later change of the record changes it.
+    private func isInUse(_ hash: PathHash, _ link: Summary, digest: UInt64?, _ space: Space) -> EventLoopFuture<Bool> {
+        let evidence = digest.flatMap { $0 == 0 ? nil : Evidence(sealedAt: link.sealedAt, digest: $0) }
+        if let evidence, knowledge[space]?.inUse[hash] == evidence { return eventLoop.makeSucceededFuture(true) }
+        knowledge[space]?.inUse[hash] = nil
+        guard let owner = link.owner else { return eventLoop.makeSucceededFuture(false) }
+        let (record, replicas) = record(of: owner, space)
+        guard let first = replicas.first else { return eventLoop.makeSucceededFuture(true) }
         let version = server.ask(first, record, .version, within: Self.timeout, on: eventLoop).flatMap { [self] held in
             guard held == nil, let last = replicas.last else { return eventLoop.makeSucceededFuture(held) }
             return server.ask(last, record, .version, within: Self.timeout, on: eventLoop)
         }
-        return version.flatMap { [self] held in
+        return version.map { [self] held in
+            guard let held else { return true }
             // Its index is enough to tell that nothing has changed.
-            guard let held, held.object == nil || held.order.body != link.sealedAt else {
+            if held.object == nil || held.order.body != link.sealedAt { return false }
+            if held.device == first, knowledge[space]?.inUse.count ?? 0 < Self.maxInUse {
+                knowledge[space]?.inUse[hash] = evidence
+            }
+            return true
+        }
+    }
+
+    /// Decides by the link and the records as they are now, never by what is remembered.
+    private func examine(_ hash: PathHash, _ space: Space, _ log: DeviceLog, _ ring: Ring) -> EventLoopFuture<Void> {
+        let key = ObjectKey(policy: space.keys, hash: hash)
+        return log.workers.run(on: eventLoop) { try? Self.link(key, in: log) }.flatMap { [self] link in
+            guard let link, case let (record, replicas) = record(of: link.owner, space), !replicas.isEmpty else {
                 return eventLoop.makeSucceededVoidFuture()
             }
             // The age is taken before the records are read: none can be sent after that if the link is old.

@@ -17,6 +17,7 @@ final class TombstoneReclaim: @unchecked Sendable {
     /// From a deletion until no write that is older can still be on its way; more than clocks are apart.
     private let settling: TimeAmount
     private var lastRuns: [Place: NIODeadline] = [:]
+    private var surveys: [Place: TombstoneSurvey] = [:]
     /// Since the start.
     private(set) var reclaimed: Int64 = 0
 
@@ -37,7 +38,7 @@ final class TombstoneReclaim: @unchecked Sendable {
         self.eventLoop = eventLoop
     }
 
-    /// Whether it is time to look again at a policy of a device: its index is walked for that.
+    /// Whether it is time to look again at a policy of a device.
     func isDue(_ device: UInt16, _ log: DeviceLog, policy: UInt8) -> Bool {
         guard log.tombstones > 0 else { return false }
         return lastRuns[Place(device: device, policy: policy)].map {
@@ -60,24 +61,42 @@ final class TombstoneReclaim: @unchecked Sendable {
             guard let age else { return eventLoop.makeSucceededVoidFuture() }
             let ticks = UInt64((settling + age).nanoseconds / 10_000)
             let before = Timestamp(ticks: now().ticks - min(now().ticks, ticks))
-            return reclaim(
-                device, log, policy: policy, ring, partitions, before: before, from: PathHash(high: 0, low: 0))
+            return reclaim(Place(device: device, policy: policy), log, ring, partitions, before: before)
         }
     }
 
+    /// Walks only those of the partitions that have changed, or whose oldest tombstone is due.
     private func reclaim(
-        _ device: UInt16, _ log: DeviceLog, policy: UInt8, _ ring: Ring, _ partitions: [UInt32], before: Timestamp,
-        from first: PathHash
+        _ place: Place, _ log: DeviceLog, _ ring: Ring, _ partitions: [UInt32], before: Timestamp
     ) -> EventLoopFuture<Void> {
+        log.workers.run(on: eventLoop) {
+            try log.digests(policy: place.policy, partPower: ring.partPower, partitions: partitions)
+        }.flatMap { [self] digests in
+            if surveys[place]?.isValid(partPower: ring.partPower, now: eventLoop.now) != true {
+                surveys[place] = TombstoneSurvey(partPower: ring.partPower, now: eventLoop.now)
+            }
+            let due = zip(partitions, digests).filter { surveys[place]?.needsWalk($0, digest: $1, before: before) ?? true }
+            guard !due.isEmpty else { return eventLoop.makeSucceededVoidFuture() }
+            return reclaim(place, log, ring, due.map(\.0), before: before, from: HashRange.all.first).map { [self] oldest in
+                for (partition, digest) in due { surveys[place]?.note(partition, digest: digest, oldest: oldest[partition]) }
+            }
+        }.recover { _ in }
+    }
+
+    /// Returns the time of the oldest tombstone that each partition had.
+    private func reclaim(
+        _ place: Place, _ log: DeviceLog, _ ring: Ring, _ partitions: [UInt32], before: Timestamp, from first: PathHash
+    ) -> EventLoopFuture<[UInt32: Timestamp]> {
         let walk = log.workers.run(on: eventLoop) {
-            try log.tombstones(policy, ring.partPower, partitions, before: before, from: first)
+            try TombstonePage(log, place.policy, ring.partPower, partitions, before: before, from: first)
         }
         return walk.flatMap { [self] page in
-            give(page.tombstones, policy, ring).flatMap { [self] in
-                guard let next = page.next else { return eventLoop.makeSucceededVoidFuture() }
-                return reclaim(device, log, policy: policy, ring, partitions, before: before, from: next)
+            give(page.due, place.policy, ring).flatMap { [self] in
+                guard let next = page.next else { return eventLoop.makeSucceededFuture(page.oldest) }
+                return reclaim(place, log, ring, partitions, before: before, from: next)
+                    .map { $0.merging(page.oldest, uniquingKeysWith: min) }
             }
-        }.flatMapError { [self] _ in eventLoop.makeSucceededVoidFuture() }
+        }
     }
 
     /// One that misses this fetches them back from nobody: the others have none. Who still has them gives them to the others again, and they
@@ -102,26 +121,61 @@ final class TombstoneReclaim: @unchecked Sendable {
     }
 }
 
-extension DeviceLog {
-    /// Some tombstones of partitions, and where to go on; nil: that was all. Blocks.
-    fileprivate func tombstones(
-        _ policy: UInt8, _ partPower: Int, _ partitions: [UInt32], before: Timestamp, from first: PathHash
-    ) throws(DeviceLogError) -> (tombstones: [ReclaimTombstones.Tombstone], next: PathHash?) {
-        var found: [ReclaimTombstones.Tombstone] = []
-        var next: PathHash?
+/// What the last walks found in the partitions of one key space. It holds while a partition has the same digest. No I/O.
+struct TombstoneSurvey {
+    /// After this time all partitions are walked again, in case one changed during its walk and then changed back.
+    static let lifetime = TimeAmount.hours(24)
+    private static let maxPartitions = 65_536
+
+    private let partPower: Int
+    private let end: NIODeadline
+    private var walked: [UInt32: (digest: UInt64, oldest: Timestamp?)] = [:]
+
+    init(partPower: Int, now: NIODeadline) {
+        self.partPower = partPower
+        end = now + Self.lifetime
+    }
+
+    func isValid(partPower: Int, now: NIODeadline) -> Bool { partPower == self.partPower && now < end }
+
+    /// Whether a partition may have a tombstone from before that time.
+    func needsWalk(_ partition: UInt32, digest: UInt64, before: Timestamp) -> Bool {
+        guard let known = walked[partition], known.digest == digest else { return digest != 0 }
+        return known.oldest.map { $0 < before } ?? false
+    }
+
+    /// - Parameter digest: from before the walk.
+    mutating func note(_ partition: UInt32, digest: UInt64, oldest: Timestamp?) {
+        if walked.count < Self.maxPartitions || walked[partition] != nil { walked[partition] = (digest, oldest) }
+    }
+}
+
+/// One step of a walk through the tombstones of some partitions.
+private struct TombstonePage {
+    var due: [ReclaimTombstones.Tombstone] = []
+    /// By partition, of all tombstones that the step has passed.
+    var oldest: [UInt32: Timestamp] = [:]
+    /// Where the next step begins; `nil` after the last.
+    var next: PathHash?
+
+    /// Blocks.
+    init(
+        _ log: DeviceLog, _ policy: UInt8, _ partPower: Int, _ partitions: [UInt32], before: Timestamp,
+        from first: PathHash
+    ) throws(DeviceLogError) {
         let ranges = HashRange.of(partitions, partPower: partPower, from: first)
-        try versions(policy: policy, in: ranges) { key, version in
-            guard found.count < ReclaimTombstones.maximumTombstones else {
+        try log.versions(policy: policy, in: ranges) { key, version in
+            guard due.count < ReclaimTombstones.maximumTombstones else {
                 next = key.hash
                 return false
             }
+            guard version.kind == .tombstone else { return true }
             let timestamp = Timestamp(rawValue: version.timestamp)
-            if version.kind == .tombstone, timestamp < before {
-                found.append(ReclaimTombstones.Tombstone(hash: key.hash, timestamp: timestamp))
-            }
+            let partition = UInt32(key.hash.partition(partPower: partPower))
+            oldest[partition] = min(oldest[partition] ?? timestamp, timestamp)
+            if timestamp < before { due.append(ReclaimTombstones.Tombstone(hash: key.hash, timestamp: timestamp)) }
             return true
         }
-        return (found, next)
     }
 }
 
