@@ -53,6 +53,10 @@ package struct Configuration: Sendable {
     package var workers: WorkerPool?
     /// Whether the disk has to seek.
     package var isRotational = false
+    /// Where the index is to be; nil: in the device's directory.
+    package var externalIndex: ExternalIndex?
+    /// Of an index outside the device's directory, also one from an earlier start.
+    package var externalFileSystem: any FileSystem = POSIXFileSystem()
     /// A segment is rolled when a batch does not fit any more. At most 2 GiB; less on a small device (`fitted`).
     package var segmentSize = 256 << 20
     /// How far ahead of the write position a segment is filled with zeros in the background; 0 switches it off.

@@ -98,6 +98,7 @@ extension DeviceLog {
                 state.indexFailure = nil
             }
         } catch {
+            indexHome.note(error)
             let isNew = state.withLock { state in
                 defer { state.indexFailure = error }
                 return state.indexFailure == nil
@@ -190,6 +191,7 @@ extension DeviceLog {
 
     /// Reads the figures that only the disk has. Blocks.
     func measure(withSegments: Bool) {
+        indexHome.probe()
         let sizes = withSegments ? try? segmentSizes() : nil
         let live = catalog.memory.withLock { $0.liveBytes.values.reduce(0, +) }
         let space = try? directory.fileSystem.space(at: directory.path)

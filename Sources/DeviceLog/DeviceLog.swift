@@ -14,6 +14,7 @@ package final class DeviceLog: Sendable {
     let configuration: Configuration
     let logger: Logger
     let catalog: Catalog
+    package let indexHome: IndexHome
     let files: SegmentFiles
     let blobs: BlobFiles
     /// See `shareTwin`.
@@ -101,11 +102,14 @@ package final class DeviceLog: Sendable {
         // Before `device.json`, after which the directory is no longer a new one.
         if isNewcomer, try directory.isNew() { try standing.change { $0.everywhere = true } }
         try directory.check(identity)
-        let store: any IndexStore = if let index { index } else { try openIndex(directory, configuration, logger) }
         // Some file systems report no size.
         let capacity = (try? fileSystem.space(at: directory.path))?.total ?? 0
         let fitted = capacity > 0 ? configuration.fitted(toCapacity: capacity) : configuration
-        let log = try DeviceLog(directory, fileSystem, standing, fitted, logger, lock, store)
+        let home = IndexHome(directory, fitted, logger)
+        func recover(_ store: any IndexStore) throws(DeviceLogError) -> DeviceLog {
+            try DeviceLog(directory, fileSystem, standing, fitted, logger, lock, store, home)
+        }
+        let log = if let index { try recover(index) } else { try home.open(watch: fileSystem.watch, recover: recover) }
         // Spares of an earlier run may have the full size, and would pass it on to new segments.
         if fitted.segmentSize < configuration.segmentSize { log.removeSpares() }
         switch configuration.driver {
@@ -121,8 +125,9 @@ package final class DeviceLog: Sendable {
 
     private init(
         _ directory: DeviceDirectory, _ watched: WatchedFileSystem, _ standing: Standing,
-        _ configuration: Configuration, _ logger: Logger, _ lock: any File, _ index: any IndexStore
+        _ configuration: Configuration, _ logger: Logger, _ lock: any File, _ index: any IndexStore, _ home: IndexHome
     ) throws(DeviceLogError) {
+        indexHome = home
         self.watched = watched
         self.directory = directory
         self.standing = standing
@@ -189,32 +194,6 @@ package final class DeviceLog: Sendable {
             directory: directory.blobs, fileSystem: directory.fileSystem,
             first: try catalog.lastBlob(from: first).map { $0 + 1 } ?? first, configuration: configuration)
         return Found(catalog: catalog, blobs: blobs, recovered: recovered)
-    }
-
-    /// A damaged index is removed: the log has everything.
-    private static func openIndex(
-        _ directory: DeviceDirectory, _ configuration: Configuration, _ logger: Logger
-    ) throws(DeviceLogError) -> any IndexStore {
-        func open() throws(DeviceLogError) -> RunIndex {
-            try RunIndex(
-                directory: directory.index, fileSystem: directory.fileSystem,
-                policy: MergePolicy(smallest: configuration.indexRunSize), reserve: configuration.reserve,
-                memory: BlockMemory(limit: configuration.indexMemory))
-        }
-        do {
-            return try open()
-        } catch {
-            switch error {
-            case .corrupt: logger.error("The index is damaged and is rebuilt from the log")
-            case .unknownFormat(let reason):
-                logger.notice("The index is rebuilt from the log", metadata: ["reason": "\(reason)"])
-            // A full disk, say, is no damage.
-            case .wouldBlock, .quarantined, .full, .busy, .tooLarge, .io, .refused, .inUse, .unresponsive, .closed:
-                throw error
-            }
-            do { try RunIndex.destroy(directory.index, directory.fileSystem) } catch { throw DeviceLogError(error) }
-            return try open()
-        }
     }
 
     // MARK: Objects

@@ -27,6 +27,12 @@ package enum DeviceLogError: Error, Equatable, Sendable {
 }
 
 extension DeviceLogError {
+    static func missingLog(_ directory: String) -> DeviceLogError {
+        .refused(
+            reason: "\(directory) has no segments, but the index refers to some. Restore the directory, "
+                + "or empty the whole device directory so that the other replicas refill it")
+    }
+
     /// A file of a format that this program can't read: what it says must be neither guessed nor taken for damage.
     static func otherFormat(_ path: String, _ found: some BinaryInteger, known: some BinaryInteger) -> DeviceLogError {
         let writer = Int(found) > Int(known) ? "a newer" : "an older"

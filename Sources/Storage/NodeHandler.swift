@@ -139,6 +139,7 @@ package final class NodeHandler: StorageHandler {
         if statistics.isIndexDamaged { return "index damaged" }
         if statistics.isFull { return "full" }
         if log.isBehind { return "behind" }
-        return log.auditCheckpoint.map { clock.seconds - $0.since > Auditor.period } == true ? "audit overdue" : "ok"
+        if log.auditCheckpoint.map({ clock.seconds - $0.since > Auditor.period }) == true { return "audit overdue" }
+        return log.indexHome.isMisplaced ? "index misplaced" : "ok"
     }
 }

@@ -40,6 +40,22 @@ final class DeviceSetTests {
         return device
     }
 
+    @Test func theIndexOfARemovedDeviceIsDeleted() throws {
+        let files = POSIXFileSystem()
+        let root = scratch.directory.file("ssd")
+        let names = [device(0), device(1), device(10)].map {
+            ExternalIndex.name(for: DeviceIdentity(clusterID: "test", deviceID: Int($0.id)), at: $0.directory)
+        }
+        for name in names {
+            try files.createDirectory("\(root)/\(name)/index")
+            try AtomicFile.write([], to: "\(root)/\(name)/index/1.run")
+        }
+        let indexes = IndexDirectory(root, clusterID: "test", logger: silent)
+        indexes.remove(device(0))
+        indexes.remove(ids: [1])
+        #expect(try files.list(root) == [names[2]])
+    }
+
     @Test func aDeviceThatLeavesTheMapGoesWithItsCompactor() throws {
         #expect(try set.open([device(0), device(1)], isFounding: true, before: nil).map(\.id) == [0, 1])
         #expect(registry.statuses.map(\.name).sorted() == ["compactor-d0", "compactor-d1"])

@@ -22,6 +22,8 @@ package protocol FileSystem: Sendable {
     func link(_ path: String, to target: String) throws(FileError)
     /// Removes a file.
     func remove(_ path: String) throws(FileError)
+    /// Removes an empty directory.
+    func removeDirectory(_ path: String) throws(FileError)
     /// Makes creations, renames and removals in a directory durable.
     func syncDirectory(_ path: String) throws(FileError)
     func space(at path: String) throws(FileError) -> (free: Int64, total: Int64)
@@ -158,6 +160,8 @@ extension Int {
 }
 
 extension FileSystem {
+    package func removeDirectory(_ path: String) throws(FileError) { throw FileError(errno: EOPNOTSUPP) }
+
     package func link(_ path: String, to target: String) throws(FileError) { throw FileError(errno: EOPNOTSUPP) }
 
     package func appendZeros(_ path: String, at offset: Int64, count: Int) throws(FileError) {

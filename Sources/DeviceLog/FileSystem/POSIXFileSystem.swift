@@ -64,6 +64,10 @@ package struct POSIXFileSystem: FileSystem {
         guard unlink(path) == 0 else { throw FileError(errno: errno) }
     }
 
+    package func removeDirectory(_ path: String) throws(FileError) {
+        guard rmdir(path) == 0 else { throw FileError(errno: errno) }
+    }
+
     package func syncDirectory(_ path: String) throws(FileError) {
         let directory = try POSIXFile(path, O_RDONLY | O_DIRECTORY)
         guard fsync(directory.descriptor) == 0 else { throw FileError(errno: errno) }

@@ -73,9 +73,7 @@ struct Recovery {
     /// Refuses an empty log beside an index that refers to one: a rebuild would erase the index and delete every blob.
     private func requireLog(_ segments: [UInt32]) throws(DeviceLogError) {
         guard segments.isEmpty, let state = try? catalog.index.state(), state.covered.segment > 0 else { return }
-        throw .refused(
-            reason: "\(files.directory) has no segments, but the index refers to some. Restore the directory, "
-                + "or empty the whole device directory so that the other replicas refill it")
+        throw .missingLog(files.directory)
     }
 
     /// What a newer program wrote would look like damage, and be given up.

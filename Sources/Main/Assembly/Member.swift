@@ -150,7 +150,7 @@ final class Member: Sendable {
     ///
     /// - Parameter isFounding: whether this start has made the cluster.
     func serve(
-        _ places: MemberOptions.Places, replication: ReplicationTimes, isFounding: Bool, process: ServerProcess,
+        _ places: MemberOptions.Places, replication: ReplicationOptions, isFounding: Bool, process: ServerProcess,
         parts: Parts
     ) throws {
         map.hearNewestMap()
@@ -168,11 +168,11 @@ final class Member: Sendable {
         let storage = try afterMap.start("devices") {
             try StorageAssembly(
                 devices: devices, directory: directory, clusterID: identity.clusterID, rings: rings, nodes: nodes,
-                group: process.group, workers: process.workers, clock: process.clock, replication: replication,
+                group: process.group, workers: process.workers, clock: process.clock, replication: replication.times,
                 tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: true, start: start),
                 objectKeys: ObjectKeys(clusterKey: identity.accessKey, managed: keys),
                 isFounding: isFounding && devices.allSatisfy(\.isEmpty), before: last,
-                logger: process.logger
+                indexDirectory: replication.indexDirectory, logger: process.logger
             ) { [service = self.map, listener] in
                 // A guest's export may be older than every node.
                 $0.makeSucceededFuture(service.map?.isUpgraded == true && listener.oldestPeerVersion >= .version11)
@@ -200,7 +200,7 @@ final class Member: Sendable {
         try LinkMetrics.register(listener, on: process.registry)
         if node.role.hasAPI {
             let usage = try ClusterMetrics(
-                map: self.map, storage: storage, rings: rings, interval: replication.interval, process: process)
+                map: self.map, storage: storage, rings: rings, interval: replication.times.interval, process: process)
             clusterMetrics.withLock { $0 = usage }
         }
         for folder in directory.unusedDeviceFolders(besides: map.devices(of: node.id).map(\.path)) {

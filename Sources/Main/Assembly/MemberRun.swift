@@ -17,7 +17,7 @@ struct MemberRun {
     let process: ServerProcess
     let parts: Parts
 
-    let replication: ReplicationTimes
+    let replication: ReplicationOptions
     let host: HostStart
     /// `nil` unless the OpenStack services run here.
     let cloudOptions: CloudRun.Options?

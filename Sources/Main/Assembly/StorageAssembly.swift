@@ -30,12 +30,13 @@ final class StorageAssembly: Sendable {
         devices: [NodeDevice], directory: ClusterDirectory, clusterID: String, rings: CurrentRings,
         nodes: any NodeDirectory, group: any EventLoopGroup, workers: WorkerPool, clock: ClockKeeper,
         replication: ReplicationTimes, tieBreak: UInt64, objectKeys: ObjectKeys? = nil, isFounding: Bool,
-        before: ClusterRings? = nil, logger: Logger, mayShard: @escaping ShardWorker.Gate
+        before: ClusterRings? = nil, indexDirectory: String?, logger: Logger, mayShard: @escaping ShardWorker.Gate
     ) throws {
         registry = try WorkerSettingsFile(directory).registry()
         self.devices = try DeviceSet(
-            opener: DeviceOpener(clusterID: clusterID, devices: devices.count, logger: logger), registry: registry,
-            directory: directory, rings: rings, logger: logger)
+            opener: DeviceOpener(
+                clusterID: clusterID, devices: devices.count, indexDirectory: indexDirectory, logger: logger),
+            registry: registry, directory: directory, rings: rings, logger: logger)
         let served = try self.devices.open(devices, isFounding: isFounding, before: before)
         let logs = Self.logs(served)
         self.directory = directory

@@ -98,7 +98,7 @@ struct JoinCommand: ServingCommand {
         file.storagePort = member.storagePort
         try file.write(to: directory)
         try MemberRun(
-            member: member, places: places, process: process, parts: parts, replication: replication.times, host: host,
+            member: member, places: places, process: process, parts: parts, replication: replication, host: host,
             cloudOptions: cloudOptions
         ).run(
             isFounding: false, firstKey: nil, data: data, json: server.json)

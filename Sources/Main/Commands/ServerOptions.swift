@@ -106,6 +106,12 @@ struct ReplicationOptions: ParsableArguments {
         transform: { Int64(try OptionValues.wholeSeconds($0)) })
     var delayReaping: Int64 = 0
 
+    @Option(
+        help: ArgumentHelp(
+            "An existing directory on an SSD, in which the hard disks keep their indexes.",
+            discussion: "Without it, or if the SSD fails, each index is on its own disk.", valueName: "path"))
+    var indexDirectory: String?
+
     /// 30 days.
     private static let longestDelay: Int64 = 2_592_000
 
@@ -123,6 +129,9 @@ struct ReplicationOptions: ParsableArguments {
         }
         guard (0...Self.longestDelay).contains(delayReaping) else {
             throw ValidationError("--delay-reaping is a number of seconds from 0 to \(Self.longestDelay)")
+        }
+        if let indexDirectory, !indexDirectory.hasPrefix("/") {
+            throw ValidationError("--index-directory is an absolute path, not \(indexDirectory)")
         }
         guard abs(clockOffsetMs) <= Self.longestClockOffset else {
             throw ValidationError("--clock-offset-ms is ten years at most")

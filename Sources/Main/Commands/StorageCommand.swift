@@ -65,7 +65,7 @@ struct StorageCommand: ServingCommand {
             nodes: nodes, group: process.group, workers: process.workers, clock: process.clock,
             replication: replication.times,
             tieBreak: try number.tieBreak(ofLowestID: here[0].id, in: table, logger: process.logger),
-            isFounding: devices.allSatisfy(\.isEmpty),
+            isFounding: devices.allSatisfy(\.isEmpty), indexDirectory: replication.indexDirectory,
             logger: process.logger, mayShard: upgrade.isComplete)
         let remote = table.connect(
             except: (server.listen, port, LocalNode(handler: storage.handler)), group: process.group,

@@ -130,7 +130,7 @@ struct UpCommand: ServingCommand {
         }
         try file.write(to: directory)
         try MemberRun(
-            member: member, places: places, process: process, parts: parts, replication: replication.times, host: host,
+            member: member, places: places, process: process, parts: parts, replication: replication, host: host,
             cloudOptions: cloudOptions
         ).run(
             isFounding: isFounding, firstKey: firstKey, data: data, json: server.json)

@@ -18,9 +18,12 @@ package struct DeviceOpener: Sendable {
     let logger: Logger
     /// Bytes of each device's block cache.
     private let indexMemory: Int
+    /// Where hard disks keep their indexes; nil: on themselves.
+    let indexDirectory: IndexDirectory?
 
     /// - Parameter devices: how many the node has at its start. Their block caches share a sixteenth of its memory.
-    package init(clusterID: String, devices: Int, logger: Logger) {
+    package init(clusterID: String, devices: Int, indexDirectory: String? = nil, logger: Logger) {
+        self.indexDirectory = indexDirectory.map { IndexDirectory($0, clusterID: clusterID, logger: logger) }
         indexMemory = max(ProcessMemory.available() / 16 / max(devices, 4), 4 << 20)
         self.clusterID = clusterID
         self.logger = logger
@@ -49,6 +52,7 @@ package struct DeviceOpener: Sendable {
         let fileSystem: any FileSystem =
             models.map { ModelledDisk(control: "\($0)/\(device.name)") } ?? POSIXFileSystem()
         configuration.isRotational = models != nil || BlockDevice.isRotational(holding: device.directory)
+        if configuration.isRotational { configuration.externalIndex = indexDirectory?.index(of: device) }
         configuration.compactionSteering = CompactionSteering(
             begin: { compactor.beginPass(total: $0) },
             advance: { compactor.advance($0, isHurried: $1 == .shortOfSpace) },

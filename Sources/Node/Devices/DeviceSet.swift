@@ -86,6 +86,10 @@ package final class DeviceSet: Sendable {
                 for device in devices {
                     state.slots[device.id] = Slot(device: device, phase: opening(device, state, isFounding: isFounding))
                 }
+                if let indexes = opener.indexDirectory {
+                    let former = state.disks.entries.keys.filter { id in !devices.contains { $0.id == id } }
+                    _ = DiskTask(ended) { indexes.remove(ids: former) }
+                }
                 let began = ContinuousClock.now
                 wait { [slots = state.slots] in
                     let left = slots.values.count(where: \.isOpening)
@@ -165,7 +169,7 @@ package final class DeviceSet: Sendable {
             for slot in gone { state.slots[slot.device.id] = nil }
             // Nobody may find a device that is being closed.
             publish(state)
-            let closing = gone.compactMap(\.opened).map { close($0) }
+            let closing = gone.map { remove($0) }
             for slot in gone { if case .opening(let task) = slot.phase { state.abandoned.append(task) } }
             let began = ContinuousClock.now
             for device in new { state.slots[device.id] = Slot(device: device, phase: opening(device, state)) }
@@ -234,6 +238,7 @@ package final class DeviceSet: Sendable {
     private func reasonToReopen(_ log: DeviceLog, _ state: State) -> String? {
         let (statistics, health) = (log.recentStatistics, log.health)
         guard health.condition == .healthy else { return nil }
+        if log.indexHome.needsReopening, !statistics.isReadOnly { return "its index directory cannot be used" }
         if statistics.isReadOnly { return health.isWritable ? "its disk can write again" : nil }
         // The rebuild takes one replica away, so the others must be there.
         let areAllWell = state.slots.values.allSatisfy { $0.opened?.log.health.condition == .healthy }
@@ -299,6 +304,15 @@ package final class DeviceSet: Sendable {
         // One that an operator holds would hold the closing too.
         registry.remove(opened.compactor)
         return DiskTask(ended) { opened.log.close() }
+    }
+
+    /// Closes a device that has left the node, and deletes its index if that is on another disk.
+    private func remove(_ slot: Slot) -> DiskTask<Void> {
+        if let opened = slot.opened { registry.remove(opened.compactor) }
+        return DiskTask(ended) { [log = slot.opened?.log, device = slot.device, indexes = opener.indexDirectory] in
+            log?.close()
+            indexes?.remove(device)
+        }
     }
 
     private func publish(_ state: State) {

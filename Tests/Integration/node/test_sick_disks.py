@@ -5,6 +5,7 @@ import concurrent.futures
 import json
 import os
 import re
+import shutil
 import subprocess
 import time
 import unittest
@@ -173,6 +174,23 @@ class SickDiskTests(SickDiskTestCase):
         self.assertIn("d6 has not been checked completely", self.findings())
         self.command("workers", "pace", "auditor", 0)
         eventually(lambda: "d6" not in self.findings(), "a pass clears it")
+
+
+class IndexDirectoryTests(SickDiskTestCase):
+    def prepare(self):
+        self.ssd = self.node.scratch / "ssd"
+        self.ssd.mkdir()
+        self.node.arguments += ["--index-directory", str(self.ssd)]
+
+    def test_the_loss_of_the_ssd_costs_only_a_rebuild(self):
+        self.assertEqual(self.node.stop(), 0)
+        self.assertEqual(len(list(self.ssd.glob("*/index/manifest"))), 6)
+        self.assertEqual(list(self.disks.glob("*/index/manifest")), [])
+        shutil.rmtree(self.ssd)
+        self.node.start()
+        self.assert_all_is_there()
+        eventually(lambda: "cannot use the index directory" in self.findings(), "doctor reports it")
+        self.assertFalse(self.ssd.exists())
 
 
 @unittest.skipUnless(os.geteuid() == 0, "mounts need root")

@@ -114,6 +114,12 @@ package struct ClusterHealth {
                 "audit-overdue",
                 "Device \(name) has not been checked completely for 30 days, so damage may go unnoticed.",
                 fix: "On \(node), resume the auditor or raise its pace: \(command("workers")).")
+        case "index misplaced":
+            return .problem(
+                "index-misplaced", "Device \(name) cannot use the index directory, so its reads are slower.",
+                fix:
+                    "The log of \(node) has the reason. Repair or mount the SSD, or make room on it, and restart the node."
+            )
         default: return nil
         }
     }
