@@ -101,7 +101,7 @@ let package = Package(
         .target(
             name: "Ring", dependencies: ["JSON", "CCrypto", "CZlib"], path: "Sources/Ring",
             swiftSettings: settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]),
-        target("Access", "Base/Access", ["JSON", "Encoding", "Cryptography", "CCrypto", "CDigest"]),
+        target("Access", "Base/Access", ["JSON", "Encoding", "Cryptography", "Daemon", "CCrypto", "CDigest"]),
         target("Addressing", "Base/Addressing", []),
         target("Throttling", "Base/Throttling", []),
         target("Patterns", "Base/Patterns", ["CPCRE2"]),

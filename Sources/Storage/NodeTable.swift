@@ -1,9 +1,9 @@
+internal import Daemon
 package import StorageWire
-internal import Synchronization
 
 /// Devices by the node that has them. The table is replaced when the cluster changes.
 package final class NodeTable: NodeDirectory {
-    private let nodes = Mutex<[(any StorageNode)?]>([])
+    private let nodes = ReadMostly<[(any StorageNode)?]>([])
 
     package init() {}
 
@@ -11,10 +11,11 @@ package final class NodeTable: NodeDirectory {
         let count = (nodes.keys.max().map { Int($0) } ?? -1) + 1
         var table = [(any StorageNode)?](repeating: nil, count: count)
         for (device, node) in nodes { table[Int(device)] = node }
-        self.nodes.withLock { $0 = table }
+        self.nodes.update { $0 = table }
     }
 
     package func node(ofDevice device: UInt16) -> (any StorageNode)? {
-        nodes.withLock { Int(device) < $0.count ? $0[Int(device)] : nil }
+        let nodes = nodes.value
+        return Int(device) < nodes.count ? nodes[Int(device)] : nil
     }
 }

@@ -1,3 +1,4 @@
+import Daemon
 import Synchronization
 
 /// An identity service that another node has. It is asked before a request begins, so that no event loop waits for it.
@@ -23,10 +24,13 @@ package final class DistantAnswers: Sendable {
         var known: [IdentityQuestion: Known] = [:]
         /// What nobody has: whoever makes up tokens makes nobody else forgotten.
         var nobodys: [IdentityQuestion: UInt64] = [:]
-        var revision: UInt64 = 0
     }
 
     private let state = Mutex(State())
+    /// The entries of `State.known` that each event loop has used. Changed only under the lock of `state`.
+    private let copies = PerLoop<[IdentityQuestion: Known]> { [:] }
+    /// Grows after the outdated copies are gone, so that no answer is older than a revision that was read before it.
+    private let changes = Atomic<UInt64>(0)
 
     /// Seconds: a token that was revoked, or a role that was taken away, may go on for as long.
     package static let fresh: UInt64 = 5
@@ -38,22 +42,27 @@ package final class DistantAnswers: Sendable {
     package init() {}
 
     /// Another number when an answer is no longer what it was.
-    package var revision: UInt64 { state.withLock { $0.revision } }
+    package var revision: UInt64 { changes.load(ordering: .sequentiallyConsistent) }
 
     package func isFresh(_ question: IdentityQuestion, now: UInt64) -> Bool {
-        state.withLock { state in
-            let time = state.known[question]?.tried ?? state.nobodys[question]
-            return time.map { now < $0 + Self.fresh } ?? false
-        }
+        let time = known(question)?.tried ?? state.withLock { $0.known[question]?.tried ?? $0.nobodys[question] }
+        return time.map { now < $0 + Self.fresh } ?? false
     }
 
     /// `nil` when it was not asked, or too long ago.
     package func answer(_ question: IdentityQuestion, now: UInt64) -> IdentityAnswer? {
-        state.withLock { state in
-            state.known[question].flatMap { known in
-                let isGood = now < known.time + Self.longest && now < known.tried + Self.usable
-                return isGood && now < known.answer.expiry ? known.answer : nil
-            }
+        known(question).flatMap { known in
+            let isGood = now < known.time + Self.longest && now < known.tried + Self.usable
+            return isGood && now < known.answer.expiry ? known.answer : nil
+        }
+    }
+
+    private func known(_ question: IdentityQuestion) -> Known? {
+        if let copy = copies.withValue({ $0[question] }) { return copy }
+        return state.withLock { state in
+            let known = state.known[question]
+            copies.withValue { $0[question] = known }
+            return known
         }
     }
 
@@ -63,7 +72,10 @@ package final class DistantAnswers: Sendable {
 
     package func note(_ answer: IdentityAnswer, to question: IdentityQuestion, now: UInt64) {
         state.withLock { state in
-            if let before = state.known[question]?.answer, before != answer { state.revision += 1 }
+            copies.withEach { $0[question] = nil }
+            if let before = state.known[question]?.answer, before != answer {
+                changes.add(1, ordering: .sequentiallyConsistent)
+            }
             guard answer.identity != nil else {
                 state.known[question] = nil
                 if state.nobodys.count >= Self.mostNobodys { state.nobodys.removeAll() }
@@ -73,7 +85,8 @@ package final class DistantAnswers: Sendable {
             state.nobodys[question] = nil
             if state.known.count >= Self.most {
                 state.known.removeAll()
-                state.revision += 1
+                copies.withEach { $0.removeAll() }
+                changes.add(1, ordering: .sequentiallyConsistent)
             }
             state.known[question] = Known(answer: answer, time: now, tried: now)
         }
@@ -86,6 +99,7 @@ package final class DistantAnswers: Sendable {
         state.withLock { state in
             guard let known = state.known[question], now < known.time + Self.longest else { return false }
             state.known[question]?.tried = now
+            copies.withEach { $0[question] = nil }
             return true
         }
     }

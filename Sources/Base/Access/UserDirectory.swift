@@ -1,3 +1,4 @@
+import Daemon
 import Synchronization
 
 /// The v1 users as a running server sees them: authenticates, issues and verifies tokens, and notices edits of the
@@ -22,32 +23,40 @@ package final class UserDirectory: TokenVerifier {
         let text: [UInt8]
         let expiry: UInt64
         let identity: Identity
+        /// Of the users that it was verified against. Generations may have changed in any other.
+        let revision: UInt64
 
-        init(text: [UInt8], expiry: UInt64, identity: Identity) {
+        init(text: [UInt8], expiry: UInt64, identity: Identity, revision: UInt64) {
+            self.revision = revision
             self.text = text
             self.expiry = expiry
             self.identity = identity
         }
     }
 
-    private struct State {
-        var users: UserFile
-        var version: UserStore.Version?
+    /// The users as they were read once. A class for the same reason.
+    private final class Loaded: Sendable {
+        let users: UserFile
+        let version: UserStore.Version?
         /// Counts how often other users came into force.
-        var revision: UInt64 = 0
+        let revision: UInt64
+
+        init(_ users: UserFile, version: UserStore.Version?, revision: UInt64) {
+            self.users = users
+            self.version = version
+            self.revision = revision
+        }
+    }
+
+    private struct State {
+        var loaded: Loaded
         /// Second of the last look at the file.
         var lastCheck: UInt64
         var lastFailure: UserStore.Failure?
-        /// Direct-mapped by the end of the token, which is the end of a MAC and so evenly spread.
-        var cache: [CachedToken?]
 
         mutating func use(_ users: UserFile, version: UserStore.Version?) {
-            self.users = users
-            self.version = version
-            revision += 1
+            loaded = Loaded(users, version: version, revision: loaded.revision + 1)
             lastFailure = nil
-            // Generations may have changed.
-            cache = Array(repeating: nil, count: UserDirectory.cacheSlots)
         }
     }
 
@@ -55,11 +64,13 @@ package final class UserDirectory: TokenVerifier {
     private let signer: MessageAuthenticator
     private let sessions: SealedBox
     private let lifetime: UInt64
-    private let state: Mutex<State>
+    private let state: ReadMostly<State>
+    /// Direct-mapped by the end of the token, which is the end of a MAC and so evenly spread. Empty until it is used.
+    private let tokens = PerLoop<[CachedToken?]> { [] }
     /// Held from reading the file to using it: what was read earlier does not replace what was read later.
     private let reloading = Mutex(())
-    private let identityService = Mutex<(any IdentityProvider)?>(nil)
-    private let distant = Mutex<(any DistantIdentityProvider)?>(nil)
+    private let identityService = ReadMostly<(any IdentityProvider)?>(nil)
+    private let distant = ReadMostly<(any DistantIdentityProvider)?>(nil)
     /// Whether there is one: every request asks that.
     private let isDistant = Atomic(false)
 
@@ -75,15 +86,12 @@ package final class UserDirectory: TokenVerifier {
         sessions = SealedBox(key: clusterKey.derive("sessions"))
         lifetime = UInt64(clamping: max(1, tokenLifetime.components.seconds))
         let version = try store.version()
-        state = Mutex(
-            State(
-                users: try store.load(), version: version, lastCheck: now, lastFailure: nil,
-                cache: Array(repeating: nil, count: Self.cacheSlots)))
+        state = ReadMostly(State(loaded: Loaded(try store.load(), version: version, revision: 0), lastCheck: now))
     }
 
     /// Why the last reload failed, while the users read before stay in force; nil when all is well.
     package var reloadFailure: UserStore.Failure? {
-        state.withLock { $0.lastFailure }
+        state.value.lastFailure
     }
 
     /// Works with what the file has now, at once. Blocks.
@@ -91,22 +99,19 @@ package final class UserDirectory: TokenVerifier {
         reloading.withLock { _ in
             do throws(UserStore.Failure) {
                 let version = try store.version()
-                let users = try store.load(knowing: state.withLock { $0.users })
-                state.withLock { $0.use(users, version: version) }
+                let users = try store.load(knowing: state.value.loaded.users)
+                state.update { $0.use(users, version: version) }
             } catch {
-                state.withLock { $0.lastFailure = error }
+                state.update { $0.lastFailure = error }
             }
         }
     }
 
     /// A token for `account:name` when `key` is right.
     package func authenticate(qualifiedName: [UInt8], key: [UInt8], now: UInt64) -> IssuedToken? {
-        let user = state.withLock { state in
-            refresh(&state, now: now)
-            let user = state.users.authenticate(qualifiedName: qualifiedName, key: key)
-            return user.flatMap { state.users.isSuspended($0.account) ? nil : $0 }
-        }
-        guard let user else { return nil }
+        let users = loaded(now: now).users
+        guard let user = users.authenticate(qualifiedName: qualifiedName, key: key), !users.isSuspended(user.account)
+        else { return nil }
         let token = SignedToken(
             account: user.account, user: user.name, roles: user.roles, groups: [], expiry: now + lifetime,
             generation: user.generation)
@@ -141,13 +146,13 @@ package final class UserDirectory: TokenVerifier {
                 guard !users.isSuspended(user.account) else { throw .unknownKey }
                 return Signer(user, of: users, accessKey: id, token: nil, secret: secret, session: nil)
             }
-            guard let known = identityService.withLock({ $0 })?.signer(id, now: now) else { throw .unknownKey }
+            guard let known = identityService.value?.signer(id, now: now) else { throw .unknownKey }
             return Signer(known.identity, accessKey: id, secret: known.secret)
         }
         guard let session = Session(token, accessKey: id, box: sessions) else { throw .invalidToken }
         guard now < session.expiry else { throw .expiredToken }
         if session.traits.contains(.ofIdentityService) {
-            guard let known = identityService.withLock({ $0 })?.signer(session.user, now: now),
+            guard let known = identityService.value?.signer(session.user, now: now),
                 Session.generation(of: known.identity, secret: known.secret) == session.generation
             else { throw .expiredToken }
             return Signer(
@@ -215,29 +220,23 @@ package final class UserDirectory: TokenVerifier {
 
     /// Another number after each change of the users: until then everything stays true that they were asked.
     package func revision(now: UInt64) -> UInt64 {
-        let revision = state.withLock { state in
-            refresh(&state, now: now)
-            return state.revision
-        }
         // Both only grow.
-        return revision &+ (identityService.withLock { $0 }?.revision ?? 0)
+        fileRevision(now: now) &+ (identityService.value?.revision ?? 0)
     }
+
+    /// The same for the users file alone, without asking the identity service.
+    package func fileRevision(now: UInt64) -> UInt64 { loaded(now: now).revision }
 
     /// Asks the users as they are now.
     package func users<Answer>(now: UInt64, _ question: (UserFile) -> Answer) -> Answer {
-        // Some questions are about all users: nobody else waits for them.
-        let users = state.withLock { state in
-            refresh(&state, now: now)
-            return state.users
-        }
-        return question(users)
+        question(loaded(now: now).users)
     }
 
     /// Changes the users, in the file and here, where that counts at once. Blocks.
     package func edit<Result>(
         _ change: (inout UserFile) throws(UserFile.Failure) -> Result
     ) throws(UserStore.Failure) -> Result {
-        let known = state.withLock { $0.users }
+        let known = state.value.loaded.users
         let result = try store.edit(knowing: known, change)
         reload()
         return result
@@ -256,26 +255,26 @@ package final class UserDirectory: TokenVerifier {
 
     /// Has OpenStack's identity service verify its tokens, and tell the secrets of its access keys.
     package func trust(_ provider: any IdentityProvider) {
-        identityService.withLock { $0 = provider }
+        identityService.update { $0 = provider }
         let provider = provider as? any DistantIdentityProvider
-        distant.withLock { $0 = provider }
+        distant.update { $0 = provider }
         isDistant.store(provider != nil, ordering: .releasing)
     }
 
     /// The identity service, where it has to be asked before a request begins.
     package var distantIdentity: (any DistantIdentityProvider)? {
         guard isDistant.load(ordering: .acquiring) else { return nil }
-        return distant.withLock { $0 }
+        return distant.value
     }
 
     /// See `IdentityProvider.acceptsNames(in:now:)`. A distant service must have been asked first.
     package func acceptsNames(in account: [UInt8], now: UInt64) -> Bool {
-        identityService.withLock { $0 }?.acceptsNames(in: account, now: now) ?? false
+        identityService.value?.acceptsNames(in: account, now: now) ?? false
     }
 
     /// See `IdentityProvider.has(_:now:)`. A distant service must have been asked first.
     package func identityServiceHas(_ principal: IdentityPrincipal, now: UInt64) -> Bool {
-        identityService.withLock { $0 }?.has(principal, now: now) ?? false
+        identityService.value?.has(principal, now: now) ?? false
     }
 
     /// Whether a token looks like one of the identity service.
@@ -284,30 +283,29 @@ package final class UserDirectory: TokenVerifier {
     }
 
     package func verify(_ token: UnsafeRawBufferPointer, now: UInt64) -> Identity? {
-        if token.starts(with: Self.fernet), let verifier = identityService.withLock({ $0 }) {
+        if token.starts(with: Self.fernet), let verifier = identityService.value {
             return verifier.verify(token, now: now)
         }
         guard (1...SignedToken.maximumLength).contains(token.count) else { return nil }
         let slot = Self.slot(token)
-        let known: Identity?? = state.withLock { state in
-            refresh(&state, now: now)
-            guard let cached = state.cache[slot],
-                cached.text.withUnsafeBytes({ equalInConstantTime($0, token) })
-            else { return nil }
-            return .some(now < cached.expiry ? cached.identity : nil)
+        let loaded = loaded(now: now)
+        if let cached = tokens.withValue({ $0.isEmpty ? nil : $0[slot] }), cached.revision == loaded.revision,
+            cached.text.withUnsafeBytes({ equalInConstantTime($0, token) })
+        {
+            return now < cached.expiry ? cached.identity : nil
         }
-        if let known { return known }
         guard let decoded = SignedToken.decode(token, signer: signer), now < decoded.expiry else { return nil }
-        return state.withLock { state in
-            let qualifiedName = decoded.account + [UInt8(ascii: ":")] + decoded.user
-            guard let user = state.users[qualifiedName], user.generation == decoded.generation else { return nil }
-            guard !state.users.isSuspended(user.account) else { return nil }
-            var identity = decoded.identity
-            identity.hasPolicies = !state.users.policies(of: user).isEmpty
-            state.cache[slot] = CachedToken(
-                text: Array(token), expiry: decoded.expiry, identity: identity)
-            return identity
+        let qualifiedName = decoded.account + [UInt8(ascii: ":")] + decoded.user
+        guard let user = loaded.users[qualifiedName], user.generation == decoded.generation else { return nil }
+        guard !loaded.users.isSuspended(user.account) else { return nil }
+        var identity = decoded.identity
+        identity.hasPolicies = !loaded.users.policies(of: user).isEmpty
+        let cached = CachedToken(text: Array(token), expiry: decoded.expiry, identity: identity, revision: loaded.revision)
+        tokens.withValue { tokens in
+            if tokens.isEmpty { tokens = Array(repeating: nil, count: Self.cacheSlots) }
+            tokens[slot] = cached
         }
+        return identity
     }
 
     private static func slot(_ token: UnsafeRawBufferPointer) -> Int {
@@ -316,14 +314,23 @@ package final class UserDirectory: TokenVerifier {
         return Int(hash ^ hash >> 15) & (cacheSlots - 1)
     }
 
+    private func loaded(now: UInt64) -> Loaded {
+        let known = state.value
+        guard known.lastCheck != now else { return known.loaded }
+        return state.update { state in
+            refresh(&state, now: now)
+            return state.loaded
+        }
+    }
+
     /// Looks at the file at most once a second. A file that cannot be read leaves the known users in force.
     private func refresh(_ state: inout State, now: UInt64) {
         guard now != state.lastCheck else { return }
         state.lastCheck = now
         do throws(UserStore.Failure) {
             let version = try store.version()
-            guard version != state.version else { return }
-            state.use(try store.load(knowing: state.users), version: version)
+            guard version != state.loaded.version else { return }
+            state.use(try store.load(knowing: state.loaded.users), version: version)
         } catch {
             state.lastFailure = error
         }

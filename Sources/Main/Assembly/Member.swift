@@ -354,7 +354,7 @@ final class Member: Sendable {
 final class MemberDoor: StorageHandler {
     private let map: MapService
     private let calls: NodeCalls
-    private let inside = Mutex<Inside?>(nil)
+    private let inside = ReadMostly<Inside?>(nil)
 
     private struct Inside {
         var devices: NodeHandler
@@ -420,7 +420,7 @@ final class MemberDoor: StorageHandler {
     }
 
     func open(_ devices: NodeHandler, users: UserService) {
-        inside.withLock { $0 = Inside(devices: devices, users: users) }
+        inside.update { $0 = Inside(devices: devices, users: users) }
     }
 
     func handle(_ request: StorageRequest, call: ServerCall) {
@@ -433,10 +433,10 @@ final class MemberDoor: StorageHandler {
             .putRow, .updateTable, .deleteTable, .deleteAccount, .readTable, .listTable, .status, .replication,
             .workers, .setWorker,
             .verifyObject, .savings, .clock:
-            guard let devices = inside.withLock({ $0?.devices }) else { return refuse(call) }
+            guard let devices = inside.value?.devices else { return refuse(call) }
             devices.handle(request, call: call)
         case .users(let query):
-            guard let users = inside.withLock({ $0?.users }) else { return refuse(call) }
+            guard let users = inside.value?.users else { return refuse(call) }
             users.handle(query, call: call)
         case .identity(let question): tell(question, call)
         case .nodeCall(let sealed): calls.handle(sealed, call)
@@ -447,5 +447,5 @@ final class MemberDoor: StorageHandler {
         call.reply(.failed(StorageFailure(.busy, "the devices are being opened")))
     }
 
-    func ended(_ call: ServerCall) { inside.withLock { $0?.devices }?.ended(call) }
+    func ended(_ call: ServerCall) { inside.value?.devices.ended(call) }
 }

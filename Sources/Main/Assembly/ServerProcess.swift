@@ -25,7 +25,9 @@ final class ServerProcess: Sendable {
     private let lock: DirectoryLock
 
     /// Threads for hashes and other work that takes the processor long. Each device has its own for its disk.
-    private static let workerThreads = 8
+    ///
+    /// Hashing and background work each take up to half as many as there are cores, which leaves four for the rest.
+    private static let workerThreads = max(8, System.coreCount + 4)
 
     /// - Parameter directory: only one process at a time may serve from it.
     init(directory: ClusterDirectory, log: StructuredLog, bufferMemory: Int?) throws {
@@ -39,13 +41,18 @@ final class ServerProcess: Sendable {
         clock = try ClockKeeper(directory: directory, logger: logger)
         try clock.register(on: registry)
         group = MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount)
-        for eventLoop in group.makeIterator() { eventLoop.execute { EventLoopThread.mark() } }
+        for eventLoop in group.makeIterator() {
+            eventLoop.execute {
+                EventLoopThread.mark()
+                LoopSlot.claim()
+            }
+        }
         CrashReport.crashIfAsked(on: group.next())
         try registry.counter("ringfort_event_loop_disk_calls_total", "Calls that could have blocked an event loop; a bug") {
             Double(EventLoopThread.blockingCalls)
         }
         workers = WorkerPool(
-            threads: Self.workerThreads, backgroundThreads: max(1, min(System.coreCount / 2, Self.workerThreads / 2)),
+            threads: Self.workerThreads, backgroundThreads: max(1, System.coreCount / 2),
             idleSeconds: nil)
         try workers.start()
         Self.tuneAllocator()
@@ -96,7 +103,9 @@ final class ServerProcess: Sendable {
     /// Buffers of requests come and go by the thousand: giving their pages back each time and faulting them in again costs more than
     /// the requests themselves.
     private static func tuneAllocator() {
-        kernel_keep_memory( /* largestPooled: */4 << 20, /* keptFree: */ 32 << 20, /* arenas: */ 4)
+        // Each arena has one lock, and keeps free memory of its own.
+        let arenas = Int32(clamping: max(4, System.coreCount / 2))
+        kernel_keep_memory( /* largestPooled: */4 << 20, /* keptFree: */ 32 << 20, arenas)
     }
 
     /// A connection is a descriptor, and so is an open body.

@@ -6,19 +6,29 @@ import S3Protocol
 
 /// Who has signed requests of late, found again by what their clients say before each signature. Bound to its event loop.
 package final class KnownSigners {
+    /// Of the users file alone, and together with the identity service.
+    private typealias Revisions = (file: UInt64, all: UInt64)
+
     private final class Entry<Line> {
         let line: Line
         /// Of the users that it was learned from.
         let revision: UInt64
+        /// The store's own users do not depend on the identity service, whose revision takes a shared lock.
+        let needsIdentityService: Bool
         let user: Requester.User
         /// In seconds. Roles from the identity service can expire without a new revision, so they are soon checked again.
         let expiry: UInt64
 
-        init(_ line: Line, _ revision: UInt64, _ user: Requester.User, now: UInt64) {
+        init(_ line: Line, _ revisions: Revisions, _ user: Requester.User, now: UInt64) {
             expiry = user.signer?.isOfIdentityService == true ? now + 1 : .max
             self.line = line
-            self.revision = revision
+            needsIdentityService = user.signer?.isOfProject ?? true
+            revision = needsIdentityService ? revisions.all : revisions.file
             self.user = user
+        }
+
+        func isCurrent(in users: UserDirectory, now: UInt64) -> Bool {
+            now < expiry && revision == (needsIdentityService ? users.revision(now: now) : users.fileRevision(now: now))
         }
     }
 
@@ -43,9 +53,12 @@ package final class KnownSigners {
         }
         guard let signature else { return .anonymous }
         let token = head.value(of: "x-amz-security-token") ?? parameters.all(from: "x-amz-security-token").first?.value
-        let revision = gateway.users.revision(now: gateway.now())
+        // Sessions are not remembered.
+        guard token?.isEmpty ?? true else { return try Requester(verifying: signature, token: token, gateway) }
+        let now = gateway.now()
+        let revisions = (gateway.users.fileRevision(now: now), gateway.users.revision(now: now))
         let requester = try Requester(verifying: signature, token: token, gateway)
-        remember(requester, head, gateway, revision: revision)
+        remember(requester, head, gateway, revisions: revisions)
         return requester
     }
 
@@ -58,7 +71,7 @@ package final class KnownSigners {
                 let end = value.count - SignedLine.signatureLength
                 let line = UnsafeRawBufferPointer(rebasing: value[..<end])
                 guard let entry = entries[place(of: line)], Self.isSame(entry.line.text, line),
-                    now < entry.expiry, entry.revision == gateway.users.revision(now: now)
+                    entry.isCurrent(in: gateway.users, now: now)
                 else { return nil }
                 return head.withMethod { method in
                     head.withPathAndQuery { path in
@@ -83,7 +96,7 @@ package final class KnownSigners {
                     return nil
                 }
                 let now = gateway.now()
-                guard now < entry.expiry, entry.revision == gateway.users.revision(now: now) else { return nil }
+                guard entry.isCurrent(in: gateway.users, now: now) else { return nil }
                 return head.withMethod {
                     entry.line.signingTime(method: $0, query, now: now, fields: head.forEachField)
                 }
@@ -97,8 +110,8 @@ package final class KnownSigners {
 
     /// To be told of each signer that was found out in another way.
     ///
-    /// - Parameter revision: of the users before they were asked.
-    private func remember(_ requester: Requester, _ head: RequestHead, _ gateway: Gateway, revision: UInt64) {
+    /// - Parameter revisions: of the users before they were asked.
+    private func remember(_ requester: Requester, _ head: RequestHead, _ gateway: Gateway, revisions: Revisions) {
         guard let signed = requester.signature?.whole, let user = requester.user, let signer = user.signer,
             signer.session == nil,
             // Another node has to be asked again and again whether they still exist.
@@ -109,19 +122,19 @@ package final class KnownSigners {
             return head.withPathAndQuery { target in
                 guard let query = PresignedQuery(target: target) else { return }
                 let index = place(of: query.lead)
-                if let known = urls[index], now < known.expiry, known.revision == revision, known.line.matches(query) {
+                if let known = urls[index], known.isCurrent(in: gateway.users, now: now), known.line.matches(query) {
                     return
                 }
                 guard let url = SignedURL(query, signed.signature, secret: signed.secret, keys: gateway.signingKeys)
                 else { return }
-                urls[index] = Entry(url, revision, user, now: now)
+                urls[index] = Entry(url, revisions, user, now: now)
             }
         }
         guard let authorization = head.first(.authorization).map({ Array($0) }),
             let line = SignedLine(authorization, signed.signature, secret: signed.secret, keys: gateway.signingKeys)
         else { return }
         let index = line.text.withUnsafeBytes { place(of: $0) }
-        entries[index] = Entry(line, revision, user, now: now)
+        entries[index] = Entry(line, revisions, user, now: now)
     }
 
     private static func isSame(_ text: [UInt8], _ line: UnsafeRawBufferPointer) -> Bool {

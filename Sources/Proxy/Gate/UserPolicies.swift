@@ -1,4 +1,5 @@
 import Access
+import Daemon
 package import Logging
 import S3Protocol
 import Synchronization
@@ -7,9 +8,21 @@ import Synchronization
 package final class UserPolicies: Sendable {
     private static let most = 1024
     private let known = Mutex<[[UInt8]: UserPolicy]>([:])
+    /// Those that each event loop has used, again at most `most`.
+    private let copies = PerLoop<[[UInt8]: UserPolicy]> { [:] }
 
     /// - Throws: `MalformedPolicy`
     func policy(_ document: [UInt8], of user: [UInt8], logger: Logger) throws(S3Error) -> UserPolicy {
+        if let policy = copies.withValue({ $0[document] }) { return policy }
+        let policy = try read(document, of: user, logger: logger)
+        copies.withValue { copies in
+            if copies.count >= Self.most { copies.removeAll() }
+            copies[document] = policy
+        }
+        return policy
+    }
+
+    private func read(_ document: [UInt8], of user: [UInt8], logger: Logger) throws(S3Error) -> UserPolicy {
         if let policy = known.withLock({ $0[document] }) { return policy }
         let policy = try UserPolicy(stored: document)
         if let problem = policy.problem { Self.report(problem, of: user, to: logger) }

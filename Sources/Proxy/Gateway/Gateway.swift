@@ -1,10 +1,10 @@
 package import Access
+import Daemon
 package import HTTPServer
 package import Logging
 package import NIOCore
 package import S3Protocol
 package import StorageWire
-import Synchronization
 package import Throttling
 
 /// What the requests of both APIs share, on all event loops.
@@ -20,7 +20,7 @@ package final class Gateway: Sendable {
     let pacedTransfers: PacedTransfers
     let metadataTurns = MetadataTurns()
     let quotaCommits = QuotaCommits()
-    package let signingKeys = SigningKeys()
+    private let signingKeyCaches = PerLoop<SigningKeys?> { nil }
     let userPolicies = UserPolicies()
     package let policySubjects: PolicySubjects
     package let issuerKeys = IssuerKeys()
@@ -39,7 +39,7 @@ package final class Gateway: Sendable {
     package let nodesLacking: VersionCheck?
     /// Whether a node from before protocol 11 may run, now or after a rollback. Once false, it stays so.
     package let hasOlderNodes: @Sendable () -> Bool
-    private let transactionIDs: Mutex<TransactionIDGenerator>
+    private let transactionIDs: PerLoop<TransactionIDGenerator>
 
     /// - Parameter seed: random, makes transaction ids and multipart boundaries.
     package init(
@@ -62,7 +62,17 @@ package final class Gateway: Sendable {
         logsRequests = logger.logLevel <= .debug
         self.timestamps = timestamps
         self.version = version
-        transactionIDs = Mutex(TransactionIDGenerator(seed: seed))
+        var generator = TransactionIDGenerator(seed: seed)
+        transactionIDs = PerLoop { generator.split() }
+    }
+
+    /// Those of the calling event loop.
+    package var signingKeys: SigningKeys {
+        signingKeyCaches.withValue { cache in
+            let keys = cache ?? SigningKeys()
+            cache = keys
+            return keys
+        }
     }
 
     /// Seconds since 1970.
@@ -70,7 +80,7 @@ package final class Gateway: Sendable {
 
     package func transactionID(extra: [UInt8]?) -> [UInt8] {
         let now = now()
-        return transactionIDs.withLock { $0.next(now: now, extra: extra) }
+        return transactionIDs.withValue { $0.next(now: now, extra: extra) }
     }
 
     func randomBoundary() -> (high: UInt64, low: UInt64) {

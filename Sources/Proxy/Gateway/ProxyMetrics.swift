@@ -1,6 +1,5 @@
 package import Daemon
 package import HTTPServer
-import Synchronization
 
 /// What the proxy counts.
 package final class ProxyMetrics: Sendable {
@@ -12,7 +11,7 @@ package final class ProxyMetrics: Sendable {
     package let buckets = BucketMetrics()
     let delayedByLimit, refusedByLimit: Counter
     package let recorder: RequestRecorder
-    private let operations = Mutex<[RequestOperation: OperationMetrics]>([:])
+    private let operations = PerLoop<[RequestOperation: OperationMetrics]> { [:] }
 
     private static let methods: [(HTTPMethod?, String)] = [
         (.get, "GET"), (.head, "HEAD"), (.put, "PUT"), (.post, "POST"), (.delete, "DELETE"), (.copy, "COPY"),
@@ -46,9 +45,9 @@ package final class ProxyMetrics: Sendable {
             "ringfort_http_sent_bytes_total", "Bytes of object bodies sent", labels: [])
     }
 
-    /// Returns the series of an operation. Its name is only built the first time.
+    /// Returns the series of an operation. Its name is only built the first time on each event loop.
     package func metrics(of operation: RequestOperation) -> OperationMetrics {
-        operations.withLock { operations in
+        operations.withValue { operations in
             if let known = operations[operation] { return known }
             let metrics = recorder.metrics(api: operation.api, operation: operation.name)
             operations[operation] = metrics

@@ -1,3 +1,4 @@
+import Daemon
 import Synchronization
 
 /// Counts the successful requests of each account for billing, once it is started.
@@ -6,11 +7,11 @@ package final class AccountTally: Sendable {
         package var reads = 0, writes = 0, receivedBytes = 0, sentBytes = 0
     }
 
-    /// Further accounts are not counted until the counts are collected.
+    /// On each event loop. Further accounts are not counted until the counts are collected.
     private static let maxAccounts = 100_000
 
     private let isCounting = Atomic(false)
-    private let counts = Mutex<[[UInt8]: Counts]>([:])
+    private let counts = PerLoop<[[UInt8]: Counts]> { [:] }
 
     package func start() { isCounting.store(true, ordering: .relaxed) }
 
@@ -19,7 +20,7 @@ package final class AccountTally: Sendable {
         let request = Counts(
             reads: isRead ? 1 : 0, writes: isRead ? 0 : 1, receivedBytes: Int(clamping: receivedBytes),
             sentBytes: Int(clamping: sentBytes))
-        counts.withLock { counts in
+        counts.withValue { counts in
             guard counts.count < Self.maxAccounts || counts[account] != nil else { return }
             counts[account, default: Counts()].add(request)
         }
@@ -27,13 +28,16 @@ package final class AccountTally: Sendable {
 
     /// Hands the counts since the last call to `record`. They are kept if it throws.
     package func collect(_ record: ([[UInt8]: Counts]) throws -> Void) rethrows {
-        let taken = counts.withLock { counts in
-            defer { counts = [:] }
-            return counts
+        var parts: [[[UInt8]: Counts]] = []
+        counts.withEach { counts in
+            parts.append(counts)
+            counts = [:]
         }
+        var taken: [[UInt8]: Counts] = [:]
+        for (account, part) in parts.joined() { taken[account, default: Counts()].add(part) }
         guard !taken.isEmpty else { return }
         do { try record(taken) } catch {
-            counts.withLock { for (account, old) in taken { $0[account, default: Counts()].add(old) } }
+            counts.withValue { for (account, old) in taken { $0[account, default: Counts()].add(old) } }
             throw error
         }
     }

@@ -17,6 +17,11 @@ package struct TransactionIDGenerator: Sendable {
         if seed == (0, 0, 0, 0) { state.0 = 1 }
     }
 
+    /// Returns a generator with another sequence.
+    mutating func split() -> TransactionIDGenerator {
+        TransactionIDGenerator(seed: (random(), random(), random(), random()))
+    }
+
     /// - Parameters:
     ///   - now: seconds since the epoch.
     ///   - extra: value of `X-Trans-Id-Extra`.

@@ -1,4 +1,5 @@
 package import Access
+import Daemon
 package import NIOCore
 package import Ring
 package import StorageWire
@@ -165,18 +166,27 @@ package final class ContainerFactsCache: Sendable {
     }
 
     private let state = Mutex(State())
+    /// What each event loop has used. An entry counts only during its lease, which ends when `state` drops it.
+    private let recent = PerLoop<[PathHash: ContainerFacts]> { [:] }
 
     /// How long another proxy's change may go unseen.
     package static let lifetime = TimeAmount.seconds(2)
     private static let maximumEntries = 10_000
+    private static let maxEntriesPerLoop = 1_000
 
     package init() {}
 
     package func facts(of container: PathHash, now: NIODeadline) -> ContainerFacts? {
-        state.withLock { state in
+        if let facts = recent.withValue({ $0[container] }), facts.isLeased(at: now) { return facts }
+        let facts: ContainerFacts? = state.withLock { state in
             guard let entry = state.entries[container], entry.expires > now else { return nil }
             return entry.facts
         }
+        recent.withValue { recent in
+            if recent.count >= Self.maxEntriesPerLoop { recent.removeAll(keepingCapacity: true) }
+            recent[container] = facts
+        }
+        return facts
     }
 
     /// To be taken before a look-up and given to `insert` after it.

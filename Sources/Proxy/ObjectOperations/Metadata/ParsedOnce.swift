@@ -3,10 +3,15 @@ import Synchronization
 
 /// A bucket configuration that is parsed when a request first needs it. It can be long, and most requests don't.
 final class ParsedOnce<Value: Sendable>: Sendable {
+    private final class Parsed: Sendable {
+        let value: Value?
+
+        init(_ value: Value?) { self.value = value }
+    }
+
     private let head: TableHead
     private let parse: @Sendable (TableHead) -> Value?
-    /// `.none` until it is parsed.
-    private let parsed = Mutex<Value??>(.none)
+    private let parsed = AtomicLazyReference<Parsed>()
 
     /// `nil` if the bucket does not have the item.
     init?(_ item: [UInt8], of head: TableHead, parse: @escaping @Sendable (TableHead) -> Value?) {
@@ -16,9 +21,6 @@ final class ParsedOnce<Value: Sendable>: Sendable {
     }
 
     var value: Value? {
-        if let value = parsed.withLock({ $0 }) { return value }
-        let value = parse(head)
-        parsed.withLock { $0 = .some(value) }
-        return value
+        (parsed.load() ?? parsed.storeIfNil(Parsed(parse(head)))).value
     }
 }

@@ -1,6 +1,6 @@
 package import Access
+import Daemon
 import S3Protocol
-import Synchronization
 
 /// Someone whom policies can name, with the policies that are attached to them.
 package struct PolicySubject: Sendable {
@@ -45,11 +45,11 @@ package final class PolicySubjects: Sendable {
         var owners: [[UInt8]: [PolicySubject]] = [:]
     }
 
-    /// Of each of the two tables.
+    /// Of each of the two tables, on each event loop.
     private static let maxEntries = 1024
 
     private let directory: UserDirectory
-    private let cache = Mutex(Cache())
+    private let cache = PerLoop { Cache() }
 
     package init(_ directory: UserDirectory) { self.directory = directory }
 
@@ -83,10 +83,10 @@ package final class PolicySubjects: Sendable {
         _ table: WritableKeyPath<Cache, [[UInt8]: Value]>, _ key: [UInt8], now: UInt64, make: (UserFile) -> Value
     ) -> Value {
         // Read before the users, so that an entry is never older than its revision.
-        let revision = directory.revision(now: now)
-        if let value = cache.withLock({ $0.revision == revision ? $0[keyPath: table][key] : nil }) { return value }
+        let revision = directory.fileRevision(now: now)
+        if let value = cache.withValue({ $0.revision == revision ? $0[keyPath: table][key] : nil }) { return value }
         let value = directory.users(now: now, make)
-        cache.withLock { cache in
+        cache.withValue { cache in
             if cache.revision != revision || cache[keyPath: table].count >= Self.maxEntries {
                 cache = Cache(revision: revision)
             }
