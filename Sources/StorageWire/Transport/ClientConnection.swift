@@ -155,6 +155,10 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
     }
 
     private func deliver(_ reply: StorageReply, to call: RemoteCall, isLast: Bool) {
+        // A busy connection sends no pings, so its replies have to correct a handshake that was slow by chance.
+        if call.unanswered == 1, peer.meter.distance.isFar {
+            peer.meter.noteReply(eventLoop.now - (call.deadline - call.allowance))
+        }
         call.unanswered -= 1
         let receiver = call.receiver
         if isLast {
@@ -181,6 +185,7 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
             role: .client, credentials: peer.credentials, limits: peer.limits, owner: self, eventLoop: eventLoop,
             output: output)
         self.wire = wire
+        wire.meter = peer.meter
         let tls = isEncrypted ? peer.credentials.tls : nil
         let bootstrap = ClientBootstrap(group: eventLoop)
             .connectTimeout(peer.limits.connectTimeout)

@@ -11,6 +11,7 @@ final class RemoteLink: @unchecked Sendable {
         var port: Int
         var credentials: WireCredentials
         var limits: WireLimits
+        let meter = DistanceMeter()
     }
 
     let eventLoop: any EventLoop

@@ -8,6 +8,7 @@ package import NIOCore
 /// calls on it. Past its deadline a call fails with `deadline`, past `WireLimits.maximumCalls` or `maximumOutput` with `busy`.
 package final class RemoteNode: StorageNode {
     private let links: [RemoteLink]
+    private let meter: DistanceMeter
 
     /// - Parameters:
     ///   - host: an address or a name.
@@ -17,6 +18,7 @@ package final class RemoteNode: StorageNode {
         encryption: LinkEncryption = .whenAsked, limits: WireLimits = WireLimits(), logger: Logger
     ) {
         let peer = RemoteLink.Peer(host: host, port: port, credentials: credentials, limits: limits)
+        meter = peer.meter
         let loops = Array(group.makeIterator())
         // Different peers get different loops.
         let first = loops.count > limits.maximumLinks ? Int.random(in: loops.indices) : 0
@@ -24,6 +26,8 @@ package final class RemoteNode: StorageNode {
             RemoteLink(peer: peer, encryption: encryption, eventLoop: $0, logger: logger)
         }
     }
+
+    package var distance: NodeDistance { meter.distance }
 
     @discardableResult
     package func call(

@@ -11,9 +11,14 @@ package protocol StorageNode: AnyObject, Sendable {
         _ request: StorageRequest, deadline: NIODeadline, on eventLoop: any EventLoop, receiver: any CallReceiver,
         tag: Int
     ) -> any StorageCall
+
+    /// As far as it is known. Cheap enough for every request, on any thread.
+    var distance: NodeDistance { get }
 }
 
 extension StorageNode {
+    package var distance: NodeDistance { .sameSite }
+
     /// Asks what one reply answers and leaves nothing open. For cold paths. Must be called on `eventLoop`, where the future ends; it never fails.
     package func ask(
         _ request: StorageRequest, within time: TimeAmount, on eventLoop: any EventLoop
@@ -131,6 +136,8 @@ package final class LocalNode: StorageNode {
     private let handler: any StorageHandler
 
     package init(handler: any StorageHandler) { self.handler = handler }
+
+    package var distance: NodeDistance { .sameProcess }
 
     package func call(
         _ request: StorageRequest, deadline: NIODeadline, on eventLoop: any EventLoop, receiver: any CallReceiver,

@@ -50,6 +50,11 @@ final class WireConnection: ChannelInboundHandler {
     private(set) var signs: UInt = 0
     private var signsSeen: UInt = 0
     private var silentIntervals = 0
+    /// Is told how long the handshake's last step and pings take.
+    var meter: DistanceMeter?
+    /// When the step or the ping that is being timed was sent.
+    private var probeStart: NIODeadline?
+    private var unansweredPings = 0
 
     /// - Parameter output: what is to be sent once the peer has proved itself.
     init(
@@ -179,7 +184,9 @@ final class WireConnection: ChannelInboundHandler {
         switch frame.header.kind {
         case .request, .followUp, .reply, .end: try owner?.connection(self, received: frame)
         case .ping: _ = send(FrameHeader(kind: .pong))
-        case .pong: break
+        case .pong:
+            unansweredPings = max(0, unansweredPings - 1)
+            endProbe()
         case .hello, .challenge, .proof, .welcome: throw .malformed("\(frame.header.kind) after the handshake")
         }
     }
@@ -228,9 +235,12 @@ final class WireConnection: ChannelInboundHandler {
 
     private func shakeHands(_ frame: Frame) throws(WireError) {
         switch try handshake.receive(frame) {
-        case .send(let message): write(message)
+        case .send(let message):
+            probeStart = eventLoop.now
+            write(message)
         case .finish(let message):
             if let message { write(message) }
+            endProbe()
             isEstablished = true
             if let pipeline = context?.pipeline.syncOperations,
                 (try? pipeline.context(handlerType: TLSHandler.self)) == nil
@@ -274,7 +284,18 @@ final class WireConnection: ChannelInboundHandler {
     }
 
     /// Has the peer show that it is there.
-    func askForSign() { _ = send(FrameHeader(kind: .ping)) }
+    func askForSign() {
+        // Pongs look alike, so a ping is timed only if the next pong has to be its own.
+        if unansweredPings == 0 { probeStart = eventLoop.now }
+        unansweredPings += 1
+        _ = send(FrameHeader(kind: .ping))
+    }
+
+    private func endProbe() {
+        guard let start = probeStart.take(), let meter, let channel = context?.channel else { return }
+        let own = channel.localAddress?.ipAddress
+        meter.noteProbe(eventLoop.now - start, isSameMachine: own != nil && own == channel.remoteAddress?.ipAddress)
+    }
 
     private func after(_ time: TimeAmount, _ action: @escaping (WireConnection) -> Void) -> Scheduled<Void> {
         eventLoop.assumeIsolated().scheduleTask(in: time) { [weak self] in
