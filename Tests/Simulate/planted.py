@@ -51,8 +51,8 @@ BUGS = [
         "mayBeReferenced = true",
         "mayBeReferenced = !PLANTED",
         "Proxy/ObjectOperations/Fragments/FragmentWrite.swift",
-        "send(to: stored.sorted())",
-        "mayBeReferenced = true\nsend(to: stored.sorted())",
+        "send(to: indexes) { index",
+        "mayBeReferenced = true\nsend(to: indexes) { index",
     ),
     (
         "erasure: the wrong fragment is rebuilt",

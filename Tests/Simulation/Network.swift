@@ -20,6 +20,8 @@ final class Network {
     /// Whether requests come more than once.
     var repeats = false
     private var links: [Way: Link] = [:]
+    /// Decides the distances between the nodes.
+    private let geography: UInt64
 
     struct Way: Hashable {
         var from: Int
@@ -43,7 +45,24 @@ final class Network {
     private static let probing: ClosedRange<UInt64> = 50_000...300_000
     private static let latency: ClosedRange<UInt64> = 20...400
 
-    init(_ world: World) { self.world = world }
+    /// Nanoseconds that a message to a far node takes longer, whatever its class.
+    private static let farLatency: UInt64 = 1_000_000
+    private static let distances: [NodeDistance] = [.sameMachine, .sameSite, .sameSite, .city, .region, .world]
+
+    init(_ world: World) {
+        self.world = world
+        // From a copy, so that the seed's other choices stay the same.
+        var random = world.random
+        geography = random.next()
+    }
+
+    /// In half of the runs, each pair of nodes has a distance of its own.
+    fileprivate func distance(of way: Way) -> NodeDistance {
+        guard geography % 2 == 1 else { return .sameSite }
+        let pair = UInt64(min(way.from, way.to) << 16 | max(way.from, way.to))
+        var random = SeededGenerator(seed: geography ^ pair)
+        return Self.distances[Int(random.next() % UInt64(Self.distances.count))]
+    }
 
     // MARK: Faults
 
@@ -164,7 +183,7 @@ final class Network {
 
     /// Carries something to one end of a link: after what went the same way before, and when nothing is in the way.
     fileprivate func carry(_ link: Link, _ way: Way, to loop: SimulatedLoop, _ deliver: @escaping () -> Void) {
-        let time = world.microseconds(Self.latency) * (delays[way] ?? 1)
+        let time = world.microseconds(Self.latency) * (delays[way] ?? 1) + (distance(of: way).isFar ? Self.farLatency : 0)
         let arrival = max(link[way].lastArrival, world.now + time)
         link[way].lastArrival = arrival
         world.at(arrival, in: life) { [self] in arrive(link, way, at: loop, deliver) }
@@ -272,6 +291,8 @@ final class Peer: StorageNode, @unchecked Sendable {
         self.network = network
         self.way = way
     }
+
+    var distance: NodeDistance { network.distance(of: way) }
 
     func call(
         _ request: StorageRequest, deadline: NIODeadline, on eventLoop: any EventLoop, receiver: any CallReceiver,

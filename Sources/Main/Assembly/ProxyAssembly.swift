@@ -85,9 +85,11 @@ final class ProxyAssembly: Sendable {
             (
                 eventLoop as any EventLoop,
                 try eventLoop.submit {
+                    var limits = StoreLimits(idleTasks: 64)
+                    limits.farWindowMemory = min(limits.farWindowMemory, buffers.limit / 4 / System.coreCount)
                     let loop = ProxyLoop(
                         eventLoop: eventLoop, cluster: cluster, timestamps: timestamps, workers: workers,
-                        limits: StoreLimits(idleTasks: 64))
+                        limits: limits)
                     settings.apply(to: loop)
                     loop.objectKeys = objectKeys
                     loop.policySubjects = api.policySubjects

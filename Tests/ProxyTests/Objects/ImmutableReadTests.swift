@@ -47,6 +47,14 @@ import Testing
         try await reader.cluster.stop()
     }
 
+    @Test func theNearestReplicaIsAsked() async throws {
+        let reader = try await Reader()
+        for device in reader.primaries.dropLast() { reader.cluster.nodes[device].fault = .refuses(.unreachable) }
+        reader.cluster.nodes[reader.primaries[2]].distance = .sameMachine
+        #expect(await reader.read() == "234")
+        try await reader.cluster.stop()
+    }
+
     @Test(arguments: [.silent, .refuses(.unreachable)] as [FaultyNode.Fault])
     func aReplicaThatFailedIsNotAskedAgain(fault: FaultyNode.Fault) async throws {
         let reader = try await Reader()

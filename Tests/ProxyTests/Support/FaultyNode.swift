@@ -21,8 +21,19 @@ final class FaultyNode: StorageNode {
 
     private let node: any StorageNode
     private let state = Mutex<Fault?>(nil)
+    private let timedOutCalls = Atomic(0)
+    private let reportedDistance = Mutex(NodeDistance.sameSite)
 
     init(_ node: any StorageNode) { self.node = node }
+
+    /// Only what the proxy is told; it delays nothing.
+    var distance: NodeDistance {
+        get { reportedDistance.withLock { $0 } }
+        set { reportedDistance.withLock { $0 = newValue } }
+    }
+
+    /// The calls that have reached their deadline while it was silent.
+    var timeouts: Int { timedOutCalls.load(ordering: .relaxed) }
 
     var fault: Fault? {
         get { state.withLock { $0 } }
@@ -57,7 +68,10 @@ final class FaultyNode: StorageNode {
             return call
         case .silent:
             let call = DeadCall(nil, .deadline, receiver, tag)
-            eventLoop.assumeIsolated().scheduleTask(deadline: deadline) { call.fail() }
+            eventLoop.assumeIsolated().scheduleTask(deadline: deadline) { [self] in
+                timedOutCalls.add(1, ordering: .relaxed)
+                call.fail()
+            }
             return call
         case .slow(let time):
             let call = SlowCall(time, eventLoop)

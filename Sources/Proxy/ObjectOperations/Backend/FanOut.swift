@@ -82,7 +82,10 @@ package final class FanOut: DeadlineQueue.Entry, CallReceiver {
         else { return }
         places[index].waiting -= 1
         if places.allSatisfy({ $0.waiting == 0 }) { loop.deadlines.remove(self) }
-        if isDetached, places[index].waiting == 0 { return end(index: index) }
+        if isDetached {
+            guard places[index].waiting == 0 else { return }
+            end(index: index)
+        }
         onReply?(reply, index)
     }
 
@@ -105,8 +108,10 @@ package final class FanOut: DeadlineQueue.Entry, CallReceiver {
 
     /// Hears nothing more, but lets calls that are under way come to their end on the other side (a third replica's write), each
     /// until its last answer or the deadline.
-    package func detach() {
-        onReply = nil
+    ///
+    /// - Parameter onLastReply: hears that last answer of each of them, or its failure.
+    package func detach(onLastReply: ((StorageReply, Int) -> Void)? = nil) {
+        onReply = onLastReply
         isDetached = true
         for index in places.indices where places[index].waiting == 0 { end(index: index) }
     }

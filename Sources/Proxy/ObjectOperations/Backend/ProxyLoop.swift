@@ -30,6 +30,7 @@ package final class ProxyLoop {
     private let impatient: DeadlineWatch
     /// Large bodies that stream in.
     var uploads: UploadWindows
+    let windowBudget: WindowBudget
     let smallDigests: SmallDigests
     /// Brings events of buckets to who wants them.
     package let courier: EventCourier
@@ -53,6 +54,7 @@ package final class ProxyLoop {
         deadlines = DeadlineWatch(on: eventLoop, interval: limits.sweepInterval)
         impatient = DeadlineWatch(on: eventLoop, interval: limits.patienceInterval)
         uploads = UploadWindows(limits)
+        windowBudget = WindowBudget(bytes: limits.farWindowMemory)
         smallDigests = SmallDigests(eventLoop)
         courier = EventCourier(eventLoop)
         executor = LoopExecutor(eventLoop, idleTasks: limits.idleTasks)
@@ -104,6 +106,8 @@ package struct StoreLimits: Sendable {
     package var uploadStall = TimeAmount.seconds(2)
     /// Bytes of one download that are asked for ahead of the client.
     package var downloadWindow = 1 << 20
+    /// What the windows of an event loop's uploads and downloads may grow by, together, when nodes are far.
+    package var farWindowMemory = 32 << 20
     /// For a small write to be durable.
     package var writeTimeout = TimeAmount.seconds(10)
     /// For the commit of a large upload, whose bytes have to reach the disk first.

@@ -17,12 +17,15 @@ package final class MergedListing: DeadlineQueue.Entry {
         let earliest: ShardState.Stage
         /// A replica in a later stage fails the listing with `fenced`.
         let latest: ShardState.Stage
+        /// False where even a minority's rows matter: in the copy of a shard, and in a listing without a majority.
+        let skipsFarReplicas: Bool
 
         init(_ target: TableTarget, needed: Int? = nil, earliest: ShardState.Stage = .open, latest: ShardState.Stage = .open) {
             self.target = target
             self.needed = needed ?? Quorum(replicas: target.primaries.count).majority
             self.earliest = earliest
             self.latest = latest
+            skipsFarReplicas = needed == nil && earliest == .open
         }
     }
 
@@ -36,7 +39,7 @@ package final class MergedListing: DeadlineQueue.Entry {
     private var pages: [Page?] = []
     /// The merged heads of the shards among `tables`, by their index there.
     private var shardStates: [Int: ShardState] = [:]
-    private var answered = 0
+    private var answered: Set<Int> = []
     private var marker: [UInt8]
     private let endMarker: [UInt8]
     /// Rows that each replica is asked for. It starts small for a small page.
@@ -93,13 +96,13 @@ package final class MergedListing: DeadlineQueue.Entry {
     private func fetch() {
         guard count < query.limit else { return finish(.success((count, entries))) }
         guard reserve?(entries.readableBytes) ?? true else { return finish(.failure(TableListing.outOfMemory)) }
-        answered = 0
+        answered = []
         shardStates = [:]
         pages = Array(repeating: nil, count: replicas.count)
         let fanOut = FanOut(loop) { reply, index in self.receive(reply, from: index) }
         self.fanOut = fanOut
         loop.watch(self, for: loop.listingTimes.patience)
-        for (index, (table, device)) in replicas.enumerated() where completion != nil {
+        for (index, (table, device)) in replicas.enumerated() where self.fanOut === fanOut {
             let rows = ListTable(
                 table: tables[table].target.address(device), limit: batch, marker: marker, endMarker: endMarker,
                 prefix: query.prefix, reverse: query.reverse, includesDeleted: fetchesDeleted)
@@ -108,7 +111,7 @@ package final class MergedListing: DeadlineQueue.Entry {
     }
 
     private func receive(_ reply: StorageReply, from index: Int) {
-        answered += 1
+        answered.insert(index)
         if case .listing(let listing) = reply {
             let (table, stage) = (tables[replicas[index].table], ShardState.stage(of: listing.table.head).rawValue)
             guard stage <= table.latest.rawValue else { return finish(.failure(.fenced)) }
@@ -120,7 +123,20 @@ package final class MergedListing: DeadlineQueue.Entry {
             }
         }
         // All are heard, so that a row that only one of them has is not missed while it is there to be seen.
-        if answered == replicas.count { mergePages() }
+        if answered.count == replicas.count || awaitsOnlyFarReplicas { mergePages() }
+    }
+
+    private var awaitsOnlyFarReplicas: Bool {
+        var first = 0
+        for table in tables {
+            let devices = table.target.primaries
+            let hasQuorum = loop.cluster.hasNearQuorum(table.needed, of: devices) { index in
+                pages[first + index] != nil ? .replied : answered.contains(first + index) ? .failed : .awaited
+            }
+            guard table.skipsFarReplicas, hasQuorum else { return false }
+            first += devices.count
+        }
+        return true
     }
 
     private var hasEnough: Bool {

@@ -4,7 +4,7 @@ package import StorageWire
 
 /// A page of a listing that a majority of the replicas vouches for.
 ///
-/// One replica is asked for the page, the others for the state of the table; when a majority holds the same rows the page is right as it
+/// The nearest replica is asked for the page, the others for the state of the table; when a majority holds the same rows the page is right as it
 /// is. When that replica does not answer another is asked; when replicas differ, their rows are merged name by name, the newest wins, deletions too (`MergedListing`).
 /// Keeps itself until it has answered. Bound to its event loop.
 package final class TableListing: DeadlineQueue.Entry {
@@ -15,6 +15,8 @@ package final class TableListing: DeadlineQueue.Entry {
 
     private let loop: ProxyLoop
     private let target: TableTarget
+    /// The replicas, nearest first.
+    private let devices: [UInt16]
     private let query: ListTable
     private let begun: NIODeadline
     private var quorum: TableQuorum
@@ -40,6 +42,7 @@ package final class TableListing: DeadlineQueue.Entry {
         begun = loop.eventLoop.now
         self.acceptsMinority = acceptsMinority
         self.target = target
+        devices = loop.cluster.nearestFirst(target.primaries)
         self.query = query
         self.completion = completion
         quorum = TableQuorum(replicas: target.primaries.count)
@@ -87,7 +90,7 @@ package final class TableListing: DeadlineQueue.Entry {
     }
 
     private func ask(_ index: Int, page: Bool) {
-        let device = target.primaries[index]
+        let device = devices[index]
         if page { awaitedSources.insert(index) }
         var query = query
         query.table = target.address(device)
@@ -126,7 +129,11 @@ package final class TableListing: DeadlineQueue.Entry {
 
     private func act(on action: TableQuorum.Action) {
         switch action {
-        case .wait: break
+        case .wait:
+            // Replicas that disagree are merged without waiting for a far minority.
+            guard loop.cluster.hasNearQuorum(quorum.majority, of: devices, progress: { quorum.progress(of: $0) })
+            else { return }
+            act(on: quorum.receiveSilence())
         case .fail:
             if let acceptsMinority {
                 // One that still answers may be enough.

@@ -80,7 +80,11 @@ package final class TableRead: DeadlineQueue.Entry {
 
     private func act(on action: TableQuorum.Action) {
         switch action {
-        case .wait: break
+        case .wait:
+            // A far minority could only settle a disagreement, and callers can do without that.
+            guard loop.cluster.hasNearQuorum(quorum.majority, of: target.primaries, progress: { quorum.progress(of: $0) })
+            else { return }
+            act(on: quorum.receiveSilence())
         case .fail:
             if let acceptsMinority {
                 // One that still answers may be enough.

@@ -3,7 +3,7 @@ import NIOCore
 import Ring
 import StorageWire
 
-/// Reads an erasure-coded body. It keeps `scheme.data` different fragments open, the data fragments if it can, and
+/// Reads an erasure-coded body. It keeps `scheme.data` different fragments open, the data fragments unless they are far, and
 /// opens another one whenever one fails. Bound to its event loop.
 package final class FragmentRead: DeadlineQueue.Entry {
     private enum State: Equatable { case opening, open, failed }
@@ -57,7 +57,8 @@ package final class FragmentRead: DeadlineQueue.Entry {
         layout = body.layout
         space = Fragment.space(of: target.policy)
         hash = body.hash(of: target.hash)
-        devices = placement.primaries(of: hash)
+        // Decoding costs more than a round trip within the site, and less than one to another.
+        devices = loop.cluster.nearestFirst(placement.primaries(of: hash), floor: .sameSite)
         sourceOfFragment = Array(repeating: nil, count: layout.scheme.fragments)
     }
 
@@ -81,8 +82,16 @@ package final class FragmentRead: DeadlineQueue.Entry {
                 requests.append(Request(range: piece.offset..<piece.offset + Int64(piece.length)))
                 advance()
             }, switchSource: { false }, onChunk: onChunk, onEnd: onEnd)
+        // When one source fails, the others are asked for every outstanding stripe a second time.
+        transfer.growWindow(on: loop, maxPieces: DownloadWindow.maxPieces / 2) { [unowned self] in farthestSource }
         self.transfer = transfer
         return transfer
+    }
+
+    private var farthestSource: NodeDistance {
+        sourceOfFragment.reduce(.sameProcess) { farthest, source in
+            source.map { max(farthest, loop.cluster.distance(of: devices[$0])) } ?? farthest
+        }
     }
 
     func end() {
@@ -168,7 +177,7 @@ package final class FragmentRead: DeadlineQueue.Entry {
         let opening = sources.count { $0.state == .opening }
         guard open + max(0, opening - slowSources) < layout.scheme.data else { return false }
         if sources.count == devices.count, !hasAllDevices {
-            devices = placement.holders(of: hash)
+            devices += placement.holders(of: hash).dropFirst(devices.count)
             hasAllDevices = true
         }
         if sources.count == devices.count, hasProgressed, devices.count < Self.maximumSources {

@@ -17,14 +17,14 @@ final class FragmentWrite {
     /// By fragment index; set by `commit`.
     private var devices: [UInt16] = []
     private var stored: Set<Int> = []
-    private var replies = 0
+    private var replied: Set<Int> = []
     private var lastFailure = StorageFailure(.unreachable)
     private var completion: ((StorageFailure?) -> Void)?
     private var lingering: Scheduled<Void>?
     private var recordDeadline = NIODeadline.distantFuture
     private var mayBeReferenced = false
 
-    /// How long slower devices are awaited after the quorum: each fragment adds a failure that the body survives.
+    /// How long slower devices are awaited after the quorum, unless they are far: each fragment adds a failure that the body survives.
     private static let linger = TimeAmount.milliseconds(500)
 
     init(_ loop: ProxyLoop, target: ObjectTarget, placement: FragmentPlacement) {
@@ -64,7 +64,7 @@ final class FragmentWrite {
 
     /// Takes a device's reply to the commit.
     func receive(_ reply: StorageReply, from index: Int) {
-        replies += 1
+        replied.insert(index)
         switch reply {
         case .stored: stored.insert(index)
         case .failed(let failure): lastFailure = failure
@@ -72,9 +72,12 @@ final class FragmentWrite {
         }
         guard completion != nil else { return }
         let quorum = placement.scheme.writeQuorum
-        let outstanding = devices.count - replies
+        let outstanding = devices.count - replied.count
         if stored.count + outstanding < quorum { return finishCommit(lastFailure) }
-        if outstanding == 0 { return finishCommit(nil) }
+        let isDone = loop.cluster.hasNearQuorum(quorum, of: devices) {
+            stored.contains($0) ? .replied : replied.contains($0) ? .failed : .awaited
+        }
+        if isDone { return finishCommit(nil) }
         guard stored.count >= quorum, lingering == nil else { return }
         lingering = loop.eventLoop.assumeIsolated().scheduleTask(in: Self.linger) { [self] in finishCommit(nil) }
     }
@@ -96,8 +99,11 @@ final class FragmentWrite {
 
     /// Tells the devices that the record was stored and is not sent again. They can then free the fragments as soon as
     /// the object is replaced.
-    func seal(recordedAt timestamp: Timestamp) {
-        send(to: stored.sorted()) { index, address in
+    func seal(recordedAt timestamp: Timestamp) { seal(stored.sorted(), recordedAt: timestamp) }
+
+    /// The same for some of the devices, such as one that has stored its fragment only after the record.
+    func seal(_ indexes: [Int], recordedAt timestamp: Timestamp) {
+        send(to: indexes) { index, address in
             let base = Fragment.dataTimestamp(index: index)
             return .updateObject(UpdateObject(address: address, timestamp: timestamp, base: base, row: nil, head: head))
         }

@@ -10,7 +10,9 @@ package final class BodyTransfer: BodyStream {
     private var next: Int64
     private var received: Int64
     private let end: Int64
-    private let window: Int64
+    private var window: Int64
+    /// Takes the bytes that have arrived, and returns the new window.
+    private var resize: ((Int) -> Int)?
     private let request: (ReadBody) -> Void
     private let switchSource: () -> Bool
     private var onChunk: ((ByteBuffer) -> Void)?
@@ -34,6 +36,16 @@ package final class BodyTransfer: BodyStream {
         self.onEnd = onEnd
     }
 
+    /// Lets the window grow while the source is far. Call it before `resume`.
+    ///
+    /// - Parameter distance: of the current source.
+    func growWindow(
+        on loop: ProxyLoop, maxPieces: Int = DownloadWindow.maxPieces, distance: @escaping () -> NodeDistance
+    ) {
+        let growing = DownloadWindow(Int(window), limit: maxPieces * Int(piece), budget: loop.windowBudget)
+        resize = { [eventLoop = loop.eventLoop] in growing.advance(by: $0, from: distance(), now: eventLoop.now) }
+    }
+
     /// Whoever has the beginning of a body has the whole.
     package func open(then ready: @escaping (Bool) -> Void) { ready(true) }
 
@@ -47,6 +59,7 @@ package final class BodyTransfer: BodyStream {
     package func cancel() {
         onChunk = nil
         onEnd = nil
+        resize = nil
     }
 
     package func received(_ bytes: ByteBuffer) { advance(by: bytes.readableBytes, bytes) }
@@ -55,6 +68,7 @@ package final class BodyTransfer: BodyStream {
     func advance(by count: Int, _ bytes: ByteBuffer? = nil) {
         guard onEnd != nil, !isWaitingForSource else { return }
         received += Int64(count)
+        if let resize { window = Int64(resize(count)) }
         if let bytes { onChunk?(bytes) }
         if received >= end { finish(true) } else { requestMore() }
     }

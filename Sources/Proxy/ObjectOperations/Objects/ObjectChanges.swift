@@ -31,6 +31,7 @@ package enum ObjectChanges {
         var shape = target.writeShape
         shape.timestamp = held.timestamp
         shape.reserved = held.replicas
+        shape.far = held.far
         delete(loop, target, shape, leftOut: held.leftOut(of: target), completion: completion)
     }
 
@@ -129,6 +130,7 @@ package enum ObjectChanges {
                 }
             }
         }
+        reservation?.needsAllReplicas = { VersionRemoval.isIntended(of: $0) }
         reservation?.start()
     }
 
@@ -144,6 +146,7 @@ package enum ObjectChanges {
         var shape = target.writeShape
         shape.timestamp = timestamp
         shape.reserved = held?.replicas
+        shape.far = held?.far
         shape.isEventual = target.isEventual
         ReplicatedRequest.run(
             loop, devices: target.primaries, shape: shape,

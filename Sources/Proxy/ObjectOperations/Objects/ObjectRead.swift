@@ -27,7 +27,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
 
     private let loop: ProxyLoop
     package let target: ObjectTarget
-    /// The replicas.
+    /// The replicas, in the order of `ObjectTarget.holders`. All indices here and in `quorum` refer to it.
     private let devices: [UInt16]
     private let wanted: ReadObject.Wanted
     private var completion: ((Outcome) -> Void)?
@@ -153,6 +153,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
                 fanOut?.follow(.readBody(message), index: source, timeout: loop.limits.readTimeout)
             },
             switchSource: { [unowned self] in askOther(than: reply.dataTimestamp) }, onChunk: onChunk, onEnd: onEnd)
+        transfer.growWindow(on: loop) { [unowned self] in loop.cluster.distance(of: sourceDevice) }
         self.transfer = transfer
         return transfer
     }
@@ -226,7 +227,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
             guard case .tombstone(let timestamp) = version else { return finish(.notFound(.never)) }
             let stale = quorum.staleReplicas(than: version).filter { $0 < target.primaries.count }
             let holder = quorum.holder(of: version) ?? 0
-            repair(stale, .tombstone(timestamp, from: holder), version) { [self] in finish(.notFound(timestamp)) }
+            repair(stale, .tombstone(timestamp, from: ringIndex(holder)), version) { [self] in finish(.notFound(timestamp)) }
         case .fail: finish(.unavailable(lastFailure))
         case .answer(let index, let stale):
             guard let reply = questions[index].reply else { return finish(.unavailable(lastFailure)) }
@@ -235,9 +236,12 @@ package final class ObjectRead: DeadlineQueue.Entry {
             if reply.bodyLength > loop.limits.inlineBody, quorum.lacking(reply.version) > 0, mayWait {
                 return askAgain()
             }
-            repair(stale, .object(reply, from: index), reply.version) { [self] in finish(.found(reply)) }
+            repair(stale, .object(reply, from: ringIndex(index)), reply.version) { [self] in finish(.found(reply)) }
         }
     }
+
+    /// The index in `target.primaries`, by which rows are assigned. A handoff keeps its own.
+    private func ringIndex(_ index: Int) -> Int { target.primaries.firstIndex(of: devices[index]) ?? index }
 
     private var mayWait: Bool { retries == nil && loop.eventLoop.now < lastChance }
 
@@ -272,7 +276,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
             if overrule(void, by: version) { return }
             guard needed == 0 else { return finish(.unavailable(Self.isMinority)) }
         }
-        ReadRepair(loop: loop, target: target, newest: newest).run(stale, needed: needed) { [self] outcome in
+        ReadRepair(loop: loop, target: target, newest: newest).run(stale.map { ringIndex($0) }, needed: needed) { [self] outcome in
             guard completion != nil else { return }
             switch outcome {
             case .done: then()

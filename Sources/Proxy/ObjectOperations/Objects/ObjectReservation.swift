@@ -22,6 +22,8 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         var lastChange: Timestamp
         /// Whether one of them has a later body or deletion than `object`, which new metadata would not replace.
         var isOutranked: Bool
+        /// Set if far replicas have yet to reply.
+        var far: FarReservations?
 
         /// The primaries that are neither reserved nor known to have failed.
         func leftOut(of target: ObjectTarget) -> Set<Int> {
@@ -43,7 +45,7 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     private var timestamp = Timestamp.never
     private var replicas: Set<Int> = []
     private var failed: Set<Int> = []
-    private var answered = 0
+    private var awaited: Set<Int> = []
     /// How many have failed for another reason than being busy.
     private var lasting = 0
     private var found: [(version: ReadQuorum.Version, object: ObjectReply?)] = []
@@ -58,6 +60,8 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     /// To be set before the write is sent. It may then still be on its way to a replica, which would refuse it without its reservation: that one gives it up by itself, and keeps in mind
     /// that others may have it.
     var isWritten = false
+    /// Whether the write needs all replicas of this object, so that far ones are waited for too.
+    var needsAllReplicas: (ObjectReply) -> Bool = { _ in false }
 
     private static let patience = TimeAmount.seconds(5)
 
@@ -82,7 +86,7 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         }
         replicas = []
         failed = []
-        answered = 0
+        awaited = Set(target.primaries.indices)
         lasting = 0
         found = []
         isContested = false
@@ -121,7 +125,7 @@ package final class ObjectReservation: DeadlineQueue.Entry {
 
     private func receive(_ reply: StorageReply, from index: Int) {
         guard completion != nil else { return }
-        answered += 1
+        awaited.remove(index)
         switch reply {
         case .absent: hold(index, .absent, nil)
         case .tombstone(let timestamp): hold(index, .tombstone(timestamp), nil)
@@ -161,14 +165,27 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         let count = target.primaries.count
         if quorum.isMajority(replicas.count) {
             // Each further one may take the place of one that fails at the write itself.
-            guard answered == count || isLate else { return }
+            let far = awaited.isEmpty ? nil : farReservations()
+            guard awaited.isEmpty || isLate || far != nil else { return }
             let held = Held(replicas: replicas, failed: failed, omitsLiveReplica: replicas.count + lasting < count, timestamp: timestamp, object: newest,
-                lastChange: found.map(\.version.timestamp).max() ?? .never, isOutranked: isOutranked)
+                lastChange: found.map(\.version.timestamp).max() ?? .never, isOutranked: isOutranked, far: far)
+            if let far { fanOut.take()?.detach { far.receive($0, from: $1) } }
             return finish(.held(held))
         }
-        guard !quorum.isMajority(replicas.count + count - answered) else { return }
+        guard !quorum.isMajority(replicas.count + awaited.count) else { return }
         guard isContested, loop.eventLoop.now < lastChance else { return finish(.unavailable(lastFailure)) }
         tryAgain()
+    }
+
+    /// Returns the awaited replicas if all are far, and if they cannot change what the near majority agrees on.
+    private func farReservations() -> FarReservations? {
+        let hasNearMajority = loop.cluster.hasNearQuorum(quorum.majority, of: target.primaries) { index in
+            replicas.contains(index) ? .replied : awaited.contains(index) ? .awaited : .failed
+        }
+        guard hasNearMajority, let (version, object) = found.first, found.allSatisfy({ $0.version == version }),
+            !(object.map(needsAllReplicas) ?? false)
+        else { return nil }
+        return FarReservations(awaited.sorted(), version: version)
     }
 
     private func tryAgain() {

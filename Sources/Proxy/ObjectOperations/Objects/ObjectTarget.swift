@@ -186,11 +186,12 @@ package struct ObjectTarget {
         return cluster.objects[policy]?.handoffDevice(of: hash, place: index)
     }
 
-    /// The devices that may have the object, in the order in which they are asked for it.
+    /// The devices that may have the object, in the order in which they are asked for it: primaries first, and of those the nearest.
     var holders: [UInt16] {
-        guard isEventual, let ring = cluster.objects[policy] else { return primaries }
+        let nearest = cluster.nearestFirst(primaries)
+        guard isEventual, let ring = cluster.objects[policy] else { return nearest }
         let handoffs = ring.handoffs(of: ring.partition(of: hash)).prefix(Self.mostHandoffs)
-        return primaries + handoffs.map { UInt16(truncatingIfNeeded: $0) }
+        return nearest + handoffs.map { UInt16(truncatingIfNeeded: $0) }
     }
 }
 

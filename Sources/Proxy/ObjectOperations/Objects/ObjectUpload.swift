@@ -338,6 +338,7 @@ package final class ObjectUpload {
         shape.isEventual = target.isEventual
         shape.handedOff = delivery.handedOff
         shape.reserved = held?.replicas
+        shape.far = held?.far
         shape.omitsLiveReplica = held?.omitsLiveReplica ?? false
         shape.timestamp = held?.timestamp ?? timestamp
         let write = ReplicatedWrite(
@@ -366,7 +367,9 @@ package final class ObjectUpload {
 
     private func stored(at timestamp: Timestamp, etag: [UInt8]) {
         // A third replica that is still at work comes to its end without us.
-        stream?.detach()
+        stream?.detach { [fragments] reply, index in
+            if case .stored = reply { fragments?.seal([index], recordedAt: timestamp) }
+        }
         fragments?.seal(recordedAt: timestamp)
         links?.seal(recordedAt: timestamp)
         let outcome = Outcome.stored(timestamp, etag: etag, size: size)

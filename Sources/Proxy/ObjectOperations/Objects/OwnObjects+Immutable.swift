@@ -7,7 +7,7 @@ extension OwnObjects {
     private static let replicaTimeout = TimeAmount.milliseconds(200)
     private static let avoidance = TimeAmount.seconds(5)
 
-    /// Reads a range of an object whose copies cannot differ where they have bytes, so that one replica is enough.
+    /// Reads a range of an object whose copies cannot differ where they have bytes, so that the nearest replica is enough.
     ///
     /// If that replica lacks the range, fails or is slow, the usual read by a majority decides.
     package func getImmutable(
@@ -19,7 +19,9 @@ extension OwnObjects {
             let now = loop.eventLoop.now
             // With erasure coding, a replica may have only a reference to the fragments.
             guard case .success(let target) = found, target.fragments == nil,
-                let device = target.primaries.first(where: { (avoidedDevices[$0] ?? now) <= now })
+                let device = loop.cluster.nearestFirst(target.primaries).first(where: {
+                    (avoidedDevices[$0] ?? now) <= now
+                })
             else { return askMajority() }
             var running: FanOut?
             let fanOut = FanOut(loop) { [self] reply, _ in

@@ -27,6 +27,8 @@ package final class ReplicatedWrite {
         package var handedOff: Set<Int> = []
         /// The only primaries that are asked, if not all; the others are told when the write counts.
         package var reserved: Set<Int>?
+        /// Those of the others that are asked too, if they turn out to be reserved before the write counts.
+        var far: FarReservations?
         /// One of the others was only slow or busy, and may take part in the next attempt.
         package var omitsLiveReplica = false
         /// The write is of this time and of no later one: what is newer refuses it.
@@ -62,6 +64,8 @@ package final class ReplicatedWrite {
     private var lastFailure = StorageFailure(.unreachable)
     private var fullReplicas = 0
     private var wasOneBusy = false
+    /// Those of `shape.far` that have not replied to their reservation.
+    private var undecided: [Int] = []
 
     /// - Parameters:
     ///   - send: sends the write with this timestamp to the replica of this index; the reply to the newest such message, and to no
@@ -88,12 +92,20 @@ package final class ReplicatedWrite {
 
     package func start() {
         guard shape.replicas > 0 else { return finish(.unavailable(.unknownPolicy)) }
+        undecided = shape.far?.replicas ?? []
         if let reserved = shape.reserved {
-            for index in 0..<shape.replicas where !reserved.contains(index) {
+            for index in 0..<shape.replicas where !reserved.contains(index) && !undecided.contains(index) {
                 act(on: quorum.receive(.failed, from: index))
             }
         }
         transmitAll()
+        shape.far?.observe { [weak self] index, mayJoin in self?.decide(far: index, mayJoin: mayJoin) }
+    }
+
+    private func decide(far index: Int, mayJoin: Bool) {
+        guard completion != nil else { return }
+        undecided.removeAll { $0 == index }
+        if mayJoin { send(index, timestamp) } else { act(on: quorum.receive(.failed, from: index)) }
     }
 
     /// Takes the reply of a primary.
@@ -163,6 +175,7 @@ package final class ReplicatedWrite {
             writeRows(rows)
         case .writeRows(let primaries): writeRows(primaries)
         case .succeed:
+            awaitingHandoff += undecided
             handOffWaiting()
             if shape.extraRows > 0 { writeRows(quorum.unsentExtraRows) }
             finish(.stored(timestamp))

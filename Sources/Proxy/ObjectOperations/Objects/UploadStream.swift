@@ -43,6 +43,7 @@ package final class UploadStream {
         var unanswered = 0
         /// Commits that have had no answer; only the last one's counts.
         var commits = 0
+        var distance = NodeDistance.sameSite
     }
 
     private let cipher: BodyCipher?
@@ -72,6 +73,8 @@ package final class UploadStream {
     private var isEnded = false
     /// Among the uploads that share the loop's memory.
     private var isCounted = false
+    /// Memory for what far replicas have not taken yet.
+    private var loan: WindowBudget.Loan?
 
     private static let openingTimeout = TimeAmount.milliseconds(500)
 
@@ -130,6 +133,7 @@ package final class UploadStream {
 
     private func open(_ index: Int, on device: UInt16) {
         let address = ObjectAddress(device: device, policy: destination.space, hash: destination.hash)
+        replicas[index].distance = loop.cluster.distance(of: device)
         fanOut?.ask(
             .openUpload(OpenUpload(address: address, expectedLength: expectedLength, reserveAccess: reserveAccess)),
             device: device, index: index, timeout: loop.limits.writeTimeout)
@@ -198,8 +202,11 @@ package final class UploadStream {
     }
 
     /// Nothing is heard any more; replicas that are still at their commit are left to finish it.
-    package func detach() {
-        fanOut?.detach()
+    ///
+    /// - Parameter onLastReply: hears how it ends for each of those.
+    package func detach(onLastReply: @escaping (StorageReply, Int) -> Void) {
+        // The bytes that are on their way to a far replica count until it has them.
+        fanOut?.detach { [loan] reply, index in withExtendedLifetime(loan) { onLastReply(reply, index) } }
         fanOut = nil
         end()
     }
@@ -208,6 +215,7 @@ package final class UploadStream {
         isEnded = true
         if isCounted { loop.uploads.end() }
         isCounted = false
+        loan = nil
         stallWatch?.cancel()
         stallWatch = nil
         fanOut?.end()
@@ -261,17 +269,26 @@ package final class UploadStream {
     /// Answers come in the order of the messages.
     private func receive(_ reply: StorageReply, from index: Int) {
         guard !isEnded, !replicas[index].failed else { return }
-        defer { if openingWait != nil, replicas.allSatisfy({ $0.failed || $0.unanswered == 0 }) { endOpening() } }
+        defer { if openingWait != nil, hasOpened { endOpening() } }
         if replicas[index].unanswered > 0 {
             replicas[index].unanswered -= 1
             guard case .accepted(let bytes) = reply else { return fail(index, StorageFailure(unexpected: reply)) }
             replicas[index].acknowledged += Int64(bytes)
+            replicas[index].distance = loop.cluster.distance(of: devices[index])
             return updatePause()
         }
         guard replicas[index].commits > 0 else { return }
         if case .failed(let failure) = reply { return fail(index, failure) }
         replicas[index].commits -= 1
         if replicas[index].commits == 0 { onCommitReply?(reply, index) }
+    }
+
+    /// Whether every device has replied to the opening, except perhaps a far minority.
+    private var hasOpened: Bool {
+        replicas.allSatisfy { $0.failed || $0.unanswered == 0 }
+            || loop.cluster.hasNearQuorum(destination.quorum, of: devices) { index in
+                replicas[index].failed ? .failed : replicas[index].unanswered == 0 ? .replied : .awaited
+            }
     }
 
     private func fail(_ index: Int, _ failure: StorageFailure) {
@@ -289,14 +306,20 @@ package final class UploadStream {
     }
 
     /// Reading stops while more than the window is received and not yet hashed and taken by a majority, or half as much again and not by all.
+    /// A far replica may be further behind, by what its distance and the `WindowBudget` allow.
     private func updatePause() {
         guard !isEnded else { return }
-        let share = Int64(destination.layout?.scheme.data ?? 1)
-        let taken = replicas.filter { !$0.failed }.map { $0.acknowledged * share }.sorted(by: >)
-        let confirmed = min(taken.count >= destination.quorum ? taken[destination.quorum - 1] : 0, hashed)
         // Nothing of a stripe is sent before it is full.
-        let window = Int64(loop.uploads.window + (destination.layout?.stripe ?? 0))
-        let shouldPause = received - confirmed >= window || received - (taken.last ?? 0) >= window + window / 2
+        let window = loop.uploads.window + (destination.layout?.stripe ?? 0)
+        let growth = borrowForFarReplicas()
+        var (within, isOneBehind) = (0, false)
+        for replica in replicas where !replica.failed {
+            let lag = backlog(of: replica) - min(growth, replica.distance.growth(ofWindow: loop.uploads.window))
+            if lag < window { within += 1 }
+            if lag >= window + window / 2 { isOneBehind = true }
+        }
+        let lacksQuorum = within < destination.quorum && received >= Int64(window)
+        let shouldPause = lacksQuorum || isOneBehind || received - hashed >= Int64(window)
         guard shouldPause != isPaused else { return }
         isPaused = shouldPause
         if !shouldPause {
@@ -306,6 +329,22 @@ package final class UploadStream {
             watchStalls()
         }
         onPause?(shouldPause)
+    }
+
+    /// Bytes of the body that a replica has not taken.
+    private func backlog(of replica: Replica) -> Int {
+        Int(received - replica.acknowledged * Int64(destination.layout?.scheme.data ?? 1))
+    }
+
+    /// Returns the bytes by which the window is wider. It takes no more than is on its way, so a slow client takes little.
+    private func borrowForFarReplicas() -> Int {
+        var wanted = 0
+        for replica in replicas where !replica.failed {
+            wanted = max(wanted, min(backlog(of: replica), replica.distance.growth(ofWindow: loop.uploads.window)))
+        }
+        if loan == nil, wanted > 0 { loan = WindowBudget.Loan(from: loop.windowBudget) }
+        loan?.resize(to: wanted)
+        return loan?.bytes ?? 0
     }
 
     private func watchStalls() {

@@ -13,7 +13,7 @@ package struct TableQuorum: Sendable {
 
     private var replies: [TableReply?]
     private var hasFailed: [Bool]
-    private let majority: Int
+    let majority: Int
     /// A majority need not wait for those that are silent.
     private var isLate = false
 
@@ -41,6 +41,10 @@ package struct TableQuorum: Sendable {
     package mutating func receiveSilence() -> Action {
         isLate = true
         return decide()
+    }
+
+    func progress(of index: Int) -> ReplicaProgress {
+        replies[index] != nil ? .replied : hasFailed[index] ? .failed : .awaited
     }
 
     /// Whether nobody is left who could answer.

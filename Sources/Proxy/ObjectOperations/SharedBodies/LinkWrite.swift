@@ -38,8 +38,9 @@ final class LinkWrite {
     private let recordDeadline: NIODeadline
     private var mayBeReferenced = false
     private var isEnded = false
+    private var recordTime: Timestamp?
 
-    /// How long slower devices are awaited after the quorum. One that misses its link fetches it later.
+    /// How long slower devices are awaited after the quorum, unless they are far. One that misses its link fetches it later.
     private static let linger = TimeAmount.milliseconds(200)
 
     /// `nil` if the object cannot share these bodies.
@@ -83,19 +84,23 @@ final class LinkWrite {
         let link = links[number]
         let refusal = StorageFailure(.refused, "too few devices have made the link")
         guard !isEnded, link.devices.count >= link.quorum else { return then(refusal) }
-        var (left, fanOut, lingering) = (link.devices.count, FanOut?.none, Scheduled<Void>?.none)
+        var (awaited, fanOut, lingering) = (Set(link.devices.indices), FanOut?.none, Scheduled<Void>?.none)
         func finish(_ failure: StorageFailure?) {
             guard let asked = fanOut.take() else { return }
-            asked.detach()
+            asked.detach { [self] reply, index in if case .stored = reply { storedLate(number, on: index) } }
             lingering.take()?.cancel()
             if isEnded { remove(links[number]) }
             then(failure)
         }
         let asked = FanOut(loop) { [self] reply, index in
-            left -= 1
+            awaited.remove(index)
             if case .stored = reply { links[number].stored.append(index) }
             let stored = links[number].stored.count
-            guard left > 0, stored + left >= link.quorum else { return finish(stored < link.quorum ? refusal : nil) }
+            guard stored + awaited.count >= link.quorum else { return finish(refusal) }
+            let isDone = loop.cluster.hasNearQuorum(link.quorum, of: link.devices) {
+                links[number].stored.contains($0) ? .replied : awaited.contains($0) ? .awaited : .failed
+            }
+            if isDone { return finish(nil) }
             guard stored == link.quorum, lingering == nil else { return }
             lingering = loop.eventLoop.assumeIsolated().scheduleTask(in: Self.linger) { finish(nil) }
         }
@@ -108,6 +113,14 @@ final class LinkWrite {
         }
     }
 
+    /// A device that was not waited for has made its link, which is then sealed or deleted like the others.
+    private func storedLate(_ number: Int, on index: Int) {
+        links[number].stored.append(index)
+        var late = links[number]
+        late.stored = [index]
+        if let recordTime { seal(late, recordedAt: recordTime) } else if isEnded { remove(late) }
+    }
+
     /// See `FragmentWrite.willSendRecord`.
     func willSendRecord() -> Bool {
         guard loop.eventLoop.now < recordDeadline else { return false }
@@ -117,13 +130,16 @@ final class LinkWrite {
 
     /// See `FragmentWrite.seal`.
     func seal(recordedAt timestamp: Timestamp) {
-        for link in links {
-            send(link) {
-                .updateObject(
-                    UpdateObject(
-                        address: link.address($0), timestamp: timestamp, base: link.timestamp($0), row: nil,
-                        head: link.head))
-            }
+        recordTime = timestamp
+        for link in links { seal(link, recordedAt: timestamp) }
+    }
+
+    private func seal(_ link: Link, recordedAt timestamp: Timestamp) {
+        send(link) {
+            .updateObject(
+                UpdateObject(
+                    address: link.address($0), timestamp: timestamp, base: link.timestamp($0), row: nil, head: link.head
+                ))
         }
     }
 
