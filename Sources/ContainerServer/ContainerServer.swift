@@ -1,3 +1,4 @@
+import Daemon
 package import DeviceLog
 package import Logging
 import NIOCore
@@ -6,9 +7,9 @@ import Synchronization
 
 /// Serves the listings on the devices of this node: containers, whose rows are objects, and accounts, whose rows are containers.
 package final class ContainerServer: StorageHandler {
-    private let open: Mutex<[UInt16: DeviceLog]>
+    private let open: ReadMostly<[UInt16: DeviceLog]>
     /// The open devices by their id in the rings.
-    package var devices: [UInt16: DeviceLog] { open.withLock { $0 } }
+    package var devices: [UInt16: DeviceLog] { open.value }
     let sinks: EventLoopSinks
     let logger: Logger
     /// Told of every container whose rows or head changed.
@@ -30,13 +31,13 @@ package final class ContainerServer: StorageHandler {
     package init(
         devices: [UInt16: DeviceLog], sinks: EventLoopSinks, logger: Logger
     ) {
-        open = Mutex(devices)
+        open = ReadMostly(devices)
         self.sinks = sinks
         self.logger = logger
     }
 
     /// Serves other devices from now on.
-    package func use(devices: [UInt16: DeviceLog]) { open.withLock { $0 = devices } }
+    package func use(devices: [UInt16: DeviceLog]) { open.update { $0 = devices } }
 
     package func handle(_ request: StorageRequest, call: ServerCall) {
         switch request {

@@ -7,9 +7,9 @@ import Synchronization
 
 /// Serves the objects on the devices of this node. Every success that it answers is durable.
 package final class ObjectServer: StorageHandler {
-    private let open: Mutex<[UInt16: DeviceLog]>
+    private let open: ReadMostly<[UInt16: DeviceLog]>
     /// The open devices by their id in the rings.
-    var devices: [UInt16: DeviceLog] { open.withLock { $0 } }
+    var devices: [UInt16: DeviceLog] { open.value }
     let nodes: any NodeDirectory
     let sinks: EventLoopSinks
     let rowsBeside: RowsBeside?
@@ -37,7 +37,7 @@ package final class ObjectServer: StorageHandler {
         devices: [UInt16: DeviceLog], nodes: any NodeDirectory, sinks: EventLoopSinks,
         rowsBeside: RowsBeside? = nil, logger: Logger
     ) {
-        open = Mutex(devices)
+        open = ReadMostly(devices)
         self.nodes = nodes
         self.sinks = sinks
         self.rowsBeside = rowsBeside
@@ -45,7 +45,7 @@ package final class ObjectServer: StorageHandler {
     }
 
     /// Serves other devices from now on.
-    package func use(devices: [UInt16: DeviceLog]) { open.withLock { $0 = devices } }
+    package func use(devices: [UInt16: DeviceLog]) { open.update { $0 = devices } }
 
     package func handle(_ request: StorageRequest, call: ServerCall) {
         switch request {

@@ -16,6 +16,8 @@ package final class Ring: Sendable {
     package let version: Int
     /// The devices by id; `nil` where one was removed.
     package let devices: [RingDevice?]
+    /// By device id, a number that the devices of one node share.
+    package let nodes: [UInt16]
     let table: AssignmentTable
     let tiers: DeviceTiers
 
@@ -25,6 +27,14 @@ package final class Ring: Sendable {
         self.version = version
         self.devices = devices
         self.table = table
+        var firstDevices: [String: UInt16] = [:]
+        nodes = devices.enumerated().map { id, device in
+            guard let device else { return UInt16(truncatingIfNeeded: id) }
+            let address = "\(device.ip) \(device.port)"
+            if let first = firstDevices[address] { return first }
+            firstDevices[address] = UInt16(truncatingIfNeeded: id)
+            return UInt16(truncatingIfNeeded: id)
+        }
         tiers = DeviceTiers(devices: devices, table: table)
     }
 

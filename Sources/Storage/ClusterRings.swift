@@ -106,7 +106,7 @@ package struct ClusterRings: Sendable {
         // Links have no names.
         guard objects.indices.contains(Int(policy)), !head.account.isEmpty else { return nil }
         let objects = objects[Int(policy)].devices(of: hash)
-        return container.primaries(of: containerHash).partner(of: objects.firstIndex(of: device) ?? 0, in: objects).map
+        return container.primaries(of: containerHash).partner(of: objects.firstIndex(of: device) ?? 0, in: objects, nodes: container.nodes).map
         {
             RowTarget(device: $0, container: containerHash)
         }
@@ -118,7 +118,7 @@ package struct ClusterRings: Sendable {
         guard objects.indices.contains(Int(policy)) else { return [] }
         let objects = objects[Int(policy)].devices(of: hash)
         return objects.enumerated().compactMap { index, device in
-            containers.partner(of: index, in: objects).map { ObjectReplica(device: device, container: $0) }
+            containers.partner(of: index, in: objects, nodes: container.nodes).map { ObjectReplica(device: device, container: $0) }
         }
     }
 

@@ -34,6 +34,21 @@ import Testing
         #expect(Array(ring.handoffs(of: 9).prefix(2)) == Array(all.prefix(2)))
     }
 
+    /// A near replica then never waits for a far node to take its row.
+    @Test func partnersAreOnTheSameNode() throws {
+        var builder = try RingBuilder(partPower: 5, replicas: 3, minPartHours: 0)
+        for device in 0..<12 {
+            try builder.add(RingDevice(zone: device % 3, ip: "10.0.0.\(device % 3)", port: 1, device: "d\(device)", weight: 1))
+        }
+        _ = try builder.rebalance(now: 0, seed: 1)
+        let ring = builder.ring()
+        for partition in 1..<ring.partitionCount {
+            let others = ring.primaries(of: partition).deviceIDs
+            let partners = others.indices.compactMap { ring.primaries(of: 0).partner(of: $0, in: others, nodes: ring.nodes) }
+            #expect(partners.map { $0 % 3 } == others.map { $0 % 3 })
+        }
+    }
+
     @Test func partnersAreOnTheSameDeviceWhereTheyCanBe() throws {
         var builder = try Clusters.builder(partPower: 6, zones: 5, disks: 1)
         try builder.rebalance(now: 1_000_000)

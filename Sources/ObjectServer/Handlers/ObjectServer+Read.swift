@@ -81,7 +81,6 @@ extension ObjectServer {
     }
 
     private func answer(_ read: ReadObject, _ state: ObjectState, from log: DeviceLog, call: ServerCall) {
-        let wanted = read.wanted
         switch state {
         case .absent: call.reply(.absent)
         case .tombstone(let timestamp): call.reply(.tombstone(Timestamp(rawValue: timestamp)))
@@ -89,14 +88,14 @@ extension ObjectServer {
             var body: ByteBuffer?
             switch object.body {
             case .inline(let bytes): body = bytes
-            case .blob(let reader): if wanted == .body { call.session = OpenBody(reader: reader, of: log, isRepair: read.isRepair) }
+            case .blob(let reader): if read.wanted == .body { call.session = OpenBody(reader: reader, of: log, isRepair: read.isRepair) }
             }
             call.reply(
                 .object(
                     ObjectReply(
                         timestamp: Timestamp(rawValue: object.timestamp),
                         dataTimestamp: Timestamp(rawValue: object.dataTimestamp), head: object.metadata,
-                        bodyLength: object.bodyLength, body: wanted == .body ? body : nil)))
+                        bodyLength: object.bodyLength, body: read.wanted == .body ? body : nil)))
         }
     }
 

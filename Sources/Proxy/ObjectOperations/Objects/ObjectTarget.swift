@@ -150,8 +150,10 @@ package struct ObjectTarget {
         guard !object.isEmpty else { return nil }
         let containers = cluster.containers.primaries(of: rowTable)
         let device =
-            containers.partner(of: index, in: primaries)
-            ?? containers.withoutPartner(in: primaries).dropFirst(max(0, index - primaries.count)).first
+            containers.partner(of: index, in: primaries, nodes: cluster.containers.nodes)
+            ?? containers.withoutPartner(in: primaries, nodes: cluster.containers.nodes).dropFirst(
+                max(0, index - primaries.count)
+            ).first
         return device.map { RowTarget(device: $0, container: rowTable) }
     }
 
@@ -161,7 +163,9 @@ package struct ObjectTarget {
         (shape.bucket, shape.object) = (bucket, object)
         let containers = cluster.containers.primaries(of: rowTable)
         if primaries.count > containers.count {
-            shape.rowDevices = primaries.indices.compactMap { containers.partner(of: $0, in: primaries) }
+            shape.rowDevices = primaries.indices.compactMap {
+                containers.partner(of: $0, in: primaries, nodes: cluster.containers.nodes)
+            }
         } else if !object.isEmpty {
             shape.extraRows = containers.count - primaries.count
         }
