@@ -86,7 +86,7 @@ final class ProxyAssembly: Sendable {
                 eventLoop as any EventLoop,
                 try eventLoop.submit {
                     var limits = StoreLimits(idleTasks: 64)
-                    limits.farWindowMemory = min(limits.farWindowMemory, buffers.limit / 4 / System.coreCount)
+                    limits.farWindowMemory = min(limits.farWindowMemory, min(buffers.limit / 4, 256 << 20) / System.coreCount)
                     let loop = ProxyLoop(
                         eventLoop: eventLoop, cluster: cluster, timestamps: timestamps, workers: workers,
                         limits: limits)

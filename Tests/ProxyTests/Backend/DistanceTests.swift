@@ -114,11 +114,11 @@ struct DistanceTests {
         cluster.nodes[2].fault = .silent
         #expect(await cluster.put("conditional", [1], ifAbsent: true).isStored)
         #expect(await cluster.put("conditional", [2], ifAbsent: true) == .exists)
-        // Over four windows.
-        #expect(await cluster.put("large", Array(repeating: 1, count: 300_000), paces: true).isStored)
+        // Almost three windows.
+        #expect(await cluster.put("large", Array(repeating: 1, count: 190_000), paces: true).isStored)
         #expect(cluster.nodes[2].timeouts == 0)
         let lent: Int = await cluster.run { loop, done in done(loop.limits.farWindowMemory - loop.windowBudget.free) }
-        #expect(lent == 300_000)
+        #expect(lent == 190_000)
         try await cluster.stop()
     }
 

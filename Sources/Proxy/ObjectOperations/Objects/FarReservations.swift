@@ -7,6 +7,8 @@ import StorageWire
 final class FarReservations {
     /// Indices of the primaries.
     let replicas: [Int]
+    /// Those that have failed, and so need a handoff.
+    private(set) var failed: Set<Int> = []
     private let version: ReadQuorum.Version
     private var results: [Int: Bool] = [:]
     private var observer: ((Int, Bool) -> Void)?
@@ -26,6 +28,7 @@ final class FarReservations {
             case .object(let object): object.version <= version
             default: false
             }
+        if case .failed = reply { failed.insert(index) }
         results[index] = mayJoin
         observer?(index, mayJoin)
     }

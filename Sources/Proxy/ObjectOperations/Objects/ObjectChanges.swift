@@ -130,7 +130,8 @@ package enum ObjectChanges {
                 }
             }
         }
-        reservation?.needsAllReplicas = { VersionRemoval.isIntended(of: $0) }
+        // A deletion that has failed may be on the far replica alone, and would outrank a new lock.
+        reservation?.needsAllReplicas = true
         reservation?.start()
     }
 

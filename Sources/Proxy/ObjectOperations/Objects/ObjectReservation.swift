@@ -27,7 +27,7 @@ package final class ObjectReservation: DeadlineQueue.Entry {
 
         /// The primaries that are neither reserved nor known to have failed.
         func leftOut(of target: ObjectTarget) -> Set<Int> {
-            Set(target.primaries.indices).subtracting(replicas).subtracting(failed)
+            Set(target.primaries.indices).subtracting(replicas).subtracting(failed).subtracting(far?.failed ?? [])
         }
     }
 
@@ -60,8 +60,8 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     /// To be set before the write is sent. It may then still be on its way to a replica, which would refuse it without its reservation: that one gives it up by itself, and keeps in mind
     /// that others may have it.
     var isWritten = false
-    /// Whether the write needs all replicas of this object, so that far ones are waited for too.
-    var needsAllReplicas: (ObjectReply) -> Bool = { _ in false }
+    /// Whether far replicas are waited for too.
+    var needsAllReplicas = false
 
     private static let patience = TimeAmount.seconds(5)
 
@@ -182,8 +182,8 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         let hasNearMajority = loop.cluster.hasNearQuorum(quorum.majority, of: target.primaries) { index in
             replicas.contains(index) ? .replied : awaited.contains(index) ? .awaited : .failed
         }
-        guard hasNearMajority, let (version, object) = found.first, found.allSatisfy({ $0.version == version }),
-            !(object.map(needsAllReplicas) ?? false)
+        guard hasNearMajority, let version = found.first?.version, found.allSatisfy({ $0.version == version }),
+            !needsAllReplicas
         else { return nil }
         return FarReservations(awaited.sorted(), version: version)
     }

@@ -412,7 +412,7 @@ extension ObjectUpload {
 
     /// Whether a primary that can be reached is told of the write only when that counts: it was not needed for the condition.
     private func isLeftOut(_ index: Int) -> Bool {
-        held.map { !$0.replicas.contains(index) && !$0.failed.contains(index) } ?? false
+        held?.leftOut(of: target).contains(index) ?? false
     }
 
     private func reserve(for delivery: Delivery) {

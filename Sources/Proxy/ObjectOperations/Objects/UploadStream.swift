@@ -75,6 +75,7 @@ package final class UploadStream {
     private var isCounted = false
     /// Memory for what far replicas have not taken yet.
     private var loan: WindowBudget.Loan?
+    private let began: NIODeadline
 
     private static let openingTimeout = TimeAmount.milliseconds(500)
 
@@ -92,6 +93,7 @@ package final class UploadStream {
     init(_ loop: ProxyLoop, to destination: Destination, expectedLength: Int64, cipher: BodyCipher?) {
         self.loop = loop
         self.cipher = cipher
+        began = loop.eventLoop.now
         self.destination = destination
         encoder = destination.layout.map { StripeEncoder($0, allocator: PieceMemory.allocator) }
         self.expectedLength =
@@ -314,7 +316,7 @@ package final class UploadStream {
         let growth = borrowForFarReplicas()
         var (within, isOneBehind) = (0, false)
         for replica in replicas where !replica.failed {
-            let lag = backlog(of: replica) - min(growth, replica.distance.growth(ofWindow: loop.uploads.window))
+            let lag = backlog(of: replica) - min(growth, self.growth(of: replica))
             if lag < window { within += 1 }
             if lag >= window + window / 2 { isOneBehind = true }
         }
@@ -336,11 +338,20 @@ package final class UploadStream {
         Int(received - replica.acknowledged * Int64(destination.layout?.scheme.data ?? 1))
     }
 
+    /// By how much a replica's window may grow. A thin link gets little more than it delivers in a second, because the
+    /// connection's other calls wait behind those bytes.
+    private func growth(of replica: Replica) -> Int {
+        guard replica.distance.isFar else { return 0 }
+        let seconds = max(1, Double((loop.eventLoop.now - began).nanoseconds) / 1e9)
+        let delivered = Int(Double(replica.acknowledged * Int64(destination.layout?.scheme.data ?? 1)) / seconds)
+        return min(replica.distance.growth(ofWindow: loop.uploads.window), 3 * loop.uploads.window + delivered)
+    }
+
     /// Returns the bytes by which the window is wider. It takes no more than is on its way, so a slow client takes little.
     private func borrowForFarReplicas() -> Int {
         var wanted = 0
         for replica in replicas where !replica.failed {
-            wanted = max(wanted, min(backlog(of: replica), replica.distance.growth(ofWindow: loop.uploads.window)))
+            wanted = max(wanted, min(backlog(of: replica), self.growth(of: replica)))
         }
         if loan == nil, wanted > 0 { loan = WindowBudget.Loan(from: loop.windowBudget) }
         loan?.resize(to: wanted)
