@@ -41,7 +41,7 @@ final class ReplicaCluster: Sendable {
             try log.placed()
             let server = ObjectServer(
                 devices: [device: log], nodes: nodes, sinks: EventLoopSinks(), logger: Self.logger)
-            nodes.all.withLock { $0[device] = LocalNode(handler: server) }
+            nodes.all.withLock { $0[device] = LocalNode(handler: CountingServer(server, nodes)) }
             logs[device] = log
             servers[device] = server
             files[device] = fileSystem
@@ -132,8 +132,8 @@ final class ReplicaCluster: Sendable {
         return LinkSweep(servers[device]!, settings: settings, now: { .never }, on: group.next())
     }
 
-    /// Reads and writes of single objects, on all nodes.
-    var objectRequests: Int64 { servers.values.reduce(0) { $0 + $1.clientRequestCount } }
+    /// Reads of single objects, on all nodes.
+    var objectRequests: Int { nodes.reads.load(ordering: .relaxed) }
 
     /// The answer of a device to anything.
     func ask(_ request: StorageRequest, on device: UInt16) async throws -> StorageReply {
@@ -228,7 +228,22 @@ final class ReplicaCluster: Sendable {
             fileSystem: files, configuration: configuration, logger: logger)
     }
 
+    private final class CountingServer: StorageHandler {
+        private let server: ObjectServer
+        private let nodes: Nodes
+
+        init(_ server: ObjectServer, _ nodes: Nodes) { (self.server, self.nodes) = (server, nodes) }
+
+        func handle(_ request: StorageRequest, call: ServerCall) {
+            if case .readObject = request { nodes.reads.add(1, ordering: .relaxed) }
+            server.handle(request, call: call)
+        }
+
+        func ended(_ call: ServerCall) { server.ended(call) }
+    }
+
     private final class Nodes: NodeDirectory {
+        let reads = Atomic(0)
         let all = Mutex<[UInt16: LocalNode]>([:])
         let away = Mutex<Set<UInt16>>([])
         let ring = Mutex<Ring?>(nil)
