@@ -209,21 +209,6 @@ package final class DeviceLog: Sendable {
         try object(key, body: body, mayBlock: mayBlock, reader: reader)
     }
 
-    /// Has the disk read many objects at once that somebody wants one after the other. Waits for no more than the index; what fails is met again by the reads.
-    ///
-    /// - Parameter bytes: of records, after which it ends.
-    package func readAhead(_ keys: some Sequence<ObjectKey>, atMost bytes: Int) {
-        var left = bytes
-        for key in keys where left > 0 {
-            guard let entry = try? catalog.object(key), entry.kind == .live else { continue }
-            for location in [entry.record, entry.data] where location.length > 0 {
-                left -= Int(location.length)
-                try? reader.files.file(location.segment).readAhead(
-                    at: Int64(location.offset), count: Int(location.length))
-            }
-        }
-    }
-
     /// - Parameter reader: decides whether memory counts, or only the disk.
     func object(
         _ key: ObjectKey, body: BodyWanted, mayBlock: Bool, reader: RecordReader

@@ -13,6 +13,8 @@ package struct LogWalk {
     private static let pageBytes: (wanted: UInt32, passed: UInt32) = (4 << 20, 32 << 20)
     /// After a longer record only one page is read, since the next one is probably long too, and may not be wanted.
     private static let longRecord: UInt32 = 16 << 10
+    /// While clients move the disk's head away between any two reads, so many bytes are read at once instead.
+    private static let sharedRead = 2 << 20
 
     package init(_ log: DeviceLog, policy: UInt8) { (self.log, self.policy) = (log, policy) }
 
@@ -41,10 +43,12 @@ package struct LogWalk {
                 segment == head.segment ? UInt32(clamping: head.offset) : try SegmentSeal.read(segment, from: file)?.end
             guard let end, first < end else { return ([], following) }
             file.readNothingAhead()
+            let isShared = log.scheduler.isShared(.repair)
             var (wantedBytes, shortBytes): (UInt32, UInt32) = (0, 0)
             let scanner = try SegmentScanner(
                 segment: segment, file: file, from: first, end: end, minimumBatch: 0,
-                mostAtOnce: { shortBytes < Self.longRecord ? directAlignment : .max })
+                mostAtOnce: { shortBytes < Self.longRecord && !isShared ? directAlignment : .max },
+                windowSize: isShared ? Self.sharedRead : nil)
             while found.count < limit, wantedBytes < Self.pageBytes.wanted,
                 scanner.offset - first < Self.pageBytes.passed
             {

@@ -41,7 +41,8 @@ final class ReplicaCluster: Sendable {
             try log.placed()
             let server = ObjectServer(
                 devices: [device: log], nodes: nodes, sinks: EventLoopSinks(), logger: Self.logger)
-            nodes.all.withLock { $0[device] = LocalNode(handler: CountingServer(server, nodes)) }
+            let node = LocalNode(handler: CountingServer(server, nodes))
+            nodes.all.withLock { $0[device] = node }
             logs[device] = log
             servers[device] = server
             files[device] = fileSystem

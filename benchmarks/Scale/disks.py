@@ -10,7 +10,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from bench import BYTES_PER_SECOND, SEEKS_PER_SECOND, Figures, Node, node, ringfort
+from bench import BYTES_PER_SECOND, Figures, Node, node, ringfort
 
 SLOWNESS = 3
 HARD_DISK = f"hdd {SLOWNESS}"
@@ -142,9 +142,11 @@ def drain() -> Figures:
         with node(6) as one:
             fill(one, 6000, 16_384)
             with trickle(one, reads):
-                objects = one.metric(HELD)
+                objects, began = one.metric(HELD), time.monotonic()
                 command(one, "device", "drain", "d1")
-                rates.append(progress(lambda one=one, objects=objects: objects - one.metric(HELD), objects))
+                while one.metric(HELD) and time.monotonic() < began + 60:
+                    time.sleep(0.05)
+                rates.append((objects - one.metric(HELD)) / (time.monotonic() - began))
     return {"alone": rates[0], "beside_40_gets_of_alone": rates[1] / rates[0]}
 
 
@@ -152,6 +154,7 @@ def shares() -> Figures:
     """Clients that want every seek of the disks, beside a rebuild."""
     with node(4) as one:
         fill(one, 12_000, 100_000)
+        one.load("GET", 4, names=12_000)
         alone = one.load("GET", 4, names=12_000)["rate"]
         beside: list[Figures] = []
         clients = threading.Thread(target=lambda: beside.append(one.load("GET", 14, names=12_000)))
@@ -159,7 +162,6 @@ def shares() -> Figures:
         repair = replace(one) * 100_000 / RATE
         clients.join()
         return {
-            "gets_alone_of_seeks": alone / (4 * SEEKS_PER_SECOND / SLOWNESS),
             "gets_of_alone": beside[0]["rate"] / alone,
             "failed": beside[0]["failed"],
             "rebuild_of_sequential": repair,

@@ -41,7 +41,7 @@ final class SegmentScanner {
     init(
         segment: UInt32, file: any File, from offset: UInt32, end: UInt32?, minimumBatch: UInt64,
         isDirect: Bool = false, mostAtOnce: @escaping () -> Int = { .max }, background: BackgroundRead? = nil,
-        longest: Longest? = nil
+        longest: Longest? = nil, windowSize: Int? = nil
     ) throws(FileError) {
         self.segment = segment
         self.offset = offset
@@ -51,7 +51,7 @@ final class SegmentScanner {
         isLimitKnown = end != nil
         self.longest = longest
         window = FileWindow(
-            file, limit: Int(limit), size: isDirect ? Self.directWindowSize : Self.windowSize, isDirect: isDirect,
+            file, limit: Int(limit), size: windowSize ?? (isDirect ? Self.directWindowSize : Self.windowSize), isDirect: isDirect,
             mostAtOnce: mostAtOnce, background: background)
     }
 

@@ -50,7 +50,7 @@ final class Upload: @unchecked Sendable {
     private static let shortLength: Int64 = 768 << 10
     /// A hard disk is given so many bytes at once, or what has come in this time.
     private static let longestRun = 8 << 20
-    private static let gatherTime = TimeAmount.milliseconds(200)
+    private static let gatherTime = TimeAmount.seconds(1)
 
     private var kind: DiskWork { expectedLength ?? .max <= Self.shortLength ? .request : .transfer }
 

@@ -66,7 +66,7 @@ extension ObjectFetcher {
         if endNothing { return eventLoop.makeSucceededFuture(deletions.map { _ in nil }) }
         // Many small reads: the one thread of the background would keep the questions of other nodes waiting.
         return log.workers.run(on: eventLoop, as: .repair) { [rowTarget] in
-            log.readAhead(deletions.map(\.key), atMost: Self.readAheadBytes)
+            _ = ReadAhead(log).read(deletions.map(\.key), atMost: Self.readAheadBytes)
             return deletions.map { deletion in
                 let policy = deletion.key.policy
                 guard let head = Self.head(of: deletion.key, in: log), let target = rowTarget(head, policy, device)

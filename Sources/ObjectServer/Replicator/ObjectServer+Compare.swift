@@ -1,5 +1,6 @@
 import Daemon
 import DeviceLog
+import ErasureCoding
 import NIOCore
 import Ring
 import StorageWire
@@ -50,13 +51,14 @@ extension DeviceLog {
 
     /// The first of them, as many as fit into one answer. Blocks.
     func replicaObjects(_ query: ObjectsQuery) -> [ReplicaObject] {
-        readAhead(
-            query.hashes.lazy.map { ObjectKey(policy: query.policy, hash: $0) }, atMost: ObjectsQuery.maximumBytes)
+        // The bodies of fragments stay here, so a longer run costs no memory.
+        let limit = ObjectsQuery.maximumBytes * (Fragment.isSpace(query.policy) ? 8 : 1)
+        let count = ReadAhead(self).read(query.hashes.map { ObjectKey(policy: query.policy, hash: $0) }, atMost: limit)
         var objects: [ReplicaObject] = []
         var bytes = 0
         // Scattered objects on a busy hard disk would outlast the caller's timeout.
         let isLate = scheduler.timer(.milliseconds(100))
-        for hash in query.hashes {
+        for hash in query.hashes.prefix(count) {
             guard objects.isEmpty || bytes < ObjectsQuery.maximumBytes && !isLate() else { break }
             let object = replicaObject(ObjectKey(policy: query.policy, hash: hash))
             if case .object(let reply) = object {
