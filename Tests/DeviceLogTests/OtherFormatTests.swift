@@ -56,19 +56,19 @@ struct OtherFormatTests {
             + "or empty the device's directory, and the device is filled by the others"
     }
 
-    @Test(arguments: [(4, "a newer"), (0, "an older")])
+    @Test(arguments: [(5, "a newer"), (0, "an older")])
     func aDeviceOfAnotherFormat(_ format: Int, _ writer: String) throws {
         let text = "{\"format\": \(format), \"cluster\": \"test\", \"device\": 1}\n"
         try write(Array(text.utf8), to: "/device/device.json")
-        #expect(try refusal() == advice("/device/device.json", format, known: 3, writer: writer))
+        #expect(try refusal() == advice("/device/device.json", format, known: 4, writer: writer))
     }
 
     /// Before a file whose format follows from that of the device is called damaged.
     @Test func theFormatOfTheDeviceIsLookedAtFirst() throws {
-        try write(Array("{\"format\": 4, \"cluster\": \"test\", \"device\": 1}\n".utf8), to: "/device/device.json")
+        try write(Array("{\"format\": 5, \"cluster\": \"test\", \"device\": 1}\n".utf8), to: "/device/device.json")
         _ = try files.open("/device/behind", .create)
         try write([UInt8](repeating: 1, count: 20), to: "/device/behind")
-        #expect(try refusal() == advice("/device/device.json", 4, known: 3, writer: "a newer"))
+        #expect(try refusal() == advice("/device/device.json", 5, known: 4, writer: "a newer"))
     }
 
     @Test func aDeviceOfAnotherClusterIsNoMatterOfFormats() throws {
@@ -103,7 +103,7 @@ struct OtherFormatTests {
         try raise(at: 8, checksum: -4, in: "/device/index/manifest")
         #expect(
             throws: DeviceLogError.unknownFormat(
-                reason: advice("/device/index/manifest", 4, known: 3, writer: "a newer"))
+                reason: advice("/device/index/manifest", 4, known: 4, writer: "a newer"))
         ) {
             try RunManifest.read("/device/index", files)
         }

@@ -92,18 +92,27 @@ def replace(one: Node) -> float:
 def puts() -> Figures:
     with node(3) as one:
         one.become(HARD_DISK)
-        medium = one.load("PUT", 6, size=270_000)["rate"] * 270_000 / RATE
-        body, began = bytes(64 << 20), time.monotonic()
-        streams = [
+        return {"270_kB": one.load("PUT", 6, size=270_000)["rate"] * 270_000 / RATE}
+
+
+def streams() -> Figures:
+    with node(3) as one:
+        # A new log is filled with zeros first.
+        time.sleep(3)
+        one.become(HARD_DISK)
+        # Without a length: a tmpfs takes a second to allocate the files.
+        body = [bytes(1 << 20)] * 128
+        uploads = [
             threading.Thread(target=one.store.client(), args=("PUT", f"/c/large{number}", body)) for number in range(4)
         ]
-        for stream in streams:
-            stream.start()
-        for stream in streams:
-            stream.join()
+        began = time.monotonic()
+        for upload in uploads:
+            upload.start()
+        for upload in uploads:
+            upload.join()
         seconds = time.monotonic() - began
         assert all(one.client("HEAD", f"/c/large{number}").status == 200 for number in range(4))
-        return {"270_kB": medium, "four_streams": 4 * len(body) / seconds / RATE}
+        return {"four_of_sequential": 4 * sum(map(len, body)) / seconds / RATE}
 
 
 def syncs() -> Figures:
@@ -168,7 +177,7 @@ def shares() -> Figures:
         }
 
 
-PARTS = {part.__name__: part for part in (puts, syncs, replicas, fragments, drain, shares)}
+PARTS = {part.__name__: part for part in (puts, streams, syncs, replicas, fragments, drain, shares)}
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)

@@ -46,6 +46,8 @@ struct DiskShares {
 
     /// A client that waits for each response still wants the disk between two requests.
     private static let grace: UInt64 = 2_000_000
+    /// For so long after an operation, a transfer or a repair is expected to go on.
+    private static let gap: UInt64 = 20_000_000
     private static let maximumCredit = 20e6
     /// For so long after its last operation, a kind of work counts as using the disk.
     private static let recently: UInt64 = 250_000_000
@@ -78,10 +80,13 @@ struct DiskShares {
     mutating func isCrowded(now: UInt64) -> Bool {
         advance(to: now)
         guard accounts[DiskWork.request.rawValue].active >= Self.minimumRequests else { return false }
-        let total = Double(accounts.reduce(1) { $0 + $1.active })
+        let total = accounts.reduce(1) { $0 + $1.active }
         return [DiskWork.transfer, .repair].contains { work in
             let account = accounts[work.rawValue]
-            return account.active > 0 && account.credit > 0 && Double(account.active) / total < work.reserve
+            // Requests would otherwise fill the disk's queue between two of its operations.
+            let next = account.active == 0 && account.lastEnd.map { $0 + Self.gap > now } ?? false ? 1 : 0
+            let active = account.active + next
+            return active > 0 && account.credit > 0 && Double(active) / Double(total + next) < work.reserve
         }
     }
 
