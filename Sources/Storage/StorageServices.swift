@@ -72,18 +72,21 @@ package final class StorageServices: Sendable {
         /// What keys of encrypted objects are locked with; `nil` where none are written.
         package var objectKeys: ObjectKeys?
         package var logger: Logger
+        /// A simulation has small bodies, and shrinks the sizes at which transfers pause for small requests.
+        package var largeTransferBytes: Int?
         package var mayShard: ShardWorker.Gate
         /// Whether the buckets of an account are neither replicated nor synced for now.
         package var isSuspended: @Sendable (_ account: [UInt8]) -> Bool
 
         package init(
             nodes: any NodeDirectory, group: any EventLoopGroup, workers: WorkerPool, clock: WallClock,
-            tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger,
+            tieBreak: UInt64, objectKeys: ObjectKeys? = nil, logger: Logger, largeTransferBytes: Int? = nil,
             isSuspended: @escaping @Sendable (_ account: [UInt8]) -> Bool = { _ in false },
             mayShard: @escaping ShardWorker.Gate
         ) {
             self.isSuspended = isSuspended
             self.mayShard = mayShard
+            self.largeTransferBytes = largeTransferBytes
             self.nodes = nodes
             self.group = group
             self.workers = workers
@@ -108,11 +111,15 @@ package final class StorageServices: Sendable {
         let clock = surroundings.clock
         let sinks = EventLoopSinks()
         let containers = ContainerServer(devices: logs, sinks: sinks, logger: logger)
+        var pauses = BulkPauses.Limits()
+        if let bytes = surroundings.largeTransferBytes {
+            (pauses.busyBytes, pauses.smallReadBytes, pauses.shortUploadBytes) = (bytes, bytes, 3 * bytes)
+        }
         let objects = ObjectServer(
             devices: logs, nodes: nodes, sinks: sinks,
             rowsBeside: RowsBeside(
                 write: { containers.write($0, beside: $1, on: $2) }, stored: { containers.noteChange(of: $0) }),
-            logger: logger)
+            shares: FairShares(clock: clock, limits: pauses), logger: logger)
         handler = NodeHandler(
             objects: objects, containers: containers, process: process, logs: logs, names: names, clock: clock,
             ringsVersion: { rings.now.version })

@@ -76,7 +76,9 @@ final class FragmentRebuild: CallReceiver, @unchecked Sendable {
         case .body(let bytes) where bytes.readableBytes == pieceLength && tag < pieces.count:
             pieces[tag] = bytes
             guard pieces.allSatisfy({ $0 != nil }) else { return }
-            append(pieces.compactMap { $0 })
+            server.shares.admit(bytes: pieceLength, on: eventLoop) { [self] in
+                if !isOver { append(pieces.compactMap { $0 }) }
+            }
         case .failed(let failure): end(.failed(failure))
         default: fail(.busy, "a source of the fragment has changed")
         }

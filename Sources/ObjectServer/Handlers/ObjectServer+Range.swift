@@ -6,6 +6,10 @@ import StorageWire
 extension ObjectServer {
     func readRange(_ read: ReadRange, call: ServerCall) {
         guard let log = device(read.address.device, call: call) else { return }
+        shares.admitRead(bytes: read.length, on: call.eventLoop) { [self] in send(read, from: log, call: call) }
+    }
+
+    private func send(_ read: ReadRange, from log: DeviceLog, call: ServerCall) {
         do throws(DeviceLogError) {
             let state = try Self.state(for: read, in: log, mayBlock: false)
             if read.length >= OpenBody.shortestUncopied, case .live(let object) = state,

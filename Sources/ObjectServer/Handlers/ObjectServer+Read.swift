@@ -16,7 +16,7 @@ extension ObjectServer {
             }
         }
         do throws(DeviceLogError) {
-            if read.wanted == .version { return call.reply(Self.reply(try log.version(of: key, mayBlock: false))) }
+            if read.wanted == .version { return call.reply(StorageReply.of(try log.version(of: key, mayBlock: false))) }
             let state = try log.object(key, body: Self.body(read.wanted), mayBlock: false)
             answer(read, state, from: log, call: call)
         } catch .wouldBlock {
@@ -38,7 +38,10 @@ extension ObjectServer {
         guard read.length > 0, read.length <= ReadBody.maximumLength, read.offset >= 0,
             read.offset <= reader.length - Int64(read.length)
         else { return body.end(place, .failed(StorageFailure(.malformed, "beyond the body")), call) }
-        send(read, of: body, at: place, call: call)
+        // The fragments that a rebuild reads are no sign of clients.
+        shares.admitRead(bytes: read.length, isCounted: !body.isRepair, on: call.eventLoop) { [self] in
+            if call.session === body { send(read, of: body, at: place, call: call) }
+        }
     }
 
     private func send(_ read: ReadBody, of body: OpenBody, at place: Int, call: ServerCall) {
@@ -69,7 +72,7 @@ extension ObjectServer {
 
     private func readOnWorker(_ read: ReadObject, _ log: DeviceLog, _ key: ObjectKey, _ call: ServerCall) {
         let (wanted, kind) = (read.wanted, read.isRepair ? DiskWork.repair : .request)
-        if wanted == .version { return log.reply(to: call, as: kind) { Self.reply(try log.version(of: key)) } }
+        if wanted == .version { return log.reply(to: call, as: kind) { StorageReply.of(try log.version(of: key)) } }
         log.workers.run(on: call.eventLoop, as: kind) {
             try log.object(key, body: Self.body(wanted), mayBlock: true)
         }.whenComplete { [self] result in
@@ -87,7 +90,9 @@ extension ObjectServer {
         case .live(let object):
             var body: ByteBuffer?
             switch object.body {
-            case .inline(let bytes): body = bytes
+            case .inline(let bytes):
+                body = bytes
+                if !read.isRepair { shares.noteSmallRead() }
             case .blob(let reader): if read.wanted == .body { call.session = OpenBody(reader: reader, of: log, isRepair: read.isRepair) }
             }
             call.reply(
@@ -100,8 +105,10 @@ extension ObjectServer {
     }
 
     private static func body(_ wanted: ReadObject.Wanted) -> BodyWanted { wanted == .body ? .inline : .none }
+}
 
-    private static func reply(_ version: ObjectVersion) -> StorageReply {
+extension StorageReply {
+    fileprivate static func of(_ version: ObjectVersion) -> StorageReply {
         switch version.kind {
         case .absent: .absent
         case .tombstone: .tombstone(Timestamp(rawValue: version.timestamp))

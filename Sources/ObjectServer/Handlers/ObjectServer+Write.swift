@@ -8,6 +8,7 @@ import Synchronization
 extension ObjectServer {
     func put(_ put: PutObject, call: ServerCall) {
         guard let log = device(put.address, row: put.row, call: call) else { return }
+        shares.noteSmallWrite()
         let key = ObjectKey(policy: put.address.policy, hash: put.address.hash)
         ExpiryIndex.note(put.head, of: key, timestamp: put.timestamp.rawValue, in: log, self, on: call.eventLoop)
         let write = Write.put(

@@ -36,6 +36,7 @@ final class Upload: @unchecked Sendable {
     private var isCommitting = false
     private var isWorking = false
     private var isSealed = false
+    private var isShort = false
     private var gathering: Scheduled<Void>?
     private var hasGathered = false
     /// The bytes have become an object: their file is the log's from then on.
@@ -46,13 +47,11 @@ final class Upload: @unchecked Sendable {
 
     /// Commits that may wait for each other: the proxy sends a further one when another replica holds something newer.
     private static let maximumCommits = 8
-    /// Up to this size it counts as a small request. A virtual disk's flushes wait behind such uploads.
-    private static let shortLength: Int64 = 768 << 10
     /// A hard disk is given so many bytes at once, or what has come in this time.
     private static let longestRun = 8 << 20
     private static let gatherTime = TimeAmount.seconds(1)
 
-    private var kind: DiskWork { expectedLength ?? .max <= Self.shortLength ? .request : .transfer }
+    private var kind: DiskWork { isShort ? .request : .transfer }
 
     init(server: ObjectServer, log: DeviceLog, address: ObjectAddress, call: ServerCall) {
         self.server = server
@@ -63,6 +62,7 @@ final class Upload: @unchecked Sendable {
     }
 
     deinit {
+        if isShort { server.shares.endShortUpload() }
         server.uploads.subtract(1, ordering: .relaxed)
         server.earlyBytes.subtract(countedEarly, ordering: .relaxed)
     }
@@ -70,6 +70,7 @@ final class Upload: @unchecked Sendable {
     /// Chunks may arrive before the reply to this, and are answered after it.
     func open(expectedLength: Int64?) {
         self.expectedLength = expectedLength
+        isShort = server.shares.beginUpload(length: expectedLength)
         let packed = log.packer.stage(length: expectedLength, policy: address.policy)
         run(onDisk: packed == nil, { [log, address, reserveAccess] () -> any StagedBody in
             try packed ?? log.stageBlob(expectedLength: expectedLength, policy: address.policy, reserveAccess: reserveAccess)
@@ -95,10 +96,8 @@ final class Upload: @unchecked Sendable {
     private func answerChunks() {
         let others = server.earlyBytes.load(ordering: .relaxed) - countedEarly
         let uploads = server.uploads.load(ordering: .relaxed)
-        // A small write's sync waits for all that the disk has been given.
-        let isSharing = !log.isRotational && log.scheduler.delay(.transfer) != nil
         let ahead =
-            isSharing ? 0 : ChunkAnswers.ahead(uploads: uploads, others: others, isRotational: log.isRotational)
+            server.shares.isContended ? 0 : ChunkAnswers.ahead(uploads: uploads, others: others, isRotational: log.isRotational)
         while !isAbandoned, let count = answers.next(ahead: ahead) { call.reply(.accepted(bytes: count)) }
         server.earlyBytes.add(answers.early - countedEarly, ordering: .relaxed)
         countedEarly = answers.early
@@ -149,10 +148,18 @@ final class Upload: @unchecked Sendable {
     }
 
     private func appendWaiting(to blob: any StagedBody) {
-        let chunks = waiting
-        let bytes = chunks.reduce(0) { $0 + $1.readableBytes }
-        guard !gathers(beyond: bytes, for: blob) else { return }
-        waiting.removeAll()
+        var (count, total) = (0, 0)
+        let limit = server.shares.isContended ? FairShares.contendedJobBytes : .max
+        while count < waiting.count, total < limit {
+            total += waiting[count].readableBytes
+            count += 1
+        }
+        let bytes = total
+        guard count < waiting.count || !gathers(beyond: bytes, for: blob), !pauses(before: bytes) else { return }
+        gathering.take()?.cancel()
+        hasGathered = false
+        let chunks = Array(waiting.prefix(count))
+        waiting.removeFirst(count)
         run(onDisk: blob.usesDisk, { [log, kind] in
             guard blob.usesDisk, kind == .transfer else { return try chunks.forEach(blob.append) }
             try log.scheduler.inOneRun { try chunks.forEach(blob.append) }
@@ -169,11 +176,7 @@ final class Upload: @unchecked Sendable {
         // A chunk that has had no answer may keep the next ones from coming.
         guard log.isRotational, blob.usesDisk, commits.isEmpty, bytes < Self.longestRun, bytes <= answers.early,
             blob.length + Int64(bytes) != expectedLength, !hasGathered
-        else {
-            gathering.take()?.cancel()
-            hasGathered = false
-            return false
-        }
+        else { return false }
         if gathering == nil {
             gathering = call.eventLoop.assumeIsolated().scheduleTask(in: Self.gatherTime) { [self, call] in
                 withExtendedLifetime(call) {
@@ -185,7 +188,22 @@ final class Upload: @unchecked Sendable {
         return true
     }
 
+    /// Whether small requests have their turn. The work then goes on later.
+    private func pauses(before bytes: Int) -> Bool {
+        if isShort, server.shares.exemptsShortUploads { return false }
+        guard let delay = server.shares.delay(bytes: bytes) else { return false }
+        isWorking = true
+        call.eventLoop.assumeIsolated().scheduleTask(in: delay) { [self, call] in
+            withExtendedLifetime(call) {
+                isWorking = false
+                if isAbandoned { discardIfIdle() } else { work() }
+            }
+        }
+        return true
+    }
+
     private func seal(_ blob: any StagedBody) {
+        guard !pauses(before: 0) else { return }
         run(onDisk: blob.usesDisk, { try blob.seal() }) { [self] sealed in isSealed = sealed != nil }
     }
 

@@ -91,7 +91,10 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
             } then: { [self, object] twin in
                 if let twin { submit(twin) } else { stage(object) }
             }
-        case .body(let bytes): append(bytes)
+        case .body(let bytes):
+            server.shares.admit(bytes: bytes.readableBytes, on: eventLoop) { [self] in
+                if !isOver { append(bytes) }
+            }
         case .failed(let failure): end(.failed(failure))
         default: end(.failed(StorageFailure(.malformed, "not an answer to a read")))
         }
