@@ -91,8 +91,8 @@ package struct Configuration: Sendable {
     /// A streamed body up to this may be packed into its record instead; see `longestPackedBody`.
     package var maximumPackedBody = 2 << 20
     package var maximumMetadata = 128 << 10
-    /// Bytes of a row's name: of the longest that a client can give, and 36 for an upload of it in parts. Its versions need 22.
-    package var maximumRowName = 1060
+    /// Bytes of a row's name: the longest key, and what a hidden name adds. A receipt of replication adds the most, up to 345.
+    package var maximumRowName = 1400
     /// Size of the checksummed blocks of a blob.
     package var blobBlock = 256 << 10
     /// The same for uncompressed blobs of up to 512 such blocks. A virtual disk reads 4 KiB at a time from its batches.

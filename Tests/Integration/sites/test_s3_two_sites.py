@@ -37,6 +37,12 @@ def tags(value):
 
 
 class TwoSiteTests(TwoWayTestCase):
+    def test_the_longest_key_is_replicated(self):
+        self.connect()
+        self.put("k" * 1024, b"long")
+        self.converge()
+        self.assertEqual(current(self.copy), {"k" * 1024: b"long"})
+
     def test_a_returning_site_overwrites_nothing(self):
         self.connect()
         ids = {key: self.put(key, b"first") for key in ("report", "purged", "tagged", "posted", "restored")}
