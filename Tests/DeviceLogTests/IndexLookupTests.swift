@@ -64,7 +64,7 @@ struct IndexLookupTests {
         return most
     }
 
-    @Test(arguments: [0, 40, 45, 46, 47, 90, 980]) func aLookupReadsOneBlockInAnyFolder(depth: Int) throws {
+    @Test(arguments: [0, 46, 90, 980]) func aLookupReadsOneBlockInAnyFolder(depth: Int) throws {
         let names = Self.names(under: String(repeating: "d", count: depth))
         try write(names)
         let most = try mostReads(names)

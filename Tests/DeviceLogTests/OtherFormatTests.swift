@@ -103,7 +103,7 @@ struct OtherFormatTests {
         try raise(at: 8, checksum: -4, in: "/device/index/manifest")
         #expect(
             throws: DeviceLogError.unknownFormat(
-                reason: advice("/device/index/manifest", 4, known: 4, writer: "a newer"))
+                reason: advice("/device/index/manifest", 4, known: 3, writer: "a newer"))
         ) {
             try RunManifest.read("/device/index", files)
         }

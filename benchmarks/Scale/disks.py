@@ -10,7 +10,10 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-from bench import BYTES_PER_SECOND, Figures, Node, node, ringfort
+from bench import BYTES_PER_SECOND, SEEKS_PER_SECOND, Figures, Node, node
+
+# isort: split
+from harness.ringfort import ringfort
 
 SLOWNESS = 3
 HARD_DISK = f"hdd {SLOWNESS}"
@@ -145,6 +148,22 @@ def fragments() -> Figures:
         return {"rate_of_sequential": progress(lambda: one.metric(size), total) / RATE}
 
 
+def seeks() -> Figures:
+    """For a cold GET among 200,000 objects, with the indexes on the hard disks and elsewhere."""
+    found: Figures = {}
+    with node(3) as one:
+        one.fill(200_000, 4096)
+        for name, arguments in (("index_on_disk", []), ("index_on_ssd", ["--index-directory", str(one.models)])):
+            one.become("ssd")
+            one.store.stop()
+            one.store.arguments += arguments
+            one.store.start()
+            one.client = one.store.client()
+            one.become(HARD_DISK)
+            found[name] = 3 * SEEKS_PER_SECOND / SLOWNESS / one.load("GET", 8, clients=24, names=200_000)["rate"]
+    return found
+
+
 def drain() -> Figures:
     rates = []
     for reads in (0, 40):
@@ -177,7 +196,7 @@ def shares() -> Figures:
         }
 
 
-PARTS = {part.__name__: part for part in (puts, streams, syncs, replicas, fragments, drain, shares)}
+PARTS = {part.__name__: part for part in (puts, streams, syncs, replicas, fragments, seeks, drain, shares)}
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
