@@ -1,4 +1,5 @@
 internal import Glibc
+internal import NIOCore
 package import Ring
 internal import Synchronization
 
@@ -13,8 +14,11 @@ package struct LogWalk {
     private static let pageBytes: (wanted: UInt32, passed: UInt32) = (4 << 20, 32 << 20)
     /// After a longer record only one page is read, since the next one is probably long too, and may not be wanted.
     private static let longRecord: UInt32 = 16 << 10
-    /// While clients move the disk's head away between any two reads, so many bytes are read at once instead.
+    /// So many bytes are read at once instead while clients move the disk's head away between any two reads, or while
+    /// other walks can take the rest from the page cache.
     private static let sharedRead = 2 << 20
+    private static let shortRecordsRead = 256 << 10
+    private static let seekTime = TimeAmount.milliseconds(6)
 
     package init(_ log: DeviceLog, policy: UInt8) { (self.log, self.policy) = (log, policy) }
 
@@ -28,8 +32,10 @@ package struct LogWalk {
 
     /// The next current puts from a position on, and where to continue; `nil` at the end. Compaction may move some out
     /// of the way, so this only speeds up a comparison. Blocks.
+    ///
+    /// - Parameter walker: tells this walk from others.
     package func page(
-        from start: LogPosition, limit: Int, isWanted: (PathHash) -> Bool
+        from start: LogPosition, limit: Int, walker: Int = 0, isWanted: (PathHash) -> Bool
     ) throws(DeviceLogError) -> (found: [(hash: PathHash, timestamp: UInt64)], next: LogPosition?) {
         let segments = log.catalog.memory.withLock { $0.liveBytes.filter { $0.value > 0 }.keys }
         guard let segment = segments.filter({ $0 >= start.segment }).min() else { return ([], nil) }
@@ -43,16 +49,21 @@ package struct LogWalk {
                 segment == head.segment ? UInt32(clamping: head.offset) : try SegmentSeal.read(segment, from: file)?.end
             guard let end, first < end else { return ([], following) }
             file.readNothingAhead()
-            let isShared = log.scheduler.isShared(.repair)
+            var isShared = log.scheduler.hasOtherWalkers(besides: walker) || log.scheduler.isShared(.repair)
             var (wantedBytes, shortBytes): (UInt32, UInt32) = (0, 0)
             let scanner = try SegmentScanner(
                 segment: segment, file: file, from: first, end: end, minimumBatch: 0,
-                mostAtOnce: { shortBytes < Self.longRecord && !isShared ? directAlignment : .max },
-                windowSize: isShared ? Self.sharedRead : nil)
+                mostAtOnce: {
+                    isShared ? .max : shortBytes < Self.longRecord ? directAlignment : Self.shortRecordsRead
+                },
+                windowSize: Self.sharedRead)
             while found.count < limit, wantedBytes < Self.pageBytes.wanted,
                 scanner.offset - first < Self.pageBytes.passed
             {
+                let hasSought = log.scheduler.timer(Self.seekTime)
                 guard case .record(let header) = try scanner.next() else { return (found, following) }
+                // Something else moves the head, whatever it is. The first read of a page seeks anyway.
+                if header.offset != first, hasSought() { isShared = true }
                 shortBytes = header.length < Self.longRecord ? shortBytes + header.length : 0
                 guard header.kind == .put, header.objectKey.policy == policy, isWanted(header.hash),
                     (try? log.catalog.object(header.objectKey))?.body == header.location

@@ -55,6 +55,11 @@ struct DiskSharesTests {
         #expect(try #require(parts[.transfer]) >= 0.35)
     }
 
+    @Test func compactionLeavesTheGapsOfARepairAlone() throws {
+        let parts = parts([(.repair, 20, 20), (.compaction, 10, 0)])
+        #expect(try #require(parts[.compaction]) < 0.1)
+    }
+
     @Test func noKindStarves() throws {
         let parts = parts(DiskWork.allCases.map { ($0, 10, 0) })
         for work in DiskWork.allCases { #expect(try #require(parts[work]) >= 0.06, "\(work)") }

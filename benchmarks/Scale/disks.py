@@ -46,6 +46,9 @@ def fill(one: Node, count: int, size: int) -> None:
         thread.start()
     for thread in threads:
         thread.join()
+    # The restart leaves a half-empty segment, whose compaction would take longer than the measurement.
+    for number in range(1, one.disks + 1):
+        command(one, "workers", "pause", f"compactor-d{number}")
     one.store.stop()
     one.store.start()
     one.client = one.store.client()

@@ -11,6 +11,9 @@ package final class DiskScheduler: Sendable {
         /// Threads that wait for an operation to end.
         var crowdedOut = 0
         var isClosed = false
+        /// Who has last walked the log, and when a walker last followed another.
+        var walker: Int?
+        var lastChangeOfWalker: UInt64?
     }
 
     private let isRotational: Bool
@@ -105,6 +108,17 @@ package final class DiskScheduler: Sendable {
         guard isTimed else { return false }
         let now = Monotonic.nanoseconds()
         return state.withLock { $0.shares.isShared(work, now: now) }
+    }
+
+    /// Notes a step of a walk through the log, and returns whether others have walked it in the last ten seconds.
+    func hasOtherWalkers(besides walker: Int) -> Bool {
+        guard isTimed else { return false }
+        let now = Monotonic.nanoseconds()
+        return state.withLock { state in
+            if state.walker ?? walker != walker { state.lastChangeOfWalker = now }
+            state.walker = walker
+            return state.lastChangeOfWalker.map { now < $0 + 10_000_000_000 } ?? false
+        }
     }
 
     /// Returns a function that tells whether so much time has passed since this call.

@@ -19,6 +19,10 @@ package enum DiskWork: Int, CaseIterable, Sendable {
         }
     }
 
+    /// For how many nanoseconds after an operation of an earlier kind it assumes that another one follows. A client
+    /// waits for each response, and a repair for other disks.
+    var grace: UInt64 { self == .compaction || self == .audit ? 100_000_000 : 2_000_000 }
+
     /// The longest that it waits for one turn, in nanoseconds. It is well below the timeouts of its callers.
     var maximumWait: Double {
         switch self {
@@ -44,8 +48,6 @@ struct DiskShares {
     private var accounts = [Account](repeating: Account(), count: DiskWork.allCases.count)
     private var time: UInt64 = 0
 
-    /// A client that waits for each response still wants the disk between two requests.
-    private static let grace: UInt64 = 2_000_000
     /// For so long after an operation, a transfer or a repair is expected to go on.
     private static let gap: UInt64 = 20_000_000
     private static let maximumCredit = 20e6
@@ -98,16 +100,16 @@ struct DiskShares {
     private mutating func advance(to now: UInt64) {
         guard now > time else { return }
         let total = Double(max(1, accounts.reduce(0) { $0 + $1.active }))
-        // Until when the kinds before the current one have wanted the disk.
-        var wantedUntil = time
+        // When the kinds before the current one have last used the disk.
+        var lastUse: UInt64?
         for index in accounts.indices {
             let account = accounts[index]
             if index > 0, let work = DiskWork(rawValue: index) {
+                let wantedUntil = max(time, min(now, lastUse.map { $0 + work.grace } ?? 0))
                 add(Double(wantedUntil - time) * (work.reserve - Double(account.active) / total), to: index)
                 add(Double(now - wantedUntil), to: index)
             }
-            let end = account.active > 0 ? now : account.lastEnd.map { $0 + Self.grace } ?? 0
-            wantedUntil = max(wantedUntil, min(end, now))
+            if let end = account.active > 0 ? now : account.lastEnd { lastUse = max(lastUse ?? 0, end) }
         }
         time = now
     }

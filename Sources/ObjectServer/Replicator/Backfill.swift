@@ -192,7 +192,7 @@ extension ObjectServer {
         log.reply(to: call, inBackground: true) {
             let wanted = Set(query.partitions)
             let (found, next) = try LogWalk(log, policy: query.policy).page(
-                from: LogPosition(rawValue: query.position), limit: VersionQuery.maximumLimit
+                from: LogPosition(rawValue: query.position), limit: VersionQuery.maximumLimit, walker: wanted.hashValue
             ) { wanted.contains(UInt32(truncatingIfNeeded: $0.partition(partPower: Int(query.partPower)))) }
             let versions = found.map {
                 ReplicaVersion(hash: $0.hash, timestamp: Timestamp(rawValue: $0.timestamp), kind: .live)
