@@ -62,7 +62,9 @@ struct DiskSharesTests {
 
     @Test func noKindStarves() throws {
         let parts = parts(DiskWork.allCases.map { ($0, 10, 0) })
-        for work in DiskWork.allCases { #expect(try #require(parts[work]) >= 0.06, "\(work)") }
+        for work in DiskWork.allCases {
+            #expect(try #require(parts[work]) >= min(0.06, 0.75 * work.reserve), "\(work)")
+        }
     }
 
     @Test func aDebtIsLimited() {

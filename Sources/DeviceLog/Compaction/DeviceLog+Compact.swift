@@ -6,7 +6,7 @@ internal import Synchronization
 extension DeviceLog {
     /// Records copied between two waits for the commit stream, and their bytes, if they are not one: the writes of clients are in the same batches,
     /// and wait for all that is in them. Where space is short or the disk is idle, so many that a hard disk seldom seeks.
-    private static let stride = (records: 256, bytes: 256 << 10)
+    private static let stride = (records: 64, bytes: 32 << 10)
     private static let longStride = (records: 2048, bytes: 2 << 20)
     /// The scan brings records up to this size into the page cache, so they need no read of their own.
     private static let prefetchedBytes: UInt32 = 16 << 10

@@ -15,7 +15,8 @@ package enum DiskWork: Int, CaseIterable, Sendable {
         case .request: 1
         case .transfer: 0.4
         case .repair: 0.35
-        case .compaction, .audit: 0.08
+        case .compaction: 0.03
+        case .audit: 0.08
         }
     }
 
