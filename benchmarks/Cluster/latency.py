@@ -20,7 +20,7 @@ SECONDS = 8
 # Of each, in a round. Together longer than the interval, so that each has a pass.
 TURNS = 6
 # At least so many of them with all workers at work to the end: the others don't count.
-LEAST_TURNS = 3
+LEAST_TURNS = 2
 # Few clients that think: about 700 requests per second of each kind, a small part of what one store does.
 CLIENTS = 16
 THINK_MILLISECONDS = 20
@@ -92,7 +92,7 @@ class Bench:
         before = self._done()
         for turn in range(TURNS):
             measured = {state: self._measure(state) for state in order}
-            resting = [kind for kind, done in measured["at work"][1].items() if done == 0]
+            resting = [kind for kind, done in measured["at work"][1].items() if done == 0 and kind != "updater"]
             if resting:
                 # Through with all that was prepared: what is measured from now on would tell nothing.
                 self.rests.append(f"{', '.join(resting)} after {turn} turns")

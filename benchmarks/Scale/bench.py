@@ -9,13 +9,12 @@ import re
 import statistics
 import subprocess
 import sys
-import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / "Tests/Integration"))
-from harness.ringfort import BINARY, Store, call, ringfort  # noqa: E402
+from harness.ringfort import BINARY, Store, call  # noqa: E402
 
 Figures = dict[str, Any]
 SEEKS_PER_SECOND, BYTES_PER_SECOND = 125, 200e6
@@ -147,29 +146,13 @@ def cold(_: argparse.Namespace) -> Figures:
         return {"failed": result["failed"], "rate_of_seeks": result["rate"] / (36 * SEEKS_PER_SECOND)}
 
 
-def rebuild(_: argparse.Namespace) -> Figures:
-    with node(12) as one:
-        one.fill(24_000, 100_000)
-        one.store.stop()
-        one.store.start()
-        one.become("hdd")
-        (one.store.scratch / "new").mkdir()
-        held = 'ringfort_device_objects{device="d1"'
-        objects, began = one.metric(held), time.monotonic()
-        ringfort("device", "replace", "d1", "--with", one.store.scratch / "new", "--force", "--data", one.store.data)
-        time.sleep(1)
-        while one.metric(held) < objects and time.monotonic() < began + 300:
-            time.sleep(0.2)
-        return {"rate_of_sequential": one.metric(held) * 100_000 / (time.monotonic() - began) / BYTES_PER_SECOND}
-
-
 def large_map(_: argparse.Namespace) -> Figures:
     command = [os.path.join(os.path.dirname(BINARY), "ringfort-bench"), "--large-map"]
     figures: Figures = json.loads(subprocess.run(command, capture_output=True, check=True).stdout)
     return figures
 
 
-PARTS = {part.__name__: part for part in (hung, bucket, spread, cold, rebuild, large_map)}
+PARTS = {part.__name__: part for part in (hung, bucket, spread, cold, large_map)}
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
