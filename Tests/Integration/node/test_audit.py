@@ -193,6 +193,10 @@ class ClusterVerifyTests(unittest.TestCase):
         self.assertEqual((sums["ok"], sums["unreachable"], sums["unread_listings"]), (22, 11, 1))
         # All of it: a node that remembers its disks would have them filled at once.
         shutil.rmtree(cluster.scratch / "node0")
+        # Its first pass would fill it two seconds after the start.
+        (cluster.scratch / "node0").mkdir(0o700)
+        paused = {"version": 1, "workers": [{"name": "object-replicator", "paused": True}]}
+        (cluster.scratch / "node0/workers.json").write_text(json.dumps(paused))
         cluster.storage[0].start()
         sums = verify(1)
         self.assertEqual((sums["objects"], sums["ok"], sums["missing"]), (11, 22, 11))
