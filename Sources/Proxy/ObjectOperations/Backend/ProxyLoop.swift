@@ -79,6 +79,7 @@ package final class ProxyLoop {
     let shards = ShardRoutes()
     let backlog = BacklogWriter()
     var manifests = ManifestCache()
+    var reservations = ReservationQueues()
 
     /// The hash of a container's path, which most requests want and few of them first.
     func hash(account: [UInt8], container: [UInt8]) -> PathHash {

@@ -36,6 +36,9 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         case unavailable(StorageFailure)
     }
 
+    /// In `ReservationQueues`.
+    private enum Place { case outside, waiting, first }
+
     private let loop: ProxyLoop
     private let target: ObjectTarget
     /// What the write to come is a repetition of; nil: it is a new one.
@@ -55,6 +58,7 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     /// Nobody waits any longer for those that would not be needed.
     private var isLate = false
     private var attempt = 0
+    private var place = Place.outside
     private var lastFailure = StorageFailure(.unreachable)
     private let lastChance: NIODeadline
     /// To be set before the write is sent. It may then still be on its way to a replica, which would refuse it without its reservation: that one gives it up by itself, and keeps in mind
@@ -62,8 +66,13 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     var isWritten = false
     /// Whether far replicas are waited for too.
     var needsAllReplicas = false
+    /// Whether it queues behind its rivals. An operation that reserves the object several times must not: a rival
+    /// would change the object between any two of its steps.
+    var takesTurns = false
 
     private static let patience = TimeAmount.seconds(5)
+    /// The next in the queue waits at most this long for the holder's `release`.
+    private static let maxTurn = TimeAmount.milliseconds(50)
 
     /// - Parameter repeated: what is written again in another form: the write comes right above it, in the same tick, so that clients see no other time. Any write in between
     ///   ends it (`.busy`).
@@ -79,6 +88,10 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     }
 
     func start() {
+        if takesTurns, loop.reservations.hasQueue(for: target.hash) { joinQueue() } else { askReplicas() }
+    }
+
+    private func askReplicas() {
         timestamp = repeated.map { max($0, floor).next } ?? loop.timestamps.next(after: floor)
         if let repeated, timestamp.ticks != repeated.ticks {
             timestamp = .never
@@ -99,12 +112,17 @@ package final class ObjectReservation: DeadlineQueue.Entry {
 
     package override func expired() {
         isLate = true
-        if completion != nil { decide() }
+        if completion != nil { decide() } else { passTurn() }
     }
 
     /// The write has come to its end, or will not come.
     func release() {
         completion = nil
+        releaseReplicas()
+        passTurn()
+    }
+
+    private func releaseReplicas() {
         loop.unwatch(self)
         fanOut?.end()
         fanOut = nil
@@ -173,9 +191,11 @@ package final class ObjectReservation: DeadlineQueue.Entry {
             if let far { fanOut.take()?.detach { far.receive($0, from: $1) } }
             return finish(.held(held))
         }
-        guard !quorum.isMajority(replicas.count + awaited.count) else { return }
-        guard isContested, loop.eventLoop.now < lastChance else { return finish(.unavailable(lastFailure)) }
-        tryAgain()
+        // Two rivals with one replica each would both wait for a third that hangs.
+        let isSplit = isContested && isLate && !replicas.isEmpty && loop.eventLoop.now < lastChance
+        guard isSplit || !quorum.isMajority(replicas.count + awaited.count) else { return }
+        guard isContested else { return finish(.unavailable(lastFailure)) }
+        if loop.eventLoop.now < lastChance { tryAgain() } else { giveUp() }
     }
 
     /// Returns the awaited replicas if all are far, and if they cannot change what the near majority agrees on.
@@ -190,19 +210,42 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     }
 
     private func tryAgain() {
-        let completion = completion
-        release()
-        self.completion = completion
+        releaseReplicas()
+        if takesTurns, place == .outside { joinQueue() }
+        guard place != .waiting else { return }
         attempt += 1
         // What tells proxies apart tells their pauses apart.
         let pause = 2 + Int64(timestamp.rawValue % 13) * Int64(min(attempt, 4))
         loop.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(pause)) { [self] in
-            if self.completion != nil { start() }
+            if completion != nil { askReplicas() }
         }
+    }
+
+    private func joinQueue() {
+        place = loop.reservations.hasQueue(for: target.hash) ? .waiting : .first
+        loop.reservations.append(self, for: target.hash)
+    }
+
+    private func passTurn() {
+        guard place == .first else { return }
+        place = .outside
+        guard let next = loop.reservations.advance(for: target.hash) else { return }
+        next.place = .first
+        loop.eventLoop.assumeIsolated().execute { next.takeTurn() }
+    }
+
+    private func takeTurn() {
+        guard completion != nil else { return passTurn() }
+        if loop.eventLoop.now < lastChance { askReplicas() } else { giveUp() }
+    }
+
+    private func giveUp() {
+        finish(.unavailable(StorageFailure(lastFailure.reason, "other conditional writes kept the object reserved")))
     }
 
     private func finish(_ outcome: Outcome) {
         loop.unwatch(self)
+        if case .held = outcome, place == .first { loop.watch(self, for: Self.maxTurn) } else { passTurn() }
         let completion = completion
         self.completion = nil
         completion?(outcome)

@@ -439,6 +439,7 @@ extension ObjectUpload {
             }
         }
         self.reservation = reservation
+        reservation.takesTurns = true
         reservation.start()
     }
 
