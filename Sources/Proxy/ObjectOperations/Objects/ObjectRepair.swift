@@ -68,44 +68,67 @@ final class ObjectRepair {
     /// A replica that hears of the deletion only now may have taken metadata of a later time a moment before: then a read finds that, and has the deletion
     /// written above it. Listings go by a majority, so that is how many have to have taken it.
     private func delete(_ timestamp: Timestamp) {
-        let extraRows = (0..<target.writeShape.extraRows).compactMap {
-            target.putRow(target.primaries.count + $0, nil, timestamp)
-        }
-        askAll(rows: extraRows) { [target] index in
+        askAll { [target] index in
             .deleteObject(
                 DeleteObject(
                     address: target.address(index), timestamp: timestamp, row: target.row(index), name: target.object))
         } then: { [self] replies in
-            let isRefused = replies.contains { if case .superseded = $0 { true } else { false } }
-            let listed = replies.count { if case .stored(rowStored: true) = $0 { true } else { false } }
-            if !isRefused, Quorum(replicas: replies.count).isMajority(listed) || target.isEventual { return end(.missing) }
-            guard retries.allowsAnother(at: loop.eventLoop.now) else {
-                let reason = "the object was deleted, and a listing may still show it"
-                return end(.unavailable(StorageFailure(.busy, reason)))
+            if target.isEventual { return list(timestamp, besides: replies) { [self] _ in end(.missing) } }
+            if replies.contains(where: { if case .superseded = $0 { true } else { false } }) { return retry(in: .zero) }
+            let stored = replies.count { if case .stored = $0 { true } else { false } }
+            guard Quorum(replicas: replies.count).isMajority(stored) else { return retry(in: Self.pause) }
+            list(timestamp, besides: replies) { [self] isListed in
+                if isListed { end(.missing) } else { retry(in: Self.pause) }
             }
-            loop.eventLoop.assumeIsolated().scheduleTask(in: isRefused ? .zero : Self.pause) { [self] in look() }
         }
     }
 
-    /// - Parameter then: called when all have answered.
-    private func askAll(rows: [PutRow] = [], _ make: (Int) -> StorageRequest, then: @escaping ([StorageReply]) -> Void) {
-        var replies: [StorageReply] = []
-        let fanOut = FanOut(loop) { [target] reply, index in
-            if index >= target.primaries.count, case .superseded = reply {
-                // A newer write of the name is listed already.
-                replies.append(.stored(rowStored: true))
-            } else {
-                replies.append(reply)
+    /// Writes the extra rows of the deletion and, if too few replicas have written theirs, those of the replicas that
+    /// have failed.
+    ///
+    /// - Parameter then: gets whether a majority of all rows is stored.
+    private func list(_ timestamp: Timestamp, besides replies: [StorageReply], then: @escaping (Bool) -> Void) {
+        let extra = replies.count..<replies.count + target.writeShape.extraRows
+        let quorum = Quorum(replicas: extra.upperBound)
+        var listed = replies.count { if case .stored(rowStored: true) = $0 { true } else { false } }
+        let failed = replies.indices.filter { if case .failed = replies[$0] { true } else { false } }
+        let rows = (Array(extra) + (quorum.isMajority(listed) ? [] : failed)).compactMap {
+            target.putRow($0, nil, timestamp)
+        }
+        ask(rows.map { (.putRow($0), $0.table.device) }) { replies in
+            for (index, reply) in replies.enumerated() {
+                if case .stored = reply { listed += 1 }
+                // A newer write of the name is listed already. A failed replica's row may be of the refused metadata.
+                if case .superseded = reply, index < extra.count { listed += 1 }
             }
-            if replies.count == target.primaries.count + rows.count { then(replies) }
+            then(quorum.isMajority(listed))
+        }
+    }
+
+    private func retry(in pause: TimeAmount) {
+        guard retries.allowsAnother(at: loop.eventLoop.now) else {
+            return end(.unavailable(StorageFailure(.busy, "the object was deleted, and a listing may still show it")))
+        }
+        loop.eventLoop.assumeIsolated().scheduleTask(in: pause) { [self] in look() }
+    }
+
+    private func askAll(_ make: (Int) -> StorageRequest, then: @escaping ([StorageReply]) -> Void) {
+        ask(target.primaries.indices.map { (make($0), target.primaries[$0]) }, then: then)
+    }
+
+    /// - Parameter then: gets all replies, in the order of the requests.
+    private func ask(_ requests: [(StorageRequest, device: UInt16)], then: @escaping ([StorageReply]) -> Void) {
+        guard !requests.isEmpty else { return then([]) }
+        var replies = [StorageReply?](repeating: nil, count: requests.count)
+        let fanOut = FanOut(loop) { reply, index in
+            replies[index] = reply
+            let arrived = replies.compactMap(\.self)
+            if arrived.count == replies.count { then(arrived) }
         }
         self.fanOut?.end()
         self.fanOut = fanOut
-        for index in target.primaries.indices {
-            fanOut.ask(make(index), device: target.primaries[index], index: index, timeout: loop.limits.writeTimeout)
-        }
-        for (index, row) in zip(target.primaries.count..., rows) {
-            fanOut.ask(.putRow(row), device: row.table.device, index: index, timeout: loop.limits.writeTimeout)
+        for (index, (request, device)) in requests.enumerated() {
+            fanOut.ask(request, device: device, index: index, timeout: loop.limits.writeTimeout)
         }
     }
 
