@@ -660,6 +660,17 @@ class FaultTests(HostTestCase):
             client.reach(server.address, 80)
             self.assertIsNone(client.ask(server.address, 81))
 
+        with self.subTest("a database file that cannot be read is set aside"):
+            os.kill(self.pid("ovnnb"), signal.SIGSTOP)
+            (self.store.data / "ovn/ovnnb.db").write_bytes(bytes(4096))
+            os.kill(self.pid("ovnnb"), signal.SIGKILL)
+            eventually((self.store.data / "ovn/ovnnb.db.damaged").exists, "it is set aside")
+            show = ("ovn-nbctl", f"--db={self.store.socket('ovnnb')}", "--timeout=5", "show")
+            eventually(lambda: server.port["id"] in run(*show, check=False).stdout, "the database is rebuilt")
+            self.store.northbound("--wait=hv", "sync")
+            client.reach(server.address, 80)
+            self.assertIsNone(client.ask(server.address, 81))
+
         self.assertIn("is in use", ringfort("host", "clean", "--data", self.store.data, check=False).stderr.lower())
         processes = [self.pid(name) for name in ("ovnnb", "ovnsb", "northd", "ovn-controller", "ovs-vswitchd")]
         self.assertEqual(self.store.stop(), 0)

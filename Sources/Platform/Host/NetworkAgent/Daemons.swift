@@ -185,14 +185,18 @@ final class Daemons: Sendable {
     @discardableResult
     private func ensureDatabase(_ name: String, schema: String, _ options: [String]) throws -> Bool {
         let file = "\(directory)/\(name).db"
-        if !isRunning(name) {
-            if access(file, F_OK) != 0 {
-                try Command.run(["ovsdb-tool", "create", file, schema])
-            } else if try Command.run(["ovsdb-tool", "needs-conversion", file, schema]).hasSuffix("yes") {
-                try Command.run(["ovsdb-tool", "convert", file, schema])
+        do {
+            if !isRunning(name) {
+                if access(file, F_OK) != 0 {
+                    try Command.run(["ovsdb-tool", "create", file, schema])
+                } else if try Command.run(["ovsdb-tool", "needs-conversion", file, schema]).hasSuffix("yes") {
+                    try Command.run(["ovsdb-tool", "convert", file, schema])
+                }
             }
+            return try ensure(name, ["ovsdb-server", file] + options)
+        } catch let error where DamagedDatabase.isReported(by: error) {
+            throw try DamagedDatabase.setAside([file], because: error)
         }
-        return try ensure(name, ["ovsdb-server", file] + options)
     }
 
     /// Starts a process, or restarts it if it runs with other arguments. Returns whether it did.

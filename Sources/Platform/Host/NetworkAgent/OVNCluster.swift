@@ -58,7 +58,7 @@ struct OVNCluster: Sendable {
         self.node = node
         self.address = address
         schemas = OVNSchemas(daemons)
-        try readServers()
+        do { try readServers() } catch { throw try abandonServers(ifDamaged: error) }
     }
 
     /// Where clients reach one of the databases.
@@ -72,7 +72,7 @@ struct OVNCluster: Sendable {
     mutating func run(_ members: [HostPlan.OVNMember], isFresh: Bool, certificates: String, now: Int64) throws {
         let others = members.filter { $0.node != node && !$0.servers.isEmpty }
         if servers.isEmpty || hasMoved {
-            guard isFresh else { return }
+            guard isFresh, mayCreateServers(members, others, certificates: certificates) else { return }
             try daemons.stop(Daemons.centralNames)
             for database in Self.databases { try others.isEmpty ? found(database) : join(database, others) }
             try readServers()
@@ -84,8 +84,8 @@ struct OVNCluster: Sendable {
             let remotes = [
                 "punix:\(daemons.runDirectory)/\(database.process).sock", "pssl:\(database.clientPort):\(listen)",
             ]
-            try daemons.ensure(
-                database.process, ["ovsdb-server", file(database)] + remotes.map { "--remote=\($0)" } + tls)
+            let command = ["ovsdb-server", file(database)] + remotes.map { "--remote=\($0)" } + tls
+            do { try daemons.ensure(database.process, command) } catch { throw try abandonServers(ifDamaged: error) }
         }
         let lists = Self.databases.map {
             Self.addresses(of: members, port: $0.clientPort).sorted().joined(separator: ",")
@@ -107,6 +107,36 @@ struct OVNCluster: Sendable {
         for database in Self.databases { unlink(file(database)) }
         servers = ""
         hasJoined = false
+    }
+
+    /// A server with a damaged log may have forgotten what it acknowledged, so it comes back only under a new ID.
+    private mutating func abandonServers(ifDamaged error: any Error) throws -> any Error {
+        guard DamagedDatabase.isReported(by: error) else { return error }
+        try daemons.stop(Daemons.centralNames)
+        let report = try DamagedDatabase.setAside(Self.databases.map(file), because: error)
+        (servers, hasJoined, hasMoved) = ("", false, false)
+        return report
+    }
+
+    /// Several hosts may have damaged logs at once. They report no servers until the others have a majority, so that a
+    /// last sound member sees that it is alone and founds the clusters again. If none is left, the first host does.
+    private func mayCreateServers(
+        _ members: [HostPlan.OVNMember], _ others: [HostPlan.OVNMember], certificates: String
+    ) -> Bool {
+        guard !hasMoved, DamagedDatabase.wasSetAside(file(Self.databases[0])) else { return true }
+        guard !others.isEmpty else { return members.map(\.node).min() == node }
+        let tls = Daemons.tlsOptions(certificates)
+        // `ovsdb-client --leader-only` would also accept a server that has no majority.
+        let query = """
+            ["_Server", {"op": "select", "table": "Database", "columns": ["name"],
+            "where": [["model", "==", "clustered"], ["connected", "==", true]]}]
+            """
+        return Self.databases.allSatisfy { database in
+            Self.addresses(of: others, port: database.clientPort).contains { remote in
+                let command = ["ovsdb-client", "--timeout=3", "query", remote, query] + tls
+                return (try? Command.run(command))?.contains(database.name) == true
+            }
+        }
     }
 
     private mutating func check(_ members: [HostPlan.OVNMember], isAlone: Bool, now: Int64) throws {
