@@ -38,10 +38,13 @@ class LogTests(unittest.TestCase):
             cls.user = "backups"
             cls.port = minio.start_minio(cls.remote.scratch, cls.addClassCleanup, cls.user, secret)
         keys = {"aws_access_key_id": cls.user, "aws_secret_access_key": secret, "region_name": "us-east-1"}
-        boto3.client("s3", endpoint_url=f"http://127.0.0.1:{cls.port}", **keys).create_bucket(Bucket="backups")
+        cls.s3 = boto3.client("s3", endpoint_url=f"http://127.0.0.1:{cls.port}", **keys)
         (cls.remote.scratch / "secret").write_text(secret)
 
     def setUp(self):
+        # An import would also find the backups of other tests' servers, which have the same name.
+        self.bucket = self.id().rpartition(".")[2].replace("_", "-")[:63].rstrip("-")
+        self.s3.create_bucket(Bucket=self.bucket)
         self.addCleanup(lambda: self.cloud.remove())
         self.new_cloud()
 
@@ -52,7 +55,7 @@ class LogTests(unittest.TestCase):
         self.flavor = self.api.flavor(ram=128)
         self.command(
             *("volume", "backup-target", "add", "offsite", "--s3", f"http://127.0.0.1:{self.port}", "--default"),
-            *("--bucket", "backups", "--user", self.user, "--secret-file", self.remote.scratch / "secret"),
+            *("--bucket", self.bucket, "--user", self.user, "--secret-file", self.remote.scratch / "secret"),
             *("--key-file", self.remote.scratch / "backup.key"),
         )
 
