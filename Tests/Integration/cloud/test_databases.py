@@ -414,8 +414,9 @@ class DatabaseTests(DatabaseTestCase):
         # Another node takes the job over while this one compares the replicas, so this one's choice must not count.
         def lose_lease(agent, arguments):
             agent.overrides = {}
+            # A lease that ends in more than 15 minutes counts as written by a wrong clock, and is taken back at once.
             self.sql(
-                "UPDATE lease SET node = 'other', process = 'other', fence = -1, expires_at = expires_at + 3600 "
+                "UPDATE lease SET node = 'other', process = 'other', fence = -1, expires_at = expires_at + 600 "
                 "WHERE name LIKE 'workflow %'"
             )
             return agent.has_reached(**arguments)
