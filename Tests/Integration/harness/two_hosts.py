@@ -33,6 +33,11 @@ def connect_hosts(*loopback_ports):
     run("sh", "-ec", script)
 
 
+def disconnect_hosts():
+    """The links go first, because the kernel removes those of a deleted namespace only later."""
+    run("sh", "-ec", "nft delete table ip services; ip link delete nodes; ip link delete wire; ip netns delete two")
+
+
 class TwoHosts:
     """The nodes `one` and `two`. Both have the physical network `wire`, which carries their tunnels."""
 
@@ -45,6 +50,7 @@ class TwoHosts:
         self.broker = broker = Broker(scratch, free_port())
         add_cleanup(broker.stop)
         connect_hosts(database.port, broker.port)
+        add_cleanup(disconnect_hosts)
         self.one = Node(scratch, "one")
         self.two = Node(scratch, "two", self.one)
         self.two.prefix = ("nsenter", "--net=/run/netns/two")
