@@ -34,7 +34,9 @@ class LinkTests(SickCloudTestCase):
         with self.clients(), self.dropping((machine, "iif != lo tcp dport 6204")):
             self.doctor_says(self.others(machine)[0], "control-plane-degraded")
             self.serves()
-            self.assertIsNot(self.primary(), machine)
+            # A node's status is from its last health check, which may have fallen into the handover.
+            names = {other.name for other in self.others(machine)}
+            wait_until(lambda: self.cloud.primary() in names, "the status names another primary", 30)
 
     def test_two_machines_do_not_reach_each_other(self):
         for is_one_way in (False, True):
