@@ -57,13 +57,16 @@ class SickCloudTestCase(unittest.TestCase):
 
     def doctor_says(self, machine, *checks):
         """Waits until it has reported each of them. `a|b` stands for either."""
-        seen = set()
+        seen, seconds = set(), []
 
         def has_all():
+            began = time.monotonic()
             seen.update(machine.problems())
+            seconds.append(time.monotonic() - began)
             return all(seen & set(check.split("|")) for check in checks)
 
         try:
             wait_until(has_all, f"doctor reports {checks}", 90, pause=1)
         except AssertionError as error:
-            raise AssertionError(f"{error}; it has reported {seen}") from None
+            runs = f"{len(seconds)} runs on {machine.name}, of which the longest took {max(seconds):.0f} s"
+            raise AssertionError(f"{error}; it has reported {seen} in {runs}") from None
