@@ -3,7 +3,6 @@ import Daemon
 import LocalNode
 import Membership
 import NIOCore
-import NIOPosix
 import Node
 import PlatformKit
 import Proxy
@@ -22,14 +21,7 @@ final class KeyLookupTests {
 
     init() throws {
         scratch = try Scratch()
-        let identity = try scratch.directory.openOrCreate()
-        map = try MapService(
-            path: scratch.directory.file("cluster.map"), nodeID: "n", clusterID: identity.clusterID,
-            checks: ChangeChecks(folder: { _ in }, settings: { _, _ in }),
-            surroundings: .system(
-                group: MultiThreadedEventLoopGroup.singleton, credentials: try identity.wireCredentials(),
-                logger: silent))
-        calls = NodeCalls(map: map, clusterKey: identity.accessKey)
+        (map, calls) = try scratch.nodeWithoutPeers()
     }
 
     deinit { map.close() }

@@ -15,14 +15,11 @@ package final class NodeCalls: Sendable {
     private let services = Mutex<CallTable?>(nil)
     private let map: MapService
     private let envelope: CallEnvelope
-    /// Started by the first call that needs them.
-    private let workers = Mutex<WorkerPool?>(nil)
-    private let waiting = Atomic(0)
+    /// The services have their own, so that calls that wait for their database do not hold up the store's.
+    private let (ownWorkers, serviceWorkers) = (CallWorkers(), CallWorkers())
 
     /// Which of some addresses the node's machine has.
     package static let ownAddresses = NodeCall<[String], [String]>("node.addresses", timeout: .milliseconds(1500))
-
-    private static let (threads, maxWaiting) = (12, 1024)
 
     package init(map: MapService, clusterKey: Access.ClusterKey) {
         self.map = map
@@ -44,14 +41,8 @@ package final class NodeCalls: Sendable {
         }
         let table = own.mayBlock(request) != nil ? own : services.withLock { $0 } ?? own
         guard table.mayBlock(request) == true else { return table.receive(request, respond: respond) }
-        guard waiting.add(1, ordering: .relaxed).newValue <= Self.maxWaiting, let pool = try? pool() else {
-            waiting.subtract(1, ordering: .relaxed)
-            return respond(CallResponse(outage: "the node is busy"))
-        }
-        pool.submit { [self] _ in
-            waiting.subtract(1, ordering: .relaxed)
-            table.receive(request, respond: respond)
-        }
+        let isQueued = (table === own ? ownWorkers : serviceWorkers).submit { table.receive(request, respond: respond) }
+        if !isQueued { respond(CallResponse(outage: "the node is busy")) }
     }
 
     /// `then` runs on an event loop, and gets `nil` if the node does not respond.
@@ -94,7 +85,34 @@ package final class NodeCalls: Sendable {
             ?? CallResponse(outage: "\(map.map?.node(node)?.name ?? node) does not respond")
     }
 
-    package func close() { workers.withLock { $0 }?.close() }
+    package func close() {
+        serviceWorkers.close()
+        ownWorkers.close()
+    }
+}
+
+/// Threads for calls whose handlers block.
+private final class CallWorkers: Sendable {
+    private static let (threads, maxWaiting) = (12, 1024)
+
+    /// Started by the first call that needs them.
+    private let workers = Mutex<WorkerPool?>(nil)
+    private let waiting = Atomic(0)
+
+    /// Returns false if too many calls are waiting.
+    func submit(_ work: @escaping @Sendable () -> Void) -> Bool {
+        guard waiting.add(1, ordering: .relaxed).newValue <= Self.maxWaiting, let pool = try? pool() else {
+            waiting.subtract(1, ordering: .relaxed)
+            return false
+        }
+        pool.submit { [self] _ in
+            waiting.subtract(1, ordering: .relaxed)
+            work()
+        }
+        return true
+    }
+
+    func close() { workers.withLock { $0 }?.close() }
 
     private func pool() throws -> WorkerPool {
         try workers.withLock { workers in
