@@ -13,7 +13,7 @@ import botocore.config
 import requests
 
 from harness.guests import BOOT_SECONDS, GUEST, Shell
-from harness.machines import EXTERNAL_NETWORK, LINKS, VIRTUAL_IP, Machine, make_switches, run, wait_until
+from harness.machines import EXTERNAL_NETWORK, LINKS, READY_SECONDS, VIRTUAL_IP, Machine, make_switches, run, wait_until
 from harness.nodes import make_builders
 from harness.ringfort import BINARY
 
@@ -46,6 +46,7 @@ class MachineCloud:
     """Starts with one machine. KEEP=DIR in the environment keeps the machines' logs there."""
 
     scheme, authority = "http", True
+    is_broken = False
 
     def __init__(self, disk_size=None, program=BINARY):
         self.program = program
@@ -126,10 +127,13 @@ class MachineCloud:
                     return False
             return True
 
+        # A cloud that one test has left broken would otherwise cost each later test the whole wait.
+        seconds, self.is_broken = 30 if self.is_broken else READY_SECONDS, True
         try:
-            wait_until(is_healthy, "the cloud is healthy", pause=2)
+            wait_until(is_healthy, "the cloud is healthy", seconds, pause=2)
         except AssertionError as error:
             raise AssertionError(f"{error}: {seen}\n{self.tail()}") from None
+        self.is_broken = False
 
     def grow(self, count=3):
         while len(self.machines) < count:
