@@ -29,7 +29,7 @@ def datapaths(machine):
 
 
 class DamageTests(SickCloudTestCase):
-    def damage(self, *names):
+    def damage(self, *names, after_boot=lambda: None):
         """The file of each name, on one machine after the other."""
         cloud = self.cloud
         networks = [cloud.neutron("network", name="before")["id"]]
@@ -39,6 +39,7 @@ class DamageTests(SickCloudTestCase):
             commit_a_missing_entry(file)
         for machine in files:
             machine.power_on()
+        after_boot()
         cloud.wait_until_healthy()
         for file in files.values():
             self.assertIn(b'{"commit_index":1000000}', file.with_suffix(".db.damaged").read_bytes())
@@ -51,6 +52,20 @@ class DamageTests(SickCloudTestCase):
 
     def test_one_rejoins_the_others(self):
         self.damage("ovnnb.db")
+
+    def test_one_rejoins_after_it_could_not_save_the_others_data(self):
+        folder = self.cloud.machines[0].data / "ovn"
+        # OVN writes a snapshot under this name first, and fails as it does on a full disk.
+        obstacle = folder / "ovnsb.db.tmp"
+        obstacle.mkdir()
+
+        def remove_obstacle():
+            try:
+                wait_until(lambda: "could not save snapshot" in (folder / "ovnsb.log").read_text(), "the join fails")
+            finally:
+                obstacle.rmdir()
+
+        self.damage("ovnnb.db", after_boot=remove_obstacle)
 
     def test_two_rejoin_the_last(self):
         self.damage("ovnnb.db", "ovnsb.db")

@@ -16,13 +16,14 @@ struct OVNCluster: Sendable {
 
     /// What `cluster/status` prints.
     struct Status {
-        let isMember, hasLeft, isLeader: Bool
+        let isMember, isJoining, hasLeft, isLeader: Bool
         /// The first four digits of each server's ID.
         let servers: [String]
 
         init(_ text: String) {
             let lines = text.split(separator: "\n")
             isMember = lines.contains("Status: cluster member")
+            isJoining = lines.contains("Status: joining cluster")
             hasLeft = lines.contains("Status: left cluster") || lines.contains("Status: failed")
             isLeader = lines.contains("Role: leader")
             servers = lines.drop { $0 != "Servers:" }.dropFirst().compactMap { $0.split(separator: " ").first }
@@ -38,6 +39,8 @@ struct OVNCluster: Sendable {
     private static let electionTimer = 2000
     /// In seconds, between two looks at the clusters' members.
     private static let checkInterval: Int64 = 10
+    /// In seconds, until a join is started again. It doubles each time, so that a large database can arrive too.
+    private static let joinTimeouts: ClosedRange<Int64> = 30...480
 
     private let daemons: Daemons
     private let node: String
@@ -47,6 +50,8 @@ struct OVNCluster: Sendable {
     /// Whether both servers have been members since the node started.
     private(set) var hasJoined = false
     private var checkedAt: Int64 = 0
+    /// When the current attempt to join was first seen, and how long it may take.
+    private var joining: (since: Int64, timeout: Int64)?
     private var schemas: OVNSchemas
     /// Whether its files are from a time when the host had another address.
     private var hasMoved = false
@@ -143,6 +148,7 @@ struct OVNCluster: Sendable {
         let statuses = try Self.databases.map { Status(try control($0, "cluster/status", $0.name)) }
         if statuses.contains(where: \.hasLeft) { return try leave() }
         hasJoined = hasJoined || statuses.allSatisfy(\.isMember)
+        try restartStuckJoins(zip(Self.databases, statuses).filter(\.1.isJoining).map(\.0.process), now: now)
         guard abs(now - checkedAt) >= Self.checkInterval else { return }
         checkedAt = now
         let planned = members.flatMap { $0.servers.split(separator: ",") } + servers.split(separator: ",")
@@ -159,6 +165,17 @@ struct OVNCluster: Sendable {
                 for id in confirmed { try control(database, "cluster/kick", database.name, id) }
             }
         }
+    }
+
+    /// A server that could not save the leader's snapshot, as on a full disk, is not sent another until it reconnects.
+    private mutating func restartStuckJoins(_ processes: [String], now: Int64) throws {
+        guard !processes.isEmpty else { return joining = nil }
+        let attempt = joining ?? (since: now, timeout: Self.joinTimeouts.lowerBound)
+        joining = attempt
+        guard abs(now - attempt.since) >= attempt.timeout else { return }
+        joining = (now, min(2 * attempt.timeout, Self.joinTimeouts.upperBound))
+        try daemons.stop(processes)
+        throw HostNetworkError("joining OVN's cluster has timed out, and is started again")
     }
 
     /// Makes a cluster of one from the data that this host has, so that no tunnel key changes under running guests.
