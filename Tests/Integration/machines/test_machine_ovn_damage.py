@@ -1,4 +1,4 @@
-"""Machines of a cloud of three boot with a Raft log that OVN cannot read, as a full disk can leave it."""
+"""Machines of a cloud of three have a Raft log that OVN cannot read or write, as during and after a full disk."""
 # run.py: level=test-all part=losses alone=always
 
 import hashlib
@@ -6,7 +6,7 @@ import json
 import subprocess
 
 from harness import isolation
-from harness.machines import wait_until
+from harness.machines import run, wait_until
 from harness.sick_cloud import SickCloudTestCase
 
 
@@ -20,10 +20,18 @@ def commit_a_missing_entry(file):
         log.write(b"OVSDB CLUSTER %d %s\n%s" % (len(record), hashlib.sha1(record).hexdigest().encode(), record))
 
 
+def southbound(machine, suffix):
+    node = json.loads((machine.data / "member.json").read_text())["node"]
+    return f"/run/ringfort-ovn/{node[:12]}/ovnsb.{suffix}"
+
+
+def tell_southbound(machine, *words):
+    machine.run("ovs-appctl", "-t", southbound(machine, "ctl"), *words)
+
+
 def datapaths(machine):
     """From the machine's own southbound server, to which ovn-northd has passed them."""
-    node = json.loads((machine.data / "member.json").read_text())["node"]
-    options = (f"--db=unix:/run/ringfort-ovn/{node[:12]}/ovnsb.sock", "--no-leader-only", "--timeout=5")
+    options = (f"--db=unix:{southbound(machine, 'sock')}", "--no-leader-only", "--timeout=5")
     command = machine.command("ovn-sbctl", *options, "list", "datapath_binding")
     return subprocess.run(command, capture_output=True, text=True).stdout
 
@@ -32,7 +40,7 @@ class DamageTests(SickCloudTestCase):
     def damage(self, *names, after_boot=lambda: None):
         """The file of each name, on one machine after the other."""
         cloud = self.cloud
-        networks = [cloud.neutron("network", name="before")["id"]]
+        before = cloud.neutron("network", name="before")["id"]
         files = {machine: machine.data / "ovn" / name for machine, name in zip(cloud.machines, names, strict=False)}
         for machine, file in files.items():
             machine.power_off()
@@ -43,12 +51,37 @@ class DamageTests(SickCloudTestCase):
         cloud.wait_until_healthy()
         for file in files.values():
             self.assertIn(b'{"commit_index":1000000}', file.with_suffix(".db.damaged").read_bytes())
-        networks.append(cloud.neutron("network", name="after")["id"])
-        for machine in cloud.machines:
+        self.assert_changes_reach_all(before)
+
+    def assert_changes_reach_all(self, *earlier):
+        networks = [*earlier, self.cloud.neutron("network", name="after")["id"]]
+        for machine in self.cloud.machines:
             wait_until(
                 lambda machine=machine: all(network in datapaths(machine) for network in networks),
-                f"{machine.name} has both networks",
+                f"{machine.name} has the networks",
             )
+
+    def test_a_server_whose_write_has_failed_comes_back_with_its_file(self):
+        folder = self.cloud.machines[2].data / "ovn"
+        server = run("ovsdb-tool", "db-sid", folder / "ovnsb.db")
+        run("chattr", "+i", folder / "ovnsb.db")
+        try:
+            # A server gives up when it cannot record an election.
+            for machine in reversed(self.cloud.machines):
+                tell_southbound(machine, "cluster/failure-test", "transfer-leadership")
+            wait_until(lambda: "entering failure mode" in (folder / "ovnsb.log").read_text(), "the write fails")
+        finally:
+            run("chattr", "-i", folder / "ovnsb.db")
+        self.assert_changes_reach_all()
+        self.cloud.wait_until_healthy()
+        self.assertEqual(run("ovsdb-tool", "db-sid", folder / "ovnsb.db"), server)
+
+    def test_a_server_that_has_left_its_cluster_joins_again(self):
+        machine = self.cloud.machines[2]
+        tell_southbound(machine, "cluster/leave", "OVN_Southbound")
+        wait_until(lambda: "finished leaving" in (machine.data / "ovn/ovnsb.log").read_text(), "it has left")
+        self.assert_changes_reach_all()
+        self.cloud.wait_until_healthy()
 
     def test_one_rejoins_the_others(self):
         self.damage("ovnnb.db")

@@ -8,7 +8,7 @@ enum DamagedDatabase {
     /// A program that fails for another reason, such as a lock or a lack of memory, must not cost its file.
     private static let symptoms = [
         "error reading record", "raft header", "cannot identify file type", "unexpected file format",
-        "should have hash",
+        "should have hash", "server does not belong to cluster",
     ]
 
     static func isReported(by error: any Error) -> Bool {

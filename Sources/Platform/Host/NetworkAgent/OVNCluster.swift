@@ -16,7 +16,7 @@ struct OVNCluster: Sendable {
 
     /// What `cluster/status` prints.
     struct Status {
-        let isMember, isJoining, hasLeft, isLeader: Bool
+        let isMember, isJoining, isLeader: Bool
         /// The first four digits of each server's ID.
         let servers: [String]
 
@@ -24,7 +24,6 @@ struct OVNCluster: Sendable {
             let lines = text.split(separator: "\n")
             isMember = lines.contains("Status: cluster member")
             isJoining = lines.contains("Status: joining cluster")
-            hasLeft = lines.contains("Status: left cluster") || lines.contains("Status: failed")
             isLeader = lines.contains("Role: leader")
             servers = lines.drop { $0 != "Servers:" }.dropFirst().compactMap { $0.split(separator: " ").first }
                 .map(String.init)
@@ -145,8 +144,7 @@ struct OVNCluster: Sendable {
     }
 
     private mutating func check(_ members: [HostPlan.OVNMember], isAlone: Bool, now: Int64) throws {
-        let statuses = try Self.databases.map { Status(try control($0, "cluster/status", $0.name)) }
-        if statuses.contains(where: \.hasLeft) { return try leave() }
+        let statuses = try Self.databases.map(statusOrStop)
         hasJoined = hasJoined || statuses.allSatisfy(\.isMember)
         try restartStuckJoins(zip(Self.databases, statuses).filter(\.1.isJoining).map(\.0.process), now: now)
         guard abs(now - checkedAt) >= Self.checkInterval else { return }
@@ -164,6 +162,18 @@ struct OVNCluster: Sendable {
             } else if status.isLeader {
                 for id in confirmed { try control(database, "cluster/kick", database.name, id) }
             }
+        }
+    }
+
+    /// A server whose write has failed, or that has left its cluster, runs on without its database. Its next start opens
+    /// the file again, or refuses it as damaged.
+    private func statusOrStop(_ database: Database) throws -> Status {
+        do {
+            return Status(try control(database, "cluster/status", database.name))
+        } catch let error where "\(error)".contains("unknown cluster") {
+            try daemons.stop([database.process])
+            throw HostNetworkError(
+                "the server of \(database.name) has closed its database, as on a full disk, and is started again")
         }
     }
 
