@@ -67,6 +67,15 @@ class EngineTests:
     def assert_has(self, numbers, instance=None):
         self.assertEqual(numbers - self.client(instance).wait().numbers(), set())
 
+    def wait_for_report(self):
+        """Until the guest's next report, the status can be that from before a crash."""
+
+        def reported_at():
+            return cloud.instance(self.instance)["service_status_updated"]
+
+        last = reported_at()
+        eventually(lambda: reported_at() != last, "the guest reports", BOOT_SECONDS, pause=0.5)
+
     def root(self):
         cloud.openstack("root", "enable", self.instance, "--root_password", "secret")
         return self.client(user=self.engine.root, password="secret")
@@ -97,6 +106,7 @@ class EngineTests:
                 host_files("run/boot")[0].write_text("an earlier boot")
                 cloud.start()
             self.assert_has(writer.stop())
+            self.wait_for_report()
             cloud.settle(self.instance)
 
     def test_the_agent_is_reached_after_a_restart_of_the_node(self):
