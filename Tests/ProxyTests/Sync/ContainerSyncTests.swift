@@ -33,9 +33,10 @@ import Testing
         sync.start()
         try await sync.runPass().get()
         sync.stop()
-        let stack = places.withLock { $0 }
+        // The first page is read from within the walk, whose frames are large in a debug build.
+        let stack = places.withLock { $0 }.dropFirst()
         #expect(stack.count > 30)
-        #expect((stack.max() ?? 0) - (stack.min() ?? 0) < 32 << 10)
+        #expect((stack.max() ?? 0) - (stack.min() ?? 0) < 4 << 10)
         #expect(sync.control.status.lastError == "")
         try await cluster.stop()
     }
