@@ -45,6 +45,22 @@ struct FailedSyncTests {
         #expect(losses > 0 && losses < Self.seeds.count)
     }
 
+    /// Otherwise a record that ends in zeros would verify after the failure, and be cut short by a power loss.
+    @Test func theModelKeepsTheLengthThatIsRecordedAfterAFailedSync() throws {
+        for seed in Self.seeds {
+            let fileSystem = FaultyFileSystem(seed: seed)
+            let file = try fileSystem.open("/file", .create)
+            try fileSystem.syncDirectory("/")
+            try [UInt8](repeating: 7, count: 2000).withUnsafeBytes { try file.write($0, at: 0) }
+            fileSystem.plan.syncsUntilFailure = 1
+            #expect(throws: FileError(errno: EIO)) { try file.sync() }
+            fileSystem.plan.syncsUntilFailure = nil
+            try file.syncAfterFailure()
+            fileSystem.losePower()
+            #expect(try fileSystem.open("/file", .read).length() == 2000)
+        }
+    }
+
     @Test(arguments: Ending.allCases) func whatIsReadAfterAFailedOverwriteIsDurable(ending: Ending) throws {
         var seen: Set<String?> = []
         for seed in Self.seeds {

@@ -327,14 +327,16 @@ package final class FaultyFileSystem: FileSystem {
         }
     }
 
-    /// After a power loss the file has its old length again.
+    /// After a power loss the file has its old length again, but not less than this one if a sync had failed.
     fileprivate func truncate(_ id: Int, _ generation: Int, _ length: Int64) throws(FileError) {
         try attempt(generation) { (state) throws(FileError) in
             try Self.countOperation(&state)
             guard var inode = state.inodes[id] else { return }
             inode.live = Array(inode.live.prefix(Int(length)))
             inode.uncached = inode.uncached.map { Array($0.prefix(Int(length))) }
-            inode.recordedLength = nil
+            if inode.recordedLength.take() != nil {
+                inode.durable += [UInt8](repeating: 0, count: max(0, inode.live.count - inode.durable.count))
+            }
             state.inodes[id] = inode
         }
     }
