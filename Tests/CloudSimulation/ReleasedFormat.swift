@@ -41,6 +41,8 @@ extension SimulatedNode {
                 for row in try rows.rows("SELECT id, input FROM workflow") {
                     let input: JSONValue = try row.value("input")
                     guard !newer.contains(input.field("kind")), input["spare"]?.string == nil else { continue }
+                    // That release could not stop a server by force.
+                    if input["kind"]?.string == StopServer.kind, input["is_forced"] == true { continue }
                     let members = (unused.members ?? []).map { JSONMember($0.name, input[$0.name] ?? $0.value) }
                     try rows.run(
                         "UPDATE workflow SET input = ?, signal = NULL, wake_at = NULL, timers = NULL WHERE id = ?",
