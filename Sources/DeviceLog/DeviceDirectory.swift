@@ -61,7 +61,7 @@ struct DeviceDirectory {
         do throws(FileError) {
             // An earlier attempt may have failed between the rename and its sync.
             if found["format"]?.integer ?? 0 >= format { return try fileSystem.syncDirectory(path) }
-            try write(Self.encode(identity, format: format))
+            try replace(identityPath, with: Self.encode(identity, format: format))
         } catch {
             throw DeviceLogError(error)
         }
@@ -88,7 +88,7 @@ struct DeviceDirectory {
             }
             let hasLog = try !fileSystem.list(log).isEmpty
             guard !hasLog else { throw FileError(errno: EXDEV) }
-            try write(expected)
+            try replace(identityPath, with: expected)
         } catch {
             guard error.errno == EXDEV else { throw DeviceLogError(error) }
             throw .refused(reason: try difference(from: identity))
@@ -108,14 +108,15 @@ struct DeviceDirectory {
             + "\(expected.clusterID). Mount the right disk there"
     }
 
-    private func write(_ bytes: [UInt8]) throws(FileError) {
-        let temporary = identityPath + ".new"
+    /// Replaces a file of this directory atomically. Durable on return.
+    func replace(_ target: String, with bytes: [UInt8]) throws(FileError) {
+        let temporary = target + ".new"
         // A file whose sync has failed is not written a second time.
         try fileSystem.removeIfThere(temporary)
         let file = try fileSystem.open(temporary, .create)
         try bytes.withBytes { (bytes) throws(FileError) in try file.write(bytes, at: 0) }
         try file.sync()
-        try fileSystem.rename(temporary, to: identityPath)
+        try fileSystem.rename(temporary, to: target)
         try fileSystem.syncDirectory(path)
     }
 

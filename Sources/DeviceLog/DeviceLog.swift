@@ -27,6 +27,8 @@ package final class DeviceLog: Sendable {
     let space: SpaceGauge
     let unconfirmed: Unconfirmed
     let standing: Standing
+    /// Conditional writes that the device still awaited when it last stopped. Each lasts until `Write.forgetGivenUp`.
+    package let abandonedBeforeStart: [AwaitedWrite]
     /// For everything that may block.
     package let workers: DeviceWorkers
     package var scheduler: DiskScheduler { stream.scheduler }
@@ -161,7 +163,8 @@ package final class DeviceLog: Sendable {
             nextSegment: recovered.nextSegment, nextBatch: recovered.nextBatch)
         stream = CommitStream(
             configuration: configuration, catalog: catalog, queue: queue, writer: writer, unconfirmed: unconfirmed,
-            reader: reader, space: space, logger: logger)
+            reader: reader, space: space, reservationFile: ReservationFile(directory: directory), logger: logger)
+        abandonedBeforeStart = stream.restoreReservations()
         workers = DeviceWorkers(configuration, stream.scheduler)
         packer = BodyPacker(configuration, stream, isAllowed: directory.holdsPackedBodies)
         let hasLosses = found.catalog.memory.withLock { $0.counters.unidentifiedLosses } != 0
@@ -452,7 +455,7 @@ extension Configuration {
         case .restore(_, _, _, let metadata, .blob(let blob)):
             guard metadata.readableBytes <= maximumMetadata else { return nil }
             return metadata.readableBytes + 16 + (blob.compresses ? 8 : 4) * (Int(blob.length) / blob.blockSize + 1)
-        case .pendingDone, .tableInfo, .evict, .reserve, .release, .giveUp, .forgetGivenUp:
+        case .pendingDone, .tableInfo, .evict, .reserve, .persistReservation, .release, .giveUp, .forgetGivenUp:
             return 0
         case .delete(_, _, let metadata), .updateMetadata(_, _, _, let metadata), .renew(_, _, _, let metadata, _):
             return metadata.readableBytes <= maximumMetadata ? metadata.readableBytes : nil

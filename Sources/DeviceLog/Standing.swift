@@ -173,7 +173,7 @@ final class Standing: Sendable {
             body(&changed)
             guard changed != state else { return .success(()) }
             do throws(FileError) {
-                try write(changed)
+                try directory.replace(path, with: Self.encode(changed))
             } catch {
                 return .failure(error)
             }
@@ -182,17 +182,6 @@ final class Standing: Sendable {
             return .success(())
         }
         do { try result.get() } catch { throw DeviceLogError(error) }
-    }
-
-    private func write(_ state: State) throws(FileError) {
-        let temporary = path + ".new"
-        let fileSystem = directory.fileSystem
-        try fileSystem.removeIfThere(temporary)
-        let file = try fileSystem.open(temporary, .create)
-        try Self.encode(state).withBytes { (bytes) throws(FileError) in try file.write(bytes, at: 0) }
-        try file.sync()
-        try fileSystem.rename(temporary, to: path)
-        try fileSystem.syncDirectory(directory.path)
     }
 
     // MARK: Format

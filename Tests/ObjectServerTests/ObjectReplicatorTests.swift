@@ -255,6 +255,24 @@ struct ObjectReplicatorTests {
         try await cluster.close()
     }
 
+    @Test func aReservationFromBeforeARestartIsForgottenOnceItsWriteIsNowhere() async throws {
+        let key = Self.key(1)
+        let cluster = try ReplicaCluster(
+            devices: 3, partPower: 4,
+            beforeStart: { log in
+                _ = log.perform(.reserve(key, timestamp: 10))
+                _ = log.perform(.persistReservation(key, timestamp: 10))
+            })
+        func isRefused() -> Bool { cluster.logs[0]?.perform(.delete(key, timestamp: 9)) == .outdated(floor: 10) }
+        #expect(isRefused())
+        let updater = cluster.updater(0)
+        try await updater.start().get()
+        for _ in 0..<100 where isRefused() { try await Task.sleep(for: .milliseconds(100)) }
+        #expect(!isRefused())
+        updater.stop()
+        try await cluster.close()
+    }
+
     private struct Unexpected: Error {}
 
     /// Metadata for the first of three bodies is the newest by its time, and each of the two others overrules it.

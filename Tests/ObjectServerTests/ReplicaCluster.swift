@@ -23,7 +23,8 @@ final class ReplicaCluster: Sendable {
 
     init(
         devices: Int, partPower: Int, newcomers: Set<UInt16> = [], policies: ClosedRange<UInt8> = 0...0,
-        isEventual: Bool = false, reclaimAfter: TimeAmount = .milliseconds(60)
+        isEventual: Bool = false, reclaimAfter: TimeAmount = .milliseconds(60),
+        beforeStart: ((DeviceLog) -> Void)? = nil
     ) throws {
         let ring = try Self.ring(Array(0..<devices), partPower: partPower)
         nodes.ring.withLock { $0 = ring }
@@ -33,6 +34,11 @@ final class ReplicaCluster: Sendable {
         var servers: [UInt16: ObjectServer] = [:]
         for device in 0..<UInt16(devices) {
             let fileSystem = FaultyFileSystem(seed: UInt64(device))
+            if let beforeStart {
+                let earlier = try Self.open(device, fileSystem, isNewcomer: false)
+                beforeStart(earlier)
+                earlier.close()
+            }
             let log = try Self.open(device, fileSystem, isNewcomer: newcomers.contains(device))
             let partitions = (0..<ring.partitionCount).filter { ring.primaries(of: $0).contains(Int(device)) }
             for policy in policies {
@@ -124,6 +130,12 @@ final class ReplicaCluster: Sendable {
                     ObjectReplica(device: $0, container: $0)
                 }
             })
+    }
+
+    func updater(_ device: UInt16) -> Updater {
+        Updater(
+            server: servers[device]!, eventLoop: group.next(), logger: Self.logger, rowTarget: { _, _, _ in nil },
+            replicas: { _, _, _ in [] })
     }
 
     /// The link sweep of a device's node.

@@ -90,7 +90,7 @@ struct RandomMessages {
                     node: bytes(64), digests: (0..<below(UserQuery.maximumDigests + 1)).map { _ in integer() },
                     after: bytes(257)))
         case 40:
-            .reserveObject(ReserveObject(address: address(), timestamp: timestamp(), isHeld: flag()))
+            .reserveObject(ReserveObject(address: address(), timestamp: timestamp(), isHeld: flag(), persists: flag()))
         case 41:
             .restoreTable(
                 RestoreTable(

@@ -117,6 +117,8 @@ struct WireVersionTests {
         let object = ObjectAddress(device: 0, policy: 0, hash: PathHash(high: 1, low: 2))
         let reserve = ReserveObject(address: object, timestamp: Timestamp(rawValue: 1), isHeld: true)
         #expect(StorageRequest.reserveObject(reserve).minimumVersion == .version4)
+        let persist = ReserveObject(address: object, timestamp: Timestamp(rawValue: 1), isHeld: true, persists: true)
+        #expect(StorageRequest.reserveObject(persist).minimumVersion == .version12)
         let account = TableAddress(device: 0, kind: .account, hash: PathHash(high: 1, low: 2))
         let delete = DeleteAccount(table: account, timestamp: Timestamp(rawValue: 1), account: [])
         #expect(StorageRequest.deleteAccount(delete).minimumVersion == .version3)

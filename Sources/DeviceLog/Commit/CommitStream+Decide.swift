@@ -77,6 +77,8 @@ extension CommitStream {
             // Later metadata of a body from before a write that was given up would hide that from those who ask for it.
             let isHidden = timestamp == 0 && reservations.floor(of: key) > old?.bodyTimestamp ?? 0
             return reservations.add(key, for: timestamp, newest: isHidden ? 0 : old?.timestamp ?? 0)
+        case .persistReservation(let key, let timestamp):
+            return reservations.persist(key, for: timestamp)
         case .release(let key, let timestamp):
             reservations.release(key, for: timestamp)
             return .missing
@@ -426,7 +428,7 @@ extension ObjectEntry {
     }
 
     /// Of the body, or of the deletion.
-    fileprivate var bodyTimestamp: UInt64 { kind == .live || kind == .quarantined ? dataTimestamp : timestamp }
+    var bodyTimestamp: UInt64 { kind == .live || kind == .quarantined ? dataTimestamp : timestamp }
 
     /// Whether `ifAbsent` fails.
     fileprivate var isObject: Bool { kind == .live || kind == .quarantined }

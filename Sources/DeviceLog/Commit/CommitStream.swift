@@ -29,7 +29,7 @@ final class CommitStream: @unchecked Sendable {
     let reader: RecordReader
     let figures = Mutex(Figures())
     private let space: SpaceGauge
-    private let logger: Logger
+    let logger: Logger
 
     let buffer: BatchBuffer
     let changes: Changes
@@ -43,6 +43,7 @@ final class CommitStream: @unchecked Sendable {
     let scheduler: DiskScheduler
     var newPositions: [LogPosition] = []
     var reservations = Reservations()
+    let reservationFile: ReservationFile
     var nextPending: UInt64
     private var isAtReserve: Bool { room <= 0 }
     /// Free bytes above the reserve, when they were last looked at.
@@ -61,7 +62,8 @@ final class CommitStream: @unchecked Sendable {
 
     init(
         configuration: Configuration, catalog: Catalog, queue: WriteQueue, writer: LogWriter,
-        unconfirmed: Unconfirmed, reader: RecordReader, space: SpaceGauge, logger: Logger
+        unconfirmed: Unconfirmed, reader: RecordReader, space: SpaceGauge, reservationFile: ReservationFile,
+        logger: Logger
     ) {
         self.configuration = configuration
         self.catalog = catalog
@@ -70,6 +72,7 @@ final class CommitStream: @unchecked Sendable {
         self.unconfirmed = unconfirmed
         self.reader = reader
         self.space = space
+        self.reservationFile = reservationFile
         self.logger = logger
         scheduler = DiskScheduler(configuration)
         buffer = BatchBuffer(reader.recent)
@@ -138,6 +141,7 @@ final class CommitStream: @unchecked Sendable {
             waiting.withUnsafeBufferPointer { releaseBlobs($0) }
         }
         reservations.endBatch(isDurable: error == nil)
+        if failure == nil, let error = saveReservations() { failPersistence(error) }
         let isConfirmation = isConfirming && buffer.records == 1
         if isConfirmation, error == nil { confirmed = writer.head }
         noteFigures(commits: isConfirmation ? 0 : 1, records: error == nil && !isConfirmation ? buffer.records : 0)
@@ -150,6 +154,12 @@ final class CommitStream: @unchecked Sendable {
         if next == waiting.count {
             waiting.removeAll(keepingCapacity: true)
             next = 0
+        }
+    }
+
+    private func failPersistence(_ error: DeviceLogError) {
+        for index in outcomes.indices {
+            if case .write(.persistReservation) = waiting[first + index].operation { outcomes[index] = .failed(error) }
         }
     }
 

@@ -10,7 +10,7 @@ struct IndexKeys: Sendable {
         switch write {
         case .put(let key, _, _, _, _), .delete(let key, _, _), .updateMetadata(let key, _, _, _),
             .renew(let key, _, _, _, _), .restore(let key, _, _, _, _), .reserve(let key, _), .release(let key, _),
-            .giveUp(let key, _), .forgetGivenUp(let key, _), .evict(let key, _):
+            .persistReservation(let key, _), .giveUp(let key, _), .forgetGivenUp(let key, _), .evict(let key, _):
             object = key
         // An object's expiry row has to reach the log before the object does.
         case .row(let table, _, _) where table.kind == .expiry, .evictRow(let table, _, _) where table.kind == .expiry:

@@ -1,6 +1,8 @@
+internal import Ring
+
 /// Objects that conditional writes have to themselves for a moment: nothing else is written to them (decision 0029).
 ///
-/// Nothing of it is durable: after a start whoever held one finds that it is gone, and has to ask again.
+/// No reservation outlives a restart. Those that were persisted come back as abandoned writes (`ReservationFile`).
 struct Reservations {
     /// By object: the time of the write for which it is reserved.
     private var times: [ObjectKey: UInt64] = [:]
@@ -9,20 +11,23 @@ struct Reservations {
     /// Those of before, until there are as many new ones.
     private var olderFloors: [ObjectKey: UInt64] = [:]
 
-    private struct Released: Hashable {
-        let key: ObjectKey
-        let timestamp: UInt64
-    }
+    /// The entries of `times` that belong in the file.
+    private var persisted: [ObjectKey: UInt64] = [:]
+    private var isUnsaved = false
 
     /// Those that are over: whoever asks for one again, or only now, over a connection that was replaced, has nobody who would let go of it.
-    private var released: Set<Released> = []
+    private var released: Set<AwaitedWrite> = []
     /// Those of before, until there are as many new ones.
-    private var olderReleased: Set<Released> = []
+    private var olderReleased: Set<AwaitedWrite> = []
 
     /// Of the batch that is being made.
     private var fulfilled: [(ObjectKey, UInt64)] = []
 
     private static let most = 10_000
+
+    init(abandoned: [AwaitedWrite] = []) {
+        floors = Dictionary(abandoned.map { ($0.key, $0.timestamp) }, uniquingKeysWith: max)
+    }
 
     var isEmpty: Bool { times.isEmpty }
 
@@ -34,7 +39,7 @@ struct Reservations {
         if let held = times[key], held != timestamp { return .conditionFailed(newest: held) }
         let floor = max(newest, floor(of: key))
         guard timestamp > floor else { return .superseded(newest: floor) }
-        let reservation = Released(key: key, timestamp: timestamp)
+        let reservation = AwaitedWrite(key: key, timestamp: timestamp)
         guard !released.contains(reservation), !olderReleased.contains(reservation) else {
             return .superseded(newest: timestamp)
         }
@@ -46,17 +51,47 @@ struct Reservations {
     /// Whether the object is reserved for the write of this time.
     func holds(_ key: ObjectKey, for timestamp: UInt64) -> Bool { !times.isEmpty && times[key] == timestamp }
 
+    mutating func persist(_ key: ObjectKey, for timestamp: UInt64) -> WriteOutcome {
+        guard holds(key, for: timestamp) else { return .conditionFailed(newest: timestamp) }
+        guard persisted.count < ReservationFile.maximumEntries / 2 else { return .failed(.busy) }
+        persisted[key] = timestamp
+        isUnsaved = true
+        return .missing
+    }
+
+    /// What belongs in the file, if that has to be written: the persisted reservations and the newest abandoned writes.
+    ///
+    /// The end of a reservation alone is no reason to write it, because an entry too many does no harm.
+    mutating func takeUnsaved() -> [AwaitedWrite]? {
+        guard isUnsaved else { return nil }
+        isUnsaved = false
+        let abandoned = Self.newestFirst(olderFloors.merging(floors, uniquingKeysWith: max))
+        return Self.newestFirst(persisted) + abandoned.prefix(ReservationFile.maximumEntries - persisted.count)
+    }
+
+    /// In a total order, so that a simulation is repeatable.
+    private static func newestFirst(_ writes: [ObjectKey: UInt64]) -> [AwaitedWrite] {
+        writes.map { AwaitedWrite(key: $0.key, timestamp: $0.value) }.sorted {
+            ($0.timestamp, $0.key.hash.low, $0.key.policy) > ($1.timestamp, $1.key.hash.low, $1.key.policy)
+        }
+    }
+
+    private mutating func end(_ key: ObjectKey) {
+        times[key] = nil
+        if !persisted.isEmpty { persisted[key] = nil }
+    }
+
     /// The write will not come, and was sent to nobody.
     mutating func release(_ key: ObjectKey, for timestamp: UInt64) {
-        if holds(key, for: timestamp) { times[key] = nil }
+        if holds(key, for: timestamp) { end(key) }
         if released.count >= Self.most { (olderReleased, released) = (released, []) }
-        released.insert(Released(key: key, timestamp: timestamp))
+        released.insert(AwaitedWrite(key: key, timestamp: timestamp))
     }
 
     /// The write has come, and is in the batch that is being made.
     mutating func fulfil(_ key: ObjectKey, for timestamp: UInt64) {
         guard holds(key, for: timestamp) else { return }
-        times[key] = nil
+        end(key)
         fulfilled.append((key, timestamp))
     }
 
@@ -72,7 +107,7 @@ struct Reservations {
     /// - Returns: whether it was waited for.
     mutating func giveUp(_ key: ObjectKey, for timestamp: UInt64) -> Bool {
         guard holds(key, for: timestamp) else { return false }
-        times[key] = nil
+        end(key)
         refuse(key, below: timestamp)
         return true
     }
@@ -80,10 +115,12 @@ struct Reservations {
     private mutating func refuse(_ key: ObjectKey, below timestamp: UInt64) {
         if floors.count >= Self.most { (olderFloors, floors) = (floors, [:]) }
         floors[key] = timestamp
+        isUnsaved = true
     }
 
     /// Nobody has the write, and nobody will.
     mutating func forget(_ key: ObjectKey, givenUpAt timestamp: UInt64) {
+        if floor(of: key) == timestamp { isUnsaved = true }
         if floors[key] == timestamp { floors[key] = nil }
         if olderFloors[key] == timestamp { olderFloors[key] = nil }
     }
@@ -111,8 +148,8 @@ extension Write {
             .updateMetadata(let key, let timestamp, _, _), .renew(let key, _, let timestamp, _, _),
             .restore(let key, let timestamp, _, _, _):
             (key, timestamp)
-        case .reserve, .release, .giveUp, .forgetGivenUp, .evict, .row, .evictRow, .listed, .tableInfo, .pending,
-            .pendingDone:
+        case .reserve, .persistReservation, .release, .giveUp, .forgetGivenUp, .evict, .row, .evictRow, .listed,
+            .tableInfo, .pending, .pendingDone:
             nil
         }
     }

@@ -25,6 +25,8 @@ struct WriteAdmission {
         guard let credit, case .write(let write) = queued.operation else { return false }
         // Its object has waited already, and is stored.
         if case .pending = write { return false }
+        // Its reservation has waited already, and would expire.
+        if case .persistReservation = write { return false }
         if credit > 0, waiting.isEmpty {
             charge(queued)
             return false

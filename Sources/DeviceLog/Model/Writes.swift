@@ -35,6 +35,9 @@ package enum Write: Sendable {
     /// that time is too old, or with `conditionFailed` when another write has it. The time 0 only asks: `superseded` has the time of a write that was
     /// given up and is later than the body here, or else of what is here.
     case reserve(ObjectKey, timestamp: UInt64)
+    /// Makes a reservation durable: after a restart, its write counts as given up. Ends with `missing`, or with
+    /// `conditionFailed` if the reservation is over.
+    case persistReservation(ObjectKey, timestamp: UInt64)
     /// The write of this time will not come, and was sent to nobody.
     case release(ObjectKey, timestamp: UInt64)
     /// The write of this time has not come, and may have reached another device: what follows has to be newer. Ends with `outdated`, or with `missing` when nothing was reserved for it.

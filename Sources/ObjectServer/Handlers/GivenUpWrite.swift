@@ -25,33 +25,45 @@ final class GivenUpWrite {
     /// So many are followed at once. Of others the device forgets the oldest after a while.
     private static let most = 10_000
 
-    private init(_ server: ObjectServer, _ log: DeviceLog, _ reserve: ReserveObject, on eventLoop: any EventLoop) {
+    private init(
+        _ server: ObjectServer, _ log: DeviceLog, _ device: UInt16, _ key: ObjectKey, _ timestamp: Timestamp,
+        on eventLoop: any EventLoop
+    ) {
         self.server = server
         self.log = log
         self.eventLoop = eventLoop
-        device = reserve.address.device
-        key = ObjectKey(policy: reserve.address.policy, hash: reserve.address.hash)
-        timestamp = reserve.timestamp
+        self.device = device
+        self.key = key
+        self.timestamp = timestamp
     }
 
     /// Ends a reservation whose write has not come; does nothing where that has, or was released.
     static func run(_ server: ObjectServer, _ log: DeviceLog, _ reserve: ReserveObject, on eventLoop: any EventLoop) {
-        GivenUpWrite(server, log, reserve, on: eventLoop).giveUp()
+        let key = ObjectKey(policy: reserve.address.policy, hash: reserve.address.hash)
+        GivenUpWrite(server, log, reserve.address.device, key, reserve.timestamp, on: eventLoop).giveUp()
+    }
+
+    /// Follows the writes that a device still awaited when it last stopped.
+    static func resume(_ server: ObjectServer, _ device: UInt16, _ log: DeviceLog, on eventLoop: any EventLoop) {
+        for write in log.abandonedBeforeStart {
+            GivenUpWrite(server, log, device, write.key, Timestamp(rawValue: write.timestamp), on: eventLoop).follow()
+        }
     }
 
     private func giveUp() {
         server.submit(.giveUp(key, timestamp: timestamp.rawValue), to: log, on: eventLoop) { [self] outcome in
             switch outcome {
-            case .outdated:
-                guard server.givenUpWrites.wrappingAdd(1, ordering: .relaxed).newValue <= Self.most else {
-                    return end()
-                }
-                later { [self] in askOthers() }
+            case .outdated: follow()
             // Nobody else could write the object.
             case .failed(.busy), .failed(.full): later { [self] in giveUp() }
             default: break
             }
         }
+    }
+
+    private func follow() {
+        guard server.givenUpWrites.wrappingAdd(1, ordering: .relaxed).newValue <= Self.most else { return end() }
+        later { [self] in askOthers() }
     }
 
     private func end() { server.givenUpWrites.wrappingSubtract(1, ordering: .relaxed) }

@@ -12,6 +12,7 @@ extension ObjectServer {
         let timestamp = reserve.timestamp.rawValue
         func release() { submit(.release(key, timestamp: timestamp), to: log, on: call.eventLoop) { _ in } }
         func giveUp() { GivenUpWrite.run(self, log, reserve, on: call.eventLoop) }
+        if reserve.persists { return persist(key, reserve.timestamp, in: log, call: call) }
         guard reserve.isHeld else {
             release()
             return call.reply(.accepted(bytes: 0))
@@ -36,6 +37,16 @@ extension ObjectServer {
                 release()
                 call.reply(.failed(StorageFailure(error)))
             default: call.reply(.failed(StorageFailure(.malformed, "\(outcome)")))
+            }
+        }
+    }
+
+    private func persist(_ key: ObjectKey, _ timestamp: Timestamp, in log: DeviceLog, call: ServerCall) {
+        submit(.persistReservation(key, timestamp: timestamp.rawValue), to: log, on: call.eventLoop) { outcome in
+            switch outcome {
+            case .missing: call.reply(.accepted(bytes: 0))
+            case .failed(let error): call.reply(.failed(StorageFailure(error)))
+            default: call.reply(.conditionFailed(timestamp))
             }
         }
     }

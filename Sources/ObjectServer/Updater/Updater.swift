@@ -81,6 +81,7 @@ package final class Updater: @unchecked Sendable {
             settled.withLock { $0[device] = nil }
         }
         for (device, log) in new {
+            GivenUpWrite.resume(server, device, log, on: eventLoop)
             RestartRepair(server, device, log, eventLoop, places) { [self] in
                 if repairs[device]?.log === log { repairs[device]?.isDone = true }
                 if repairs.values.allSatisfy(\.isDone) { endRestart() }

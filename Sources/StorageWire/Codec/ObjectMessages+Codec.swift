@@ -169,12 +169,14 @@ extension ReserveObject {
         buffer.write(address)
         buffer.write(timestamp)
         buffer.write(isHeld)
+        if persists { buffer.write(true) }
     }
 
     init(from reader: inout WireReader) throws(WireError) {
         address = try reader.objectAddress()
         timestamp = try reader.timestamp()
         isHeld = try reader.flag()
+        persists = reader.remaining > 0 ? try reader.flag() : false
     }
 }
 

@@ -45,11 +45,14 @@ package struct ReserveObject: Sendable {
     package var timestamp: Timestamp
     /// False: it is over.
     package var isHeld: Bool
+    /// Asks to make a reservation that is already held durable, instead of making one.
+    package var persists: Bool
 
-    package init(address: ObjectAddress, timestamp: Timestamp, isHeld: Bool) {
+    package init(address: ObjectAddress, timestamp: Timestamp, isHeld: Bool, persists: Bool = false) {
         self.address = address
         self.timestamp = timestamp
         self.isHeld = isHeld
+        self.persists = persists
     }
 }
 

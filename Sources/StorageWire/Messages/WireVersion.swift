@@ -46,7 +46,7 @@ extension StorageRequest {
         case .putRow(let put): put.isPatient ? .version6 : .version2
         case .replication(let request): request.minimumVersion
         case .program, .deleteAccount, .users: .version3
-        case .reserveObject: .version4
+        case .reserveObject(let reserve): reserve.persists ? .version12 : .version4
         case .updateTable(let update): update.metadata.contains(where: \.tellsDeletion) ? .version5 : .version2
         case .restoreTable: .version5
         case .identity: .version7

@@ -17,7 +17,9 @@ import Testing
         let count = Mutex(0)
         cluster.nodes[0].fault = .refuses(.unreachable)
         cluster.nodes[1].fault = .drops { request in
-            if case .reserveObject(let message) = request, message.isHeld { count.withLock { $0 += 1 } }
+            if case .reserveObject(let message) = request, message.isHeld, !message.persists {
+                count.withLock { $0 += 1 }
+            }
             return false
         }
         let haveAllHeld: Bool = await cluster.run { loop, done in

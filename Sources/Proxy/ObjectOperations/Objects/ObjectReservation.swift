@@ -39,6 +39,8 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     /// In `ReservationQueues`.
     private enum Place { case outside, waiting, first }
 
+    private typealias Finding = (index: Int, version: ReadQuorum.Version, object: ObjectReply?)
+
     private let loop: ProxyLoop
     private let target: ObjectTarget
     /// What the write to come is a repetition of; nil: it is a new one.
@@ -51,7 +53,11 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     private var awaited: Set<Int> = []
     /// How many have failed for another reason than being busy.
     private var lasting = 0
-    private var found: [(version: ReadQuorum.Version, object: ObjectReply?)] = []
+    private var found: [Finding] = []
+    /// Set while the reserved replicas make their reservations durable: what they have, and the far replicas.
+    private var persisting: (found: [Finding], far: FarReservations?)?
+    /// Replicas that could not make their reservation durable. Later attempts wait for the others instead.
+    private var excluded: Set<Int> = []
     /// What the next attempt has to be above.
     private var floor = Timestamp.never
     private var isContested = false
@@ -97,17 +103,23 @@ package final class ObjectReservation: DeadlineQueue.Entry {
             timestamp = .never
             return finish(.unavailable(StorageFailure(.busy, "another write came first")))
         }
+        failed = excluded
+        lasting = excluded.count
+        persisting = nil
+        beginRound(Set(target.primaries.indices).subtracting(excluded))
+    }
+
+    private func beginRound(_ asked: Set<Int>) {
         replicas = []
-        failed = []
-        awaited = Set(target.primaries.indices)
-        lasting = 0
+        awaited = asked
         found = []
         isContested = false
         isLate = false
         loop.watch(self, for: loop.objectTimes.patience)
+        fanOut?.end()
         let fanOut = FanOut(loop) { [unowned self] reply, index in receive(reply, from: index) }
         self.fanOut = fanOut
-        ask(fanOut, isHeld: true)
+        ask(fanOut, isHeld: true, only: asked)
     }
 
     package override func expired() {
@@ -132,9 +144,12 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         farewell.detach()
     }
 
-    private func ask(_ fanOut: FanOut, isHeld: Bool) {
-        for index in target.primaries.indices {
-            let message = ReserveObject(address: target.address(index), timestamp: timestamp, isHeld: isHeld)
+    private func ask(_ fanOut: FanOut, isHeld: Bool, only asked: Set<Int>? = nil) {
+        // Replies may come at once, and begin the next round.
+        let persists = isHeld && persisting != nil
+        for index in target.primaries.indices where asked?.contains(index) ?? true {
+            let message = ReserveObject(
+                address: target.address(index), timestamp: timestamp, isHeld: isHeld, persists: persists)
             fanOut.ask(
                 .reserveObject(message), device: target.primaries[index], index: index,
                 timeout: loop.limits.readTimeout)
@@ -145,6 +160,9 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         guard completion != nil else { return }
         awaited.remove(index)
         switch reply {
+        case .accepted: holdAgain(index)
+        // An earlier release cannot persist a reservation.
+        case .failed(let failure) where failure.reason == .unsupported && persisting != nil: holdAgain(index)
         case .absent: hold(index, .absent, nil)
         case .tombstone(let timestamp): hold(index, .tombstone(timestamp), nil)
         case .object(let object): hold(index, object.version, object)
@@ -154,6 +172,7 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         case .failed(let failure):
             lastFailure = failure
             if failure.reason != .busy { lasting += 1 }
+            if persisting != nil { excluded.insert(index) }
             failed.insert(index)
         default: failed.insert(index)
         }
@@ -162,17 +181,32 @@ package final class ObjectReservation: DeadlineQueue.Entry {
 
     private func hold(_ index: Int, _ version: ReadQuorum.Version, _ object: ObjectReply?) {
         replicas.insert(index)
-        found.append((version, object))
+        found.append((index, version, object))
+    }
+
+    private func holdAgain(_ index: Int) {
+        guard let finding = persisting?.found.first(where: { $0.index == index }) else { return }
+        hold(index, finding.version, finding.object)
     }
 
     private var quorum: Quorum { Quorum(replicas: target.primaries.count) }
 
-    private var newest: ObjectReply? {
+    private var newest: ObjectReply? { counted?.object }
+
+    /// The newest version that a majority may have.
+    private var counted: Finding? {
         let count = target.primaries.count
         return found.sorted { $1.version < $0.version }.enumerated().first { place, _ in
             // Half of an even number may have been a majority before a replica was added.
             place + 1 + count - found.count >= quorum.witnesses
-        }?.element.object
+        }?.element
+    }
+
+    /// Whether a replica may have a version that the condition ignores. If this write then failed, and a reserved
+    /// replica restarted, reads could return that version before this write replaces it.
+    private var mayIgnoreVersion: Bool {
+        guard replicas.count == target.primaries.count, let counted else { return true }
+        return found.contains { counted.version < $0.version }
     }
 
     private var isOutranked: Bool {
@@ -184,17 +218,22 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         let count = target.primaries.count
         if quorum.isMajority(replicas.count) {
             // Each further one may take the place of one that fails at the write itself.
-            let far = awaited.isEmpty ? nil : farReservations()
+            let far = awaited.isEmpty || persisting != nil ? nil : farReservations()
             guard awaited.isEmpty || isLate || far != nil else { return }
-            let held = Held(replicas: replicas, failed: failed, omitsLiveReplica: replicas.count + lasting < count, timestamp: timestamp, object: newest,
-                lastChange: found.map(\.version.timestamp).max() ?? .never, isOutranked: isOutranked, far: far)
             if let far { fanOut.take()?.detach { far.receive($0, from: $1) } }
+            if persisting == nil, mayIgnoreVersion {
+                persisting = (found, far)
+                return beginRound(replicas)
+            }
+            let held = Held(replicas: replicas, failed: failed, omitsLiveReplica: replicas.count + lasting < count, timestamp: timestamp, object: newest,
+                lastChange: found.map(\.version.timestamp).max() ?? .never, isOutranked: isOutranked, far: persisting?.far)
             return finish(.held(held))
         }
         // Two rivals with one replica each would both wait for a third that hangs.
         let isSplit = isContested && isLate && !replicas.isEmpty && loop.eventLoop.now < lastChance
         guard isSplit || !quorum.isMajority(replicas.count + awaited.count) else { return }
-        guard isContested else { return finish(.unavailable(lastFailure)) }
+        let hasOthers = persisting != nil && quorum.isMajority(count - max(lasting, excluded.count))
+        guard isContested || hasOthers else { return finish(.unavailable(lastFailure)) }
         if loop.eventLoop.now < lastChance { tryAgain() } else { giveUp() }
     }
 

@@ -1,0 +1,87 @@
+internal import Logging
+internal import Ring
+
+/// The file `reservations`: conditional writes that may be on another replica, and that a restart must not forget.
+struct ReservationFile {
+    static let maximumEntries = 2048
+    private static let magic: UInt32 = 0x5652_4652
+    private static let entrySize = 25
+
+    let directory: DeviceDirectory
+
+    private var path: String { "\(directory.path)/reservations" }
+
+    /// A damaged file counts as empty: it holds no data, so it must not keep the device closed.
+    func read(logger: Logger) -> [AwaitedWrite] {
+        do {
+            let limit = 8 + Self.maximumEntries * Self.entrySize
+            guard let bytes = try directory.fileSystem.readFile(path, limit: limit) else { return [] }
+            if let writes = Self.decode(bytes) { return writes }
+        } catch {}
+        logger.warning("Ignoring a damaged file of reservations", metadata: ["path": "\(path)"])
+        return []
+    }
+
+    /// Durable on return.
+    func write(_ writes: [AwaitedWrite]) throws(FileError) {
+        try directory.replace(path, with: Self.encode(writes))
+    }
+
+    static func encode(_ writes: [AwaitedWrite]) -> [UInt8] {
+        var bytes: [UInt8] = []
+        bytes.append(little: magic)
+        for write in writes {
+            bytes.append(write.key.policy)
+            bytes.append(little: write.key.hash.high)
+            bytes.append(little: write.key.hash.low)
+            bytes.append(little: write.timestamp)
+        }
+        bytes.append(little: bytes.withUnsafeBytes { CRC32C.checksum($0) })
+        return bytes
+    }
+
+    private static func decode(_ bytes: [UInt8]) -> [AwaitedWrite]? {
+        bytes.withUnsafeBytes { bytes in
+            var reader = ByteReader(bytes)
+            guard reader.next(UInt32.self) == magic else { return nil }
+            var writes: [AwaitedWrite] = []
+            while reader.remaining > 4 {
+                guard let policy = reader.next(UInt8.self), let high = reader.next(UInt64.self),
+                    let low = reader.next(UInt64.self), let timestamp = reader.next(UInt64.self)
+                else { return nil }
+                let key = ObjectKey(policy: policy, hash: PathHash(high: high, low: low))
+                writes.append(AwaitedWrite(key: key, timestamp: timestamp))
+            }
+            return reader.next(UInt32.self) == CRC32C.checksum(bytes.part(0, bytes.count - 4)) ? writes : nil
+        }
+    }
+}
+
+/// A conditional write for which a device has reserved an object.
+package struct AwaitedWrite: Hashable, Sendable {
+    package let key: ObjectKey
+    package let timestamp: UInt64
+}
+
+extension CommitStream {
+    /// Restores the writes that had not arrived before the last stop as abandoned ones, and returns them.
+    func restoreReservations() -> [AwaitedWrite] {
+        let missing = reservationFile.read(logger: logger).filter { write in
+            (try? catalog.object(write.key))?.bodyTimestamp ?? 0 < write.timestamp
+        }
+        reservations = Reservations(abandoned: missing)
+        return missing
+    }
+
+    /// Writes the file if the batch has changed what belongs in it.
+    func saveReservations() -> DeviceLogError? {
+        guard let writes = reservations.takeUnsaved() else { return nil }
+        do {
+            try reservationFile.write(writes)
+            return nil
+        } catch {
+            logger.error("Failed to save the reservations", metadata: ["errno": "\(error.errno)"])
+            return DeviceLogError(error)
+        }
+    }
+}
