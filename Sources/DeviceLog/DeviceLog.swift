@@ -28,7 +28,7 @@ package final class DeviceLog: Sendable {
     let unconfirmed: Unconfirmed
     let standing: Standing
     /// Conditional writes that the device still awaited when it last stopped. Each lasts until `Write.forgetGivenUp`.
-    package let abandonedBeforeStart: [AwaitedWrite]
+    package var abandonedBeforeStart: [AwaitedWrite] { stream.reservationFile.abandoned }
     /// For everything that may block.
     package let workers: DeviceWorkers
     package var scheduler: DiskScheduler { stream.scheduler }
@@ -159,12 +159,10 @@ package final class DeviceLog: Sendable {
             directory: directory.path, fileSystem: directory.fileSystem, reserve: configuration.reserve)
         let writer = LogWriter(
             files: files, recent: recent, segmentSize: configuration.segmentSize, last: recovered.lastSegment,
-            end: recovered.end,
-            nextSegment: recovered.nextSegment, nextBatch: recovered.nextBatch)
+            end: recovered.end, nextSegment: recovered.nextSegment, nextBatch: recovered.nextBatch)
         stream = CommitStream(
             configuration: configuration, catalog: catalog, queue: queue, writer: writer, unconfirmed: unconfirmed,
-            reader: reader, space: space, reservationFile: ReservationFile(directory: directory), logger: logger)
-        abandonedBeforeStart = stream.restoreReservations()
+            reader: reader, space: space, reservationFile: ReservationFile(directory, catalog, logger), logger: logger)
         workers = DeviceWorkers(configuration, stream.scheduler)
         packer = BodyPacker(configuration, stream, isAllowed: directory.holdsPackedBodies)
         let hasLosses = found.catalog.memory.withLock { $0.counters.unidentifiedLosses } != 0

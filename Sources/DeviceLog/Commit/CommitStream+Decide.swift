@@ -77,16 +77,8 @@ extension CommitStream {
             // Later metadata of a body from before a write that was given up would hide that from those who ask for it.
             let isHidden = timestamp == 0 && reservations.floor(of: key) > old?.bodyTimestamp ?? 0
             return reservations.add(key, for: timestamp, newest: isHidden ? 0 : old?.timestamp ?? 0)
-        case .persistReservation(let key, let timestamp):
-            return reservations.persist(key, for: timestamp)
-        case .release(let key, let timestamp):
-            reservations.release(key, for: timestamp)
-            return .missing
-        case .giveUp(let key, let timestamp):
-            return reservations.giveUp(key, for: timestamp) ? .outdated(floor: timestamp) : .missing
-        case .forgetGivenUp(let key, let timestamp):
-            reservations.forget(key, givenUpAt: timestamp)
-            return .missing
+        case .persistReservation, .release, .giveUp, .forgetGivenUp:
+            return reservations.apply(write)
         case .evict(let key, let timestamp):
             return try evict(key, timestamp)
         case .row(let table, let row, let passesFence):

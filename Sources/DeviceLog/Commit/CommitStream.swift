@@ -29,7 +29,7 @@ final class CommitStream: @unchecked Sendable {
     let reader: RecordReader
     let figures = Mutex(Figures())
     private let space: SpaceGauge
-    let logger: Logger
+    private let logger: Logger
 
     let buffer: BatchBuffer
     let changes: Changes
@@ -42,7 +42,7 @@ final class CommitStream: @unchecked Sendable {
     private var use = BatchUse()
     let scheduler: DiskScheduler
     var newPositions: [LogPosition] = []
-    var reservations = Reservations()
+    var reservations: Reservations
     let reservationFile: ReservationFile
     var nextPending: UInt64
     private var isAtReserve: Bool { room <= 0 }
@@ -73,6 +73,7 @@ final class CommitStream: @unchecked Sendable {
         self.reader = reader
         self.space = space
         self.reservationFile = reservationFile
+        reservations = Reservations(abandoned: reservationFile.abandoned)
         self.logger = logger
         scheduler = DiskScheduler(configuration)
         buffer = BatchBuffer(reader.recent)
@@ -141,7 +142,7 @@ final class CommitStream: @unchecked Sendable {
             waiting.withUnsafeBufferPointer { releaseBlobs($0) }
         }
         reservations.endBatch(isDurable: error == nil)
-        if failure == nil, let error = saveReservations() { failPersistence(error) }
+        if failure == nil { reservationFile.save(&reservations, batch: waiting, from: first, &outcomes) }
         let isConfirmation = isConfirming && buffer.records == 1
         if isConfirmation, error == nil { confirmed = writer.head }
         noteFigures(commits: isConfirmation ? 0 : 1, records: error == nil && !isConfirmation ? buffer.records : 0)
@@ -154,12 +155,6 @@ final class CommitStream: @unchecked Sendable {
         if next == waiting.count {
             waiting.removeAll(keepingCapacity: true)
             next = 0
-        }
-    }
-
-    private func failPersistence(_ error: DeviceLogError) {
-        for index in outcomes.indices {
-            if case .write(.persistReservation) = waiting[first + index].operation { outcomes[index] = .failed(error) }
         }
     }
 

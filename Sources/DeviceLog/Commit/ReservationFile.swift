@@ -7,27 +7,48 @@ struct ReservationFile {
     private static let magic: UInt32 = 0x5652_4652
     private static let entrySize = 25
 
-    let directory: DeviceDirectory
+    private let directory: DeviceDirectory
+    private let path: String
+    private let logger: Logger
+    /// The writes that had not arrived before the last stop.
+    let abandoned: [AwaitedWrite]
 
-    private var path: String { "\(directory.path)/reservations" }
+    init(_ directory: DeviceDirectory, _ catalog: Catalog, _ logger: Logger) {
+        self.directory = directory
+        self.logger = logger
+        path = "\(directory.path)/reservations"
+        abandoned = Self.read(path, directory.fileSystem, logger).filter { write in
+            (try? catalog.object(write.key))?.bodyTimestamp ?? 0 < write.timestamp
+        }
+    }
+
+    /// Writes the file if a batch has changed what belongs in it. If that fails, so do the batch's requests to persist.
+    func save(
+        _ reservations: inout Reservations, batch: [QueuedOperation], from first: Int, _ outcomes: inout [WriteOutcome]
+    ) {
+        guard let writes = reservations.takeUnsaved() else { return }
+        do {
+            try directory.replace(path, with: Self.encode(writes))
+        } catch {
+            logger.error("Failed to save the reservations", metadata: ["errno": "\(error.errno)"])
+            for index in outcomes.indices {
+                guard case .write(.persistReservation) = batch[first + index].operation else { continue }
+                outcomes[index] = .failed(DeviceLogError(error))
+            }
+        }
+    }
 
     /// A damaged file counts as empty: it holds no data, so it must not keep the device closed.
-    func read(logger: Logger) -> [AwaitedWrite] {
+    private static func read(_ path: String, _ fileSystem: any FileSystem, _ logger: Logger) -> [AwaitedWrite] {
         do {
-            let limit = 8 + Self.maximumEntries * Self.entrySize
-            guard let bytes = try directory.fileSystem.readFile(path, limit: limit) else { return [] }
-            if let writes = Self.decode(bytes) { return writes }
+            guard let bytes = try fileSystem.readFile(path, limit: 8 + maximumEntries * entrySize) else { return [] }
+            if let writes = decode(bytes) { return writes }
         } catch {}
         logger.warning("Ignoring a damaged file of reservations", metadata: ["path": "\(path)"])
         return []
     }
 
-    /// Durable on return.
-    func write(_ writes: [AwaitedWrite]) throws(FileError) {
-        try directory.replace(path, with: Self.encode(writes))
-    }
-
-    static func encode(_ writes: [AwaitedWrite]) -> [UInt8] {
+    private static func encode(_ writes: [AwaitedWrite]) -> [UInt8] {
         var bytes: [UInt8] = []
         bytes.append(little: magic)
         for write in writes {
@@ -61,27 +82,4 @@ struct ReservationFile {
 package struct AwaitedWrite: Hashable, Sendable {
     package let key: ObjectKey
     package let timestamp: UInt64
-}
-
-extension CommitStream {
-    /// Restores the writes that had not arrived before the last stop as abandoned ones, and returns them.
-    func restoreReservations() -> [AwaitedWrite] {
-        let missing = reservationFile.read(logger: logger).filter { write in
-            (try? catalog.object(write.key))?.bodyTimestamp ?? 0 < write.timestamp
-        }
-        reservations = Reservations(abandoned: missing)
-        return missing
-    }
-
-    /// Writes the file if the batch has changed what belongs in it.
-    func saveReservations() -> DeviceLogError? {
-        guard let writes = reservations.takeUnsaved() else { return nil }
-        do {
-            try reservationFile.write(writes)
-            return nil
-        } catch {
-            logger.error("Failed to save the reservations", metadata: ["errno": "\(error.errno)"])
-            return DeviceLogError(error)
-        }
-    }
 }

@@ -51,6 +51,18 @@ struct Reservations {
     /// Whether the object is reserved for the write of this time.
     func holds(_ key: ObjectKey, for timestamp: UInt64) -> Bool { !times.isEmpty && times[key] == timestamp }
 
+    /// Decides a write that changes nothing but a reservation.
+    mutating func apply(_ write: Write) -> WriteOutcome {
+        switch write {
+        case .persistReservation(let key, let timestamp): return persist(key, for: timestamp)
+        case .giveUp(let key, let timestamp): if giveUp(key, for: timestamp) { return .outdated(floor: timestamp) }
+        case .release(let key, let timestamp): release(key, for: timestamp)
+        case .forgetGivenUp(let key, let timestamp): forget(key, givenUpAt: timestamp)
+        default: break
+        }
+        return .missing
+    }
+
     mutating func persist(_ key: ObjectKey, for timestamp: UInt64) -> WriteOutcome {
         guard holds(key, for: timestamp) else { return .conditionFailed(newest: timestamp) }
         guard persisted.count < ReservationFile.maximumEntries / 2 else { return .failed(.busy) }

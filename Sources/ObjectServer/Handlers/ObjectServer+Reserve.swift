@@ -3,33 +3,50 @@ import NIOCore
 import StorageWire
 
 extension ObjectServer {
+    func reserve(_ reserve: ReserveObject, call: ServerCall) {
+        guard let log = device(reserve.address.device, call: call) else { return }
+        ReserveCall(server: self, log: log, reserve: reserve, call: call).run()
+    }
+}
+
+/// A request to make, persist or release a reservation.
+private struct ReserveCall {
+    let server: ObjectServer
+    let log: DeviceLog
+    let reserve: ReserveObject
+    let call: ServerCall
+
     /// After so long a conditional write that has not come will not.
     private static let longestReservation = TimeAmount.seconds(3)
 
-    func reserve(_ reserve: ReserveObject, call: ServerCall) {
-        guard let log = device(reserve.address.device, call: call) else { return }
-        let key = ObjectKey(policy: reserve.address.policy, hash: reserve.address.hash)
-        let timestamp = reserve.timestamp.rawValue
-        func release() { submit(.release(key, timestamp: timestamp), to: log, on: call.eventLoop) { _ in } }
-        func giveUp() { GivenUpWrite.run(self, log, reserve, on: call.eventLoop) }
-        if reserve.persists { return persist(key, reserve.timestamp, in: log, call: call) }
-        guard reserve.isHeld else {
-            release()
-            return call.reply(.accepted(bytes: 0))
-        }
+    private var key: ObjectKey { ObjectKey(policy: reserve.address.policy, hash: reserve.address.hash) }
+    private var timestamp: UInt64 { reserve.timestamp.rawValue }
+
+    func run() {
+        if reserve.persists { return persist() }
+        if reserve.isHeld { return hold() }
+        release()
+        call.reply(.accepted(bytes: 0))
+    }
+
+    private func release() { server.submit(.release(key, timestamp: timestamp), to: log, on: call.eventLoop) { _ in } }
+
+    private func giveUp() { GivenUpWrite.run(server, log, reserve, on: call.eventLoop) }
+
+    private func hold() {
         // One that is behind has no say of its own.
         guard
-            NewReplica(server: self, log: log, address: reserve.address, call: call).mayVote
+            NewReplica(server: server, log: log, address: reserve.address, call: call).mayVote
                 || log.standing(.objects(key.policy), key.hash) == .full
         else {
             return call.reply(
                 .failed(StorageFailure(.busy, "the device is behind in this partition, or it is not its own")))
         }
-        submit(.reserve(key, timestamp: timestamp), to: log, on: call.eventLoop) { [self] outcome in
+        server.submit(.reserve(key, timestamp: timestamp), to: log, on: call.eventLoop) { outcome in
             switch outcome {
             case .missing:
                 call.eventLoop.assumeIsolated().scheduleTask(in: Self.longestReservation, giveUp)
-                read(ReadObject(address: reserve.address, wanted: .head, isOwn: true), call: call)
+                server.read(ReadObject(address: reserve.address, wanted: .head, isOwn: true), call: call)
             case .superseded(let newest): call.reply(.superseded(Timestamp(rawValue: newest)))
             case .conditionFailed(let held): call.reply(.conditionFailed(Timestamp(rawValue: held)))
             case .failed(let error):
@@ -41,12 +58,12 @@ extension ObjectServer {
         }
     }
 
-    private func persist(_ key: ObjectKey, _ timestamp: Timestamp, in log: DeviceLog, call: ServerCall) {
-        submit(.persistReservation(key, timestamp: timestamp.rawValue), to: log, on: call.eventLoop) { outcome in
+    private func persist() {
+        server.submit(.persistReservation(key, timestamp: timestamp), to: log, on: call.eventLoop) { outcome in
             switch outcome {
             case .missing: call.reply(.accepted(bytes: 0))
             case .failed(let error): call.reply(.failed(StorageFailure(error)))
-            default: call.reply(.conditionFailed(timestamp))
+            default: call.reply(.conditionFailed(reserve.timestamp))
             }
         }
     }

@@ -225,8 +225,10 @@ package final class ObjectReservation: DeadlineQueue.Entry {
                 persisting = (found, far)
                 return beginRound(replicas)
             }
-            let held = Held(replicas: replicas, failed: failed, omitsLiveReplica: replicas.count + lasting < count, timestamp: timestamp, object: newest,
-                lastChange: found.map(\.version.timestamp).max() ?? .never, isOutranked: isOutranked, far: persisting?.far)
+            let held = Held(
+                replicas: replicas, failed: failed, omitsLiveReplica: replicas.count + lasting < count,
+                timestamp: timestamp, object: newest, lastChange: found.map(\.version.timestamp).max() ?? .never,
+                isOutranked: isOutranked, far: persisting?.far)
             return finish(.held(held))
         }
         // Two rivals with one replica each would both wait for a third that hangs.
