@@ -7,7 +7,7 @@ import Testing
 @testable import ObjectServer
 
 struct GivenUpWriteTests {
-    /// As long as the write may be on a replica that is away, nothing older is taken.
+    /// Older writes are refused for as long as an unreachable replica may have the abandoned one.
     @Test func aWriteThatWasGivenUpIsForgottenOnceItIsNowhere() async throws {
         let cluster = try ReplicaCluster(devices: 3, partPower: 4)
         let key = ObjectReplicatorTests.key(1)
