@@ -22,6 +22,19 @@ struct ReadQuorumTests {
         #expect(read.receive(.live(Self.time(2)), full: true, from: 1) == .answer(from: 1, stale: [0]))
     }
 
+    @Test(arguments: [true, false])
+    func twoDamagedReplicasAreAwaitedOnlyIfTheThirdIsIntact(isIntact: Bool) {
+        var read = ReadQuorum(replicas: 3)
+        _ = read.begin()
+        #expect(read.receiveFailure(from: 0, isDamaged: true) == .askAll(2))
+        #expect(read.receiveFailure(from: 1, isDamaged: true) == .wait)
+        if isIntact {
+            #expect(read.receive(.live(Self.time(1)), full: true, from: 2) == .awaitRepair)
+        } else {
+            #expect(read.receiveFailure(from: 2, isDamaged: true) == .fail)
+        }
+    }
+
     @Test func newMetadataOfAnOldBodyIsNotTheNewest() {
         var read = ReadQuorum(replicas: 3, asksAll: true)
         _ = read.begin()
@@ -176,7 +189,7 @@ struct ReadQuorumTests {
             case .notFound(let version):
                 #expect(version == written, "\(copies)")
                 return
-            case .fail:
+            case .fail, .awaitRepair:
                 Issue.record("no answer from \(copies)")
                 return
             }
@@ -222,7 +235,7 @@ struct ReadQuorumTests {
             case .wait: break
             case .askVersion(let next): asked[next] = false
             case .askAll(let next): asked[next] = true
-            case .answer, .notFound, .fail: ends.append(action)
+            case .answer, .notFound, .fail, .awaitRepair: ends.append(action)
             }
             guard ends.isEmpty else { break }
         }

@@ -216,7 +216,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
             askAgain(after: .zero)
         case .failed(let failure):
             lastFailure = failure
-            act(on: quorum.receiveFailure(from: index))
+            act(on: quorum.receiveFailure(from: index, isDamaged: failure.reason == .corrupt))
         default:
             act(on: quorum.receiveFailure(from: index))
         }
@@ -232,7 +232,8 @@ package final class ObjectRead: DeadlineQueue.Entry {
             let stale = quorum.staleReplicas(than: version).filter { $0 < target.primaries.count }
             let holder = quorum.holder(of: version) ?? 0
             repair(stale, .tombstone(timestamp, from: ringIndex(holder)), version) { [self] in finish(.notFound(timestamp)) }
-        case .fail: finish(.unavailable(lastFailure))
+        case .awaitRepair where mayTryAgain(): askAgain()
+        case .awaitRepair, .fail: finish(.unavailable(lastFailure))
         case .answer(let index, let stale):
             guard let reply = questions[index].reply else { return finish(.unavailable(lastFailure)) }
             source = index

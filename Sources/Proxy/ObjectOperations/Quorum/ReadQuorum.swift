@@ -46,6 +46,8 @@ package struct ReadQuorum: Sendable {
         case answer(from: Int, stale: [Int])
         /// A majority says that nothing is there.
         case notFound(Version)
+        /// There is no majority yet, but a damaged replica can be repaired from one that has responded.
+        case awaitRepair
         /// No majority can be had.
         case fail
     }
@@ -59,6 +61,7 @@ package struct ReadQuorum: Sendable {
     private let asksAll: Bool
     /// A majority need not wait for those that are silent.
     private var isLate = false
+    private var hasDamage = false
     /// Where consistency is eventual: how many of the replicas are primaries. The others are handoffs.
     private let primaries: Int?
     /// What a replica that was asked again, for everything, had before.
@@ -87,8 +90,9 @@ package struct ReadQuorum: Sendable {
         return decide()
     }
 
-    package mutating func receiveFailure(from index: Int) -> Action {
+    package mutating func receiveFailure(from index: Int, isDamaged: Bool = false) -> Action {
         guard !decided, index < replicas.count else { return .wait }
+        hasDamage = hasDamage || isDamaged
         replicas[index] = .failed
         return decide()
     }
@@ -155,7 +159,9 @@ package struct ReadQuorum: Sendable {
         if let primaries { return decideEventually(newest, answered: answered, asked: asked, primaries: primaries) }
         if answered < majority || (asksAll && asked > 0) {
             if answered + asked >= majority { return .wait }
-            return askNext() ?? end(.fail)
+            if let next = askNext() { return next }
+            if hasDamage, newest != .absent { return end(.awaitRepair) }
+            return hasDamage && asked > 0 ? .wait : end(.fail)
         }
         // A write that a minority holds may have been refused to its client: before anybody is shown it, the others are asked.
         if lacking(newest) > 0 {
