@@ -69,7 +69,7 @@ struct HandshakeTests {
         var (client, last) = try welcome(expecting: "a", from: "b")
         var deceived = client
         #expect(throws: WireError.otherNode("b")) { try client.receive(last) }
-        last.payload.setInteger(UInt8(ascii: "a"), at: 32)
+        last.payload.setInteger(UInt8(ascii: "a"), at: 36)
         #expect(throws: WireError.refused("peer does not hold the cluster's key")) { try deceived.receive(last) }
     }
 
@@ -101,6 +101,25 @@ struct HandshakeTests {
             #expect(requests == (isReached ? 1 : 0))
             try await node.close().get()
         }
+        try await server.close(within: .seconds(1)).get()
+        try await loopback.stop()
+    }
+
+    @Test(arguments: [(10, false), (-10, true)])
+    func noRequestReachesAProcessThatStartedLater(minutes: Int64, isReached: Bool) async throws {
+        let loopback = try await Loopback()
+        let server = try await StorageServer.start(
+            host: "127.0.0.1", port: 0, group: loopback.group, handler: loopback.handler,
+            credentials: Fixture.credentials(), started: .now() + .minutes(minutes), logger: Fixture.silent
+        ).get()
+        let node = RemoteNode(
+            host: "127.0.0.1", port: server.port, group: loopback.group, credentials: Fixture.credentials(),
+            logger: Fixture.silent)
+        let reply = await node.ask(.status, on: loopback.loop)
+        let requests = loopback.handler.record.withLock { $0.requests }
+        #expect(reply.failure == (isReached ? nil : .unreachable))
+        #expect(requests == (isReached ? 1 : 0))
+        try await node.close().get()
         try await server.close(within: .seconds(1)).get()
         try await loopback.stop()
     }

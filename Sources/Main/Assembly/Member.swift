@@ -100,7 +100,7 @@ final class Member: Sendable {
         func listen(port: Int) throws -> StorageServer {
             try StorageServer.start(
                 host: places.listen, port: port, group: process.group, handler: door, credentials: credentials,
-                node: nodeID, requiresEncryption: requiresEncryption, logger: process.logger
+                node: nodeID, started: process.started, requiresEncryption: requiresEncryption, logger: process.logger
             ).wait()
         }
         listener = try parts.start("node listener") {

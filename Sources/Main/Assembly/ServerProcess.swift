@@ -24,6 +24,8 @@ final class ServerProcess: Sendable {
     let log: StructuredLog
     let logger: Logger
     let clock: ClockKeeper
+    /// No other process has served from the directory since then.
+    let started: NIODeadline
     private let lock: DirectoryLock
 
     /// Threads for hashes and other work that takes the processor long. Each device has its own for its disk.
@@ -37,6 +39,7 @@ final class ServerProcess: Sendable {
         try FileOwner.dropRoot()
         try ClusterDirectory.makeDirectory(directory.path)
         do { lock = try DirectoryLock(directory: directory.path) } catch { throw CommandError("\(error)") }
+        started = .now()
         self.log = log
         buffers = try BufferBudget.make(mebibytes: bufferMemory, cores: System.coreCount, registry: registry)
         logger = Logger(label: "ringfort", factory: log.handler)

@@ -76,7 +76,8 @@ struct StorageCommand: ServingCommand {
         do {
             listener = try StorageServer.start(
                 host: server.listen, port: port, group: process.group, handler: storage.handler,
-                credentials: credentials, requiresEncryption: links.encrypt, logger: process.logger
+                credentials: credentials, started: process.started, requiresEncryption: links.encrypt,
+                logger: process.logger
             ).wait()
         } catch {
             throw CommandError("can't listen on \(server.listen):\(port): \(error)")

@@ -11,6 +11,7 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
     private var link: RemoteLink?
     private var wire: WireConnection?
     private(set) var isEncrypted: Bool
+    private let requested: NIODeadline
     private var calls: CallTable<RemoteCall>
     private var isSweepScheduled = false
     private var silence = SilenceWatch()
@@ -26,6 +27,7 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
         self.peer = peer
         self.isEncrypted = isEncrypted
         eventLoop = link.eventLoop
+        requested = eventLoop.now
         calls = CallTable(limit: peer.limits.maximumCalls, allocatesIds: true)
     }
 
@@ -186,6 +188,7 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
             node: peer.node, output: output)
         self.wire = wire
         wire.meter = peer.meter
+        wire.since = requested
         let tls = isEncrypted ? peer.credentials.tls : nil
         let connected = Dialer.connect(host: peer.host, port: peer.port, on: eventLoop) { [eventLoop, peer] in
             ClientBootstrap(group: eventLoop)

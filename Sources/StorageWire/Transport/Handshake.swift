@@ -6,7 +6,7 @@ import NIOCore
 ///     hello: versions, cluster id, nonce  ->
 ///                                         <-   challenge: the newest common version, nonce
 ///     proof: HMAC(key, "client", both)    ->
-///                                         <-   welcome: HMAC(key, "server", both, node id), node id
+///                                         <-   welcome: HMAC(key, "server", both, rest), uptime, node id
 ///
 /// The codes cover both opening messages as they were sent, so that neither version nor cluster can be changed under way; their labels
 /// differ, so that a code sent back proves nothing. The server proves itself only to a client that has: strangers learn a nonce.
@@ -48,6 +48,8 @@ struct Handshake {
     private let node: String?
     /// The one that both use; known for certain once the handshake is finished.
     private(set) var version: WireVersion?
+    /// For how many milliseconds the server has been running. A server sets it, and a client learns it from the welcome.
+    var serverUptime = UInt32.max
     private var state = State.start
     /// The opening messages as they were sent.
     private var transcript: [UInt8] = []
@@ -127,18 +129,26 @@ struct Handshake {
     private var namesServer: Bool { (version ?? .version2) >= .version12 }
 
     private mutating func welcome() -> Message {
-        let id = namesServer ? Array((node ?? "").utf8) : []
-        transcript += id
+        var rest = ByteBuffer()
+        if namesServer {
+            rest.writeInteger(serverUptime)
+            rest.writeString(node ?? "")
+        }
+        transcript += rest.readableBytesView
         var payload = code(of: .server)
-        payload.writeBytes(id)
+        payload.writeBuffer(&rest)
         return Message(kind: .welcome, payload: payload)
     }
 
     /// A server that gives no id is accepted: it runs an older version, or from ring files.
     private mutating func verify(welcome: ByteBuffer) throws(WireError) {
-        let id = namesServer ? Array(welcome.readableBytesView.dropFirst(Self.codeLength)) : []
-        transcript += id
-        try verify(ByteBuffer(bytes: welcome.readableBytesView.dropLast(id.count)), from: .server)
+        var rest = ByteBuffer(bytes: namesServer ? Array(welcome.readableBytesView.dropFirst(Self.codeLength)) : [])
+        transcript += rest.readableBytesView
+        try verify(ByteBuffer(bytes: welcome.readableBytesView.dropLast(rest.readableBytes)), from: .server)
+        guard namesServer else { return }
+        guard let uptime: UInt32 = rest.readInteger() else { throw .malformed("welcome without an uptime") }
+        serverUptime = uptime
+        let id = rest.readableBytesView
         guard let node, !id.isEmpty, !id.elementsEqual(node.utf8) else { return }
         throw .otherNode(String(decoding: id, as: UTF8.self))
     }

@@ -25,10 +25,12 @@ package final class StorageServer: Sendable {
     /// - Parameters:
     ///   - port: 0 for any that is free.
     ///   - node: this node's id in the cluster map, which clients compare with the one that they expect.
+    ///   - started: when this process started. Clients do not send it requests that were made earlier.
     ///   - requiresEncryption: see `require(encryption:)`; otherwise peers may encrypt or not.
     package static func start(
         host: String, port: Int, group: any EventLoopGroup, handler: any StorageHandler, credentials: WireCredentials,
-        node: String? = nil, requiresEncryption: Bool = false, limits: WireLimits = WireLimits(), logger: Logger
+        node: String? = nil, started: NIODeadline? = nil, requiresEncryption: Bool = false,
+        limits: WireLimits = WireLimits(), logger: Logger
     ) -> EventLoopFuture<StorageServer> {
         let door = Door(limits: limits, requiresEncryption: requiresEncryption)
         let bootstrap = ServerBootstrap(group: group)
@@ -52,6 +54,7 @@ package final class StorageServer: Sendable {
                     let connection = WireConnection(
                         role: .server, credentials: credentials, limits: limits, owner: owner,
                         eventLoop: channel.eventLoop, node: node)
+                    connection.since = started
                     let first = FirstByte(credentials.tls) { door.mayEnter(pass, isEncrypted: $0) }
                     try channel.pipeline.syncOperations.addHandlers(first, connection)
                 }

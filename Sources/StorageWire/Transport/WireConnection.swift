@@ -55,6 +55,8 @@ final class WireConnection: ChannelInboundHandler {
     /// When the step or the ping that is being timed was sent.
     private var probeStart: NIODeadline?
     private var unansweredPings = 0
+    /// When the server's process started, or when the client began to connect. If nil, they are not compared.
+    var since: NIODeadline?
 
     /// - Parameter output: what is to be sent once the peer has proved itself.
     init(
@@ -234,11 +236,17 @@ final class WireConnection: ChannelInboundHandler {
     }
 
     private func shakeHands(_ frame: Frame) throws(WireError) {
+        let elapsed = since.map { UInt32(clamping: (eventLoop.now - $0).nanoseconds / 1_000_000) }
+        if role == .server, let elapsed { handshake.serverUptime = elapsed }
         switch try handshake.receive(frame) {
         case .send(let message):
             probeStart = eventLoop.now
             write(message)
         case .finish(let message):
+            // The waiting writes may be older than a reservation that the server's restart has ended (decision 0029).
+            if role == .client, let elapsed, elapsed >= handshake.serverUptime {
+                throw .unreachable("peer started after the connection was requested")
+            }
             if let message { write(message) }
             endProbe()
             isEstablished = true
