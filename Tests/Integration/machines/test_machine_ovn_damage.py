@@ -26,7 +26,7 @@ def southbound(machine, suffix):
 
 
 def tell_southbound(machine, *words):
-    machine.run("ovs-appctl", "-t", southbound(machine, "ctl"), *words)
+    return machine.run("ovs-appctl", "-t", southbound(machine, "ctl"), *words)
 
 
 def datapaths(machine):
@@ -75,6 +75,18 @@ class DamageTests(SickCloudTestCase):
         self.assert_changes_reach_all()
         self.cloud.wait_until_healthy()
         self.assertEqual(run("ovsdb-tool", "db-sid", folder / "ovnsb.db"), server)
+
+    def test_a_follower_that_could_not_append_an_entry_catches_up(self):
+        statuses = {m: tell_southbound(m, "cluster/status", "OVN_Southbound") for m in self.cloud.machines}
+        folder = next(m for m, status in statuses.items() if "Role: follower" in status).data / "ovn"
+        run("chattr", "+i", folder / "ovnsb.db")
+        try:
+            during = self.cloud.neutron("network", name="during")["id"]
+            wait_until(lambda: "past last synced index" in (folder / "ovnsb.log").read_text(), "the write fails")
+        finally:
+            run("chattr", "-i", folder / "ovnsb.db")
+        self.assert_changes_reach_all(during)
+        self.cloud.wait_until_healthy()
 
     def test_a_server_that_has_left_its_cluster_joins_again(self):
         machine = self.cloud.machines[2]

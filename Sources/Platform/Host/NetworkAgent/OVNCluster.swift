@@ -56,6 +56,7 @@ struct OVNCluster: Sendable {
     private var hasMoved = false
     /// The servers that the last check found in a cluster but not in the plan.
     private var strangers: Set<String> = []
+    private var logs: [String: LogFollower] = [:]
 
     init(_ daemons: Daemons, node: String, address: IPAddress) throws {
         self.daemons = daemons
@@ -144,6 +145,7 @@ struct OVNCluster: Sendable {
     }
 
     private mutating func check(_ members: [HostPlan.OVNMember], isAlone: Bool, now: Int64) throws {
+        try restartStuckFollowers()
         let statuses = try Self.databases.map(statusOrStop)
         hasJoined = hasJoined || statuses.allSatisfy(\.isMember)
         try restartStuckJoins(zip(Self.databases, statuses).filter(\.1.isJoining).map(\.0.process), now: now)
@@ -174,6 +176,21 @@ struct OVNCluster: Sendable {
             try daemons.stop([database.process])
             throw HostNetworkError(
                 "the server of \(database.name) has closed its database, as on a full disk, and is started again")
+        }
+    }
+
+    /// A follower that could not append an entry waits forever for it to be synced, and gets no more. Its status stays
+    /// normal, but it keeps logging this error.
+    private mutating func restartStuckFollowers() throws {
+        for database in Self.databases {
+            let path = "\(daemons.directory)/\(database.process).log"
+            guard logs[path, default: LogFollower()].newText(in: path).contains("is past last synced index") else {
+                continue
+            }
+            try daemons.stop([database.process])
+            logs[path] = nil
+            throw HostNetworkError(
+                "the server of \(database.name) has failed to write an entry, as on a full disk, and is started again")
         }
     }
 
