@@ -27,8 +27,7 @@ package final class DeviceLog: Sendable {
     let space: SpaceGauge
     let unconfirmed: Unconfirmed
     let standing: Standing
-    /// Conditional writes that the device still awaited when it last stopped. Each lasts until `Write.forgetGivenUp`.
-    package var abandonedBeforeStart: [AwaitedWrite] { stream.reservationFile.abandoned }
+    package var reservationFile: ReservationFile { stream.reservationFile }
     /// For everything that may block.
     package let workers: DeviceWorkers
     package var scheduler: DiskScheduler { stream.scheduler }

@@ -141,6 +141,7 @@ package final class NodeHandler: StorageHandler {
         if condition != .healthy { return condition.rawValue }
         if statistics.isIndexDamaged { return "index damaged" }
         if statistics.isFull { return "full" }
+        if log.reservationFile.isUnsaved { return "reservations unsaved" }
         if log.isBehind { return "behind" }
         if log.auditCheckpoint.map({ clock.seconds - $0.since > Auditor.period }) == true { return "audit overdue" }
         return log.indexHome.isMisplaced ? "index misplaced" : "ok"

@@ -28,7 +28,7 @@ struct ReservationFileTests {
         #expect(first.perform(.reserve(key(2), timestamp: 10)) == .missing)
 
         let second = try restart()
-        #expect(second.abandonedBeforeStart == [AwaitedWrite(key: key(1), timestamp: 10)])
+        #expect(second.reservationFile.abandoned == [AwaitedWrite(key: key(1), timestamp: 10)])
         #expect(second.put(1, at: 7, "older") == .outdated(floor: 10))
         #expect(second.perform(.persistReservation(key(1), timestamp: 10)) == .conditionFailed(newest: 10))
         // A later reservation of the object does not take its place.
@@ -48,7 +48,7 @@ struct ReservationFileTests {
         #expect(persist(2, at: 20, in: log) == .missing)
         #expect(log.perform(.giveUp(key(1), timestamp: 10)) == .outdated(floor: 10))
         #expect(log.put(2, at: 20, "arrived").isStored)
-        #expect(try restart().abandonedBeforeStart == [AwaitedWrite(key: key(1), timestamp: 10)])
+        #expect(try restart().reservationFile.abandoned == [AwaitedWrite(key: key(1), timestamp: 10)])
     }
 
     @Test func aFailedSyncFailsTheRequestAndKeepsTheEarlierEntries() throws {
@@ -57,7 +57,34 @@ struct ReservationFileTests {
         files.plan.syncsUntilFailure = 1
         #expect(persist(2, at: 20, in: log) == .failed(.io(errno: EIO)))
         files.plan.syncsUntilFailure = nil
-        #expect(try restart().abandonedBeforeStart == [AwaitedWrite(key: key(1), timestamp: 10)])
+        #expect(try restart().reservationFile.abandoned == [AwaitedWrite(key: key(1), timestamp: 10)])
+    }
+
+    @Test func aFailedSaveIsReportedUntilALaterBatchHasRepeatedIt() throws {
+        let log = try open()
+        #expect(log.perform(.reserve(key(1), timestamp: 10)) == .missing)
+        files.plan.syncsUntilFailure = 1
+        #expect(log.perform(.giveUp(key(1), timestamp: 10)) == .outdated(floor: 10))
+        #expect(log.reservationFile.isUnsaved)
+        files.plan.syncsUntilFailure = nil
+        #expect(log.put(2, at: 20, "other").isStored)
+        #expect(!log.reservationFile.isUnsaved)
+        #expect(try restart().put(1, at: 7, "older") == .outdated(floor: 10))
+    }
+
+    @Test(arguments: [false, true])
+    func forgettingAWriteKeepsAnEarlierOneOfTheSameObject(restarts: Bool) throws {
+        var log = try open()
+        for timestamp: UInt64 in [10, 20] {
+            #expect(log.perform(.reserve(key(1), timestamp: timestamp)) == .missing)
+            #expect(log.perform(.giveUp(key(1), timestamp: timestamp)) == .outdated(floor: timestamp))
+        }
+        if restarts { log = try restart() }
+        #expect(log.put(1, at: 15, "between") == .outdated(floor: 20))
+        #expect(log.perform(.forgetGivenUp(key(1), timestamp: 20)) == .missing)
+        #expect(log.put(1, at: 7, "older") == .outdated(floor: 10))
+        #expect(log.perform(.forgetGivenUp(key(1), timestamp: 10)) == .missing)
+        #expect(log.put(1, at: 7, "older").isStored)
     }
 
     @Test func aDamagedFileDoesNotKeepTheDeviceClosed() throws {
@@ -65,7 +92,7 @@ struct ReservationFileTests {
         let file = try files.open("/device/reservations", .readWrite)
         try [UInt8(9)].withUnsafeBytes { try file.write($0, at: 21) }
         try file.sync()
-        #expect(try restart().abandonedBeforeStart.isEmpty)
+        #expect(try restart().reservationFile.abandoned.isEmpty)
     }
 
     @Test func theFileHasThePersistedReservationsAndTheNewestAbandonedWrites() {

@@ -1,8 +1,9 @@
 internal import Logging
 internal import Ring
+internal import Synchronization
 
 /// The file `reservations`: conditional writes that may be on another replica, and that a restart must not forget.
-struct ReservationFile {
+package final class ReservationFile: Sendable {
     static let maximumEntries = 2048
     private static let magic: UInt32 = 0x5652_4652
     private static let entrySize = 25
@@ -10,8 +11,12 @@ struct ReservationFile {
     private let directory: DeviceDirectory
     private let path: String
     private let logger: Logger
-    /// The writes that had not arrived before the last stop.
-    let abandoned: [AwaitedWrite]
+    /// The writes that had not arrived before the last stop. Each lasts until `Write.forgetGivenUp`.
+    package let abandoned: [AwaitedWrite]
+    private let hasFailed = Mutex(false)
+
+    /// Whether the last attempt to write the file has failed. Each batch tries again.
+    package var isUnsaved: Bool { hasFailed.withLock { $0 } }
 
     init(_ directory: DeviceDirectory, _ catalog: Catalog, _ logger: Logger) {
         self.directory = directory
@@ -29,8 +34,11 @@ struct ReservationFile {
         guard let writes = reservations.takeUnsaved() else { return }
         do {
             try directory.replace(path, with: Self.encode(writes))
+            hasFailed.withLock { $0 = false }
         } catch {
-            logger.error("Failed to save the reservations", metadata: ["errno": "\(error.errno)"])
+            if !isUnsaved { logger.error("Failed to save the reservations", metadata: ["errno": "\(error.errno)"]) }
+            hasFailed.withLock { $0 = true }
+            reservations.noteFailedSave()
             for index in outcomes.indices {
                 guard case .write(.persistReservation) = batch[first + index].operation else { continue }
                 outcomes[index] = .failed(DeviceLogError(error))

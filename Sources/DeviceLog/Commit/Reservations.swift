@@ -6,10 +6,10 @@ internal import Ring
 struct Reservations {
     /// By object: the time of the write for which it is reserved.
     private var times: [ObjectKey: UInt64] = [:]
-    /// By object: the latest write that was given up here. It may have reached another device, and count one day: nothing older may come to be known before.
-    private var floors: [ObjectKey: UInt64] = [:]
+    /// By object: the writes that were given up here, oldest first. They may have reached another device, and count one day: nothing older may come to be known before.
+    private var floors: [ObjectKey: [UInt64]] = [:]
     /// Those of before, until there are as many new ones.
-    private var olderFloors: [ObjectKey: UInt64] = [:]
+    private var olderFloors: [ObjectKey: [UInt64]] = [:]
 
     /// The entries of `times` that belong in the file.
     private var persisted: [ObjectKey: UInt64] = [:]
@@ -24,9 +24,11 @@ struct Reservations {
     private var fulfilled: [(ObjectKey, UInt64)] = []
 
     private static let most = 10_000
+    private static let maxFloorsPerObject = 16
 
     init(abandoned: [AwaitedWrite] = []) {
-        floors = Dictionary(abandoned.map { ($0.key, $0.timestamp) }, uniquingKeysWith: max)
+        for write in abandoned { refuse(write.key, below: write.timestamp) }
+        isUnsaved = false
     }
 
     var isEmpty: Bool { times.isEmpty }
@@ -77,13 +79,16 @@ struct Reservations {
     mutating func takeUnsaved() -> [AwaitedWrite]? {
         guard isUnsaved else { return nil }
         isUnsaved = false
-        let abandoned = Self.newestFirst(olderFloors.merging(floors, uniquingKeysWith: max))
-        return Self.newestFirst(persisted) + abandoned.prefix(ReservationFile.maximumEntries - persisted.count)
+        let abandoned = Self.newestFirst(olderFloors.merging(floors) { $1 })
+        return Self.newestFirst(persisted.mapValues { [$0] })
+            + abandoned.prefix(ReservationFile.maximumEntries - persisted.count)
     }
 
+    mutating func noteFailedSave() { isUnsaved = true }
+
     /// In a total order, so that a simulation is repeatable.
-    private static func newestFirst(_ writes: [ObjectKey: UInt64]) -> [AwaitedWrite] {
-        writes.map { AwaitedWrite(key: $0.key, timestamp: $0.value) }.sorted {
+    private static func newestFirst(_ writes: [ObjectKey: [UInt64]]) -> [AwaitedWrite] {
+        writes.flatMap { key, times in times.map { AwaitedWrite(key: key, timestamp: $0) } }.sorted {
             ($0.timestamp, $0.key.hash.low, $0.key.policy) > ($1.timestamp, $1.key.hash.low, $1.key.policy)
         }
     }
@@ -125,21 +130,27 @@ struct Reservations {
     }
 
     private mutating func refuse(_ key: ObjectKey, below timestamp: UInt64) {
+        let times = Set(floors(of: key) + [timestamp]).sorted().suffix(Self.maxFloorsPerObject)
         if floors.count >= Self.most { (olderFloors, floors) = (floors, [:]) }
-        floors[key] = timestamp
+        olderFloors[key] = nil
+        floors[key] = Array(times)
         isUnsaved = true
     }
 
     /// Nobody has the write, and nobody will.
     mutating func forget(_ key: ObjectKey, givenUpAt timestamp: UInt64) {
-        if floor(of: key) == timestamp { isUnsaved = true }
-        if floors[key] == timestamp { floors[key] = nil }
-        if olderFloors[key] == timestamp { olderFloors[key] = nil }
+        guard floors(of: key).contains(timestamp) else { return }
+        let rest = floors(of: key).filter { $0 != timestamp }
+        olderFloors[key] = nil
+        floors[key] = rest.isEmpty ? nil : rest
+        isUnsaved = true
     }
+
+    private func floors(of key: ObjectKey) -> [UInt64] { floors[key] ?? olderFloors[key] ?? [] }
 
     /// What is older is not taken any more; 0 where everything is.
     func floor(of key: ObjectKey) -> UInt64 {
-        floors.isEmpty && olderFloors.isEmpty ? 0 : floors[key] ?? olderFloors[key] ?? 0
+        floors.isEmpty && olderFloors.isEmpty ? 0 : floors(of: key).last ?? 0
     }
 }
 

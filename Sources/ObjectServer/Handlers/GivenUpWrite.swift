@@ -45,7 +45,7 @@ final class GivenUpWrite {
 
     /// Follows the writes that a device still awaited when it last stopped.
     static func resume(_ server: ObjectServer, _ device: UInt16, _ log: DeviceLog, on eventLoop: any EventLoop) {
-        for write in log.abandonedBeforeStart {
+        for write in log.reservationFile.abandoned {
             GivenUpWrite(server, log, device, write.key, Timestamp(rawValue: write.timestamp), on: eventLoop).follow()
         }
     }

@@ -151,8 +151,8 @@ package struct StorageFailure: Error, Equatable, Sendable {
 package struct DeviceStatus: Equatable, Sendable {
     package var device: UInt16
     package var name: String
-    /// The first that applies of "hung", "read-only", "failing", "slow", "index damaged", "full", "behind" (it lacks
-    /// some of its partitions), "index misplaced", "audit overdue" and "ok".
+    /// The first that applies of "hung", "read-only", "failing", "slow", "index damaged", "full",
+    /// "reservations unsaved", "behind" (it lacks some of its partitions), "audit overdue", "index misplaced" and "ok".
     package var state: String
     package var totalBytes: Int64
     package var freeBytes: Int64

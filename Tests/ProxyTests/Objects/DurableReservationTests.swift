@@ -33,6 +33,44 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test func aConditionThatFailsSavesNothing() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        cluster.nodes[0].fault = .refuses(.unreachable)
+        #expect(await cluster.put("o", [1]).isStored)
+        for node in cluster.nodes[1...2] { node.fault = .drops(Self.persists) }
+        #expect(await cluster.put("o", [2], ifAbsent: true) == .exists)
+        try await cluster.stop()
+    }
+
+    @Test(arguments: [false, true])
+    func inABucketWithEventsEveryReservationIsSaved(hasEvents: Bool) async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        for node in cluster.nodes { node.fault = .drops(Self.persists) }
+        let isHeld: Bool = await cluster.run { loop, done in
+            var target = cluster.target("o")
+            if hasEvents { target.events = EventSource(nil, .own(isLifecycle: false)) }
+            ReservedObject.reserve(loop, target) { result in
+                let reserved = try? result.get()
+                reserved?.release()
+                done(reserved != nil)
+            }
+        }
+        #expect(isHeld == !hasEvents)
+        try await cluster.stop()
+    }
+
+    @Test func replicasOfAnEarlierReleaseCountAsReserved() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        cluster.nodes[0].fault = .refuses(.unreachable)
+        for node in cluster.nodes[1...2] { node.fault = .lacks(Self.persists) }
+        #expect(await cluster.put("o", [1], ifAbsent: true).isStored)
+        #expect(await cluster.put("o", [2], ifAbsent: true) == .exists)
+        try await cluster.stop()
+    }
+
     @Test func aSlowReplicaReplacesOneThatCannotSaveTheReservation() async throws {
         let cluster = try await TestCluster()
         #expect(await cluster.create().isStored)

@@ -17,6 +17,8 @@ final class FaultyNode: StorageNode {
         case overtaken(by: @Sendable (StorageRequest) -> StorageRequest?)
         /// Is unreachable for the requests that the function picks.
         case drops(@Sendable (StorageRequest) -> Bool)
+        /// Runs a release without the requests that the function picks.
+        case lacks(@Sendable (StorageRequest) -> Bool)
     }
 
     private let node: any StorageNode
@@ -58,6 +60,12 @@ final class FaultyNode: StorageNode {
             }
             receiver.received(.failed(StorageFailure(.unreachable)), tag: tag)
             return DeadCall(nil, .unreachable, receiver, tag)
+        case .lacks(let isUnknown):
+            guard isUnknown(request) else {
+                return node.call(request, deadline: deadline, on: eventLoop, receiver: receiver, tag: tag)
+            }
+            receiver.received(.failed(StorageFailure(.unsupported)), tag: tag)
+            return DeadCall(nil, .unsupported, receiver, tag)
         case .refuses(let reason):
             receiver.received(.failed(StorageFailure(reason)), tag: tag)
             return DeadCall(nil, reason, receiver, tag)

@@ -116,6 +116,13 @@ package struct ClusterHealth {
         case "full": return .problem("device-full", "Device \(name) is full (\(free)).", fix: grow)
         case _ where Double(device.freeBytes) < Double(device.totalBytes) * Self.minFreeShare:
             return .problem("device-nearly-full", "Device \(name) is nearly full (\(free)).", fix: grow)
+        case "reservations unsaved":
+            return .problem(
+                "reservations-unsaved",
+                "Device \(name) cannot write its file of reservations, so conditional and versioned writes may fail.",
+                fix:
+                    "The log of \(node) has the error number. Check the directory's permissions, quota and free inodes. "
+                    + "Each write to the device tries again.")
         case "behind":
             return .note(
                 "backfilling", "Device \(name) is backfilling \(device.behindPartitions) partitions.",

@@ -41,7 +41,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
     /// Replicas that were asked at the start.
     private var first = 0
     private let asksAll: Bool
-    /// Until then a large body that only a minority has is waited for.
+    /// Until then it waits for a large body that only a minority has, or for the repair of a damaged replica.
     private var lastChance = NIODeadline.distantFuture
     /// A replica that is writing what counts again, above what would refuse it.
     private var overruling: Int?
@@ -232,7 +232,7 @@ package final class ObjectRead: DeadlineQueue.Entry {
             let stale = quorum.staleReplicas(than: version).filter { $0 < target.primaries.count }
             let holder = quorum.holder(of: version) ?? 0
             repair(stale, .tombstone(timestamp, from: ringIndex(holder)), version) { [self] in finish(.notFound(timestamp)) }
-        case .awaitRepair where mayTryAgain(): askAgain()
+        case .awaitRepair where loop.eventLoop.now < min(lastChance, begun + Self.patience): askAgain()
         case .awaitRepair, .fail: finish(.unavailable(lastFailure))
         case .answer(let index, let stale):
             guard let reply = questions[index].reply else { return finish(.unavailable(lastFailure)) }

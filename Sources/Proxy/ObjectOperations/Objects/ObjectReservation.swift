@@ -24,6 +24,8 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         var isOutranked: Bool
         /// Set if far replicas have yet to reply.
         var far: FarReservations?
+        /// Whether `object` meets the reservation's `condition`. If not, nothing may be written.
+        var meetsCondition: Bool
 
         /// The primaries that are neither reserved nor known to have failed.
         func leftOut(of target: ObjectTarget) -> Set<Int> {
@@ -70,6 +72,8 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     /// To be set before the write is sent. It may then still be on its way to a replica, which would refuse it without its reservation: that one gives it up by itself, and keeps in mind
     /// that others may have it.
     var isWritten = false
+    /// What the object must be like for the write to be sent. A reservation that fails it is not made durable.
+    var condition: ((ObjectReply?) -> Bool)?
     /// Whether far replicas are waited for too.
     var needsAllReplicas = false
     /// Whether it queues behind its rivals. An operation that reserves the object several times must not: a rival
@@ -209,6 +213,10 @@ package final class ObjectReservation: DeadlineQueue.Entry {
         return found.contains { counted.version < $0.version }
     }
 
+    /// Whether a deletion may be under way that took its timestamp before its event was stored (`ObjectRemoval`).
+    /// After a restart, only a durable reservation would refuse it.
+    private var mayPrecedeOlderDeletion: Bool { target.events != nil && target.versioning != .kept }
+
     private var isOutranked: Bool {
         guard let counted = newest?.version else { return false }
         return found.contains { counted < $0.version && !$0.version.hasBody(of: counted) }
@@ -221,14 +229,15 @@ package final class ObjectReservation: DeadlineQueue.Entry {
             let far = awaited.isEmpty || persisting != nil ? nil : farReservations()
             guard awaited.isEmpty || isLate || far != nil else { return }
             if let far { fanOut.take()?.detach { far.receive($0, from: $1) } }
-            if persisting == nil, mayIgnoreVersion {
+            let meetsCondition = condition?(newest) ?? true
+            if meetsCondition, persisting == nil, mayIgnoreVersion || mayPrecedeOlderDeletion {
                 persisting = (found, far)
                 return beginRound(replicas)
             }
             let held = Held(
                 replicas: replicas, failed: failed, omitsLiveReplica: replicas.count + lasting < count,
                 timestamp: timestamp, object: newest, lastChange: found.map(\.version.timestamp).max() ?? .never,
-                isOutranked: isOutranked, far: persisting?.far)
+                isOutranked: isOutranked, far: persisting?.far, meetsCondition: meetsCondition)
             return finish(.held(held))
         }
         // Two rivals with one replica each would both wait for a third that hangs.

@@ -422,7 +422,7 @@ extension ObjectUpload {
             case .unavailable(let failure) where repeated != nil && failure.reason == .busy: end(.conditionFailed)
             case .unavailable(let failure): end(.unavailable(failure))
             case .held(let held):
-                if condition?(held.object) ?? true {
+                if held.meetsCondition {
                     self.held = held
                     self.reservation?.isWritten = true
                     return write(delivery)
@@ -440,6 +440,7 @@ extension ObjectUpload {
         }
         self.reservation = reservation
         reservation.takesTurns = true
+        reservation.condition = condition
         reservation.start()
     }
 
