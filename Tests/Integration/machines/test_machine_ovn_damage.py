@@ -64,12 +64,14 @@ class DamageTests(SickCloudTestCase):
     def test_a_server_whose_write_has_failed_comes_back_with_its_file(self):
         folder = self.cloud.machines[2].data / "ovn"
         server = run("ovsdb-tool", "db-sid", folder / "ovnsb.db")
+        symptom = "entering failure mode"
+        earlier = (folder / "ovnsb.log").read_text().count(symptom)
         run("chattr", "+i", folder / "ovnsb.db")
         try:
             # A server gives up when it cannot record an election.
             for machine in reversed(self.cloud.machines):
                 tell_southbound(machine, "cluster/failure-test", "transfer-leadership")
-            wait_until(lambda: "entering failure mode" in (folder / "ovnsb.log").read_text(), "the write fails")
+            wait_until(lambda: (folder / "ovnsb.log").read_text().count(symptom) > earlier, "the write fails")
         finally:
             run("chattr", "-i", folder / "ovnsb.db")
         self.assert_changes_reach_all()
@@ -77,12 +79,19 @@ class DamageTests(SickCloudTestCase):
         self.assertEqual(run("ovsdb-tool", "db-sid", folder / "ovnsb.db"), server)
 
     def test_a_follower_that_could_not_append_an_entry_catches_up(self):
+        self.fail_an_append("follower", "past last synced index")
+
+    def test_a_leader_that_could_not_append_an_entry_catches_up(self):
+        self.fail_an_append("leader", "entering failure mode")
+
+    def fail_an_append(self, role, symptom):
         statuses = {m: tell_southbound(m, "cluster/status", "OVN_Southbound") for m in self.cloud.machines}
-        folder = next(m for m, status in statuses.items() if "Role: follower" in status).data / "ovn"
+        folder = next(m for m, status in statuses.items() if f"Role: {role}" in status).data / "ovn"
+        earlier = (folder / "ovnsb.log").read_text().count(symptom)
         run("chattr", "+i", folder / "ovnsb.db")
         try:
             during = self.cloud.neutron("network", name="during")["id"]
-            wait_until(lambda: "past last synced index" in (folder / "ovnsb.log").read_text(), "the write fails")
+            wait_until(lambda: (folder / "ovnsb.log").read_text().count(symptom) > earlier, "the write fails")
         finally:
             run("chattr", "-i", folder / "ovnsb.db")
         self.assert_changes_reach_all(during)

@@ -16,7 +16,7 @@ struct OVNCluster: Sendable {
 
     /// What `cluster/status` prints.
     struct Status {
-        let isMember, isJoining, isLeader: Bool
+        let isMember, isJoining, hasFailed, isLeader: Bool
         /// The first four digits of each server's ID.
         let servers: [String]
 
@@ -24,6 +24,7 @@ struct OVNCluster: Sendable {
             let lines = text.split(separator: "\n")
             isMember = lines.contains("Status: cluster member")
             isJoining = lines.contains("Status: joining cluster")
+            hasFailed = lines.contains("Status: failed") || lines.contains("Status: left cluster")
             isLeader = lines.contains("Role: leader")
             servers = lines.drop { $0 != "Servers:" }.dropFirst().compactMap { $0.split(separator: " ").first }
                 .map(String.init)
@@ -168,15 +169,15 @@ struct OVNCluster: Sendable {
     }
 
     /// A server whose write has failed, or that has left its cluster, runs on without its database. Its next start opens
-    /// the file again, or refuses it as damaged.
+    /// the file again, or refuses it as damaged. It still has a status only if it failed on a client's transaction.
     private func statusOrStop(_ database: Database) throws -> Status {
         do {
-            return Status(try control(database, "cluster/status", database.name))
-        } catch let error where "\(error)".contains("unknown cluster") {
-            try daemons.stop([database.process])
-            throw HostNetworkError(
-                "the server of \(database.name) has closed its database, as on a full disk, and is started again")
-        }
+            let status = Status(try control(database, "cluster/status", database.name))
+            if !status.hasFailed { return status }
+        } catch let error where "\(error)".contains("unknown cluster") {}
+        try daemons.stop([database.process])
+        throw HostNetworkError(
+            "the server of \(database.name) has given up its database, as on a full disk, and is started again")
     }
 
     /// A follower that could not append an entry waits forever for it to be synced, and gets no more. Its status stays
