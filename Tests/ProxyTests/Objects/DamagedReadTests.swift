@@ -9,7 +9,8 @@ import Testing
     func aReadWaitsForTheRepairOfADamagedMajority(isRepaired: Bool) async throws {
         let cluster = try await TestCluster()
         #expect(await cluster.create().isStored)
-        #expect(await cluster.put("o", [1]).isStored)
+        // A PUT would not wait for the third replica.
+        for device in 0..<3 { try cluster.store([1], as: cluster.target("o"), at: Timestamp(ticks: 1), on: device) }
         let reads = Mutex(0)
         for node in cluster.nodes[0...1] { node.fault = .refuses(.corrupt) }
         cluster.nodes[2].fault = .drops { request in
