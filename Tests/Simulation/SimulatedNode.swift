@@ -93,7 +93,9 @@ final class SimulatedNode: @unchecked Sendable {
     var objectKeys: ObjectKeys?
     var hasSlowDisks = false
     /// Until then, its disks hang or crawl.
-    var sickness: (until: UInt64, hangs: Bool)?
+    var sickness: (until: UInt64, hangs: Bool)? { didSet { hungUntil = max(hungUntil, sickness?.until ?? 0) } }
+    /// A call that already hangs does not return earlier because the disk is mended.
+    private var hungUntil: UInt64 = 0
     /// Whether a crash is planned, or has come.
     private var mayCrash = false
     /// Whether its disks are nearly full.
@@ -313,6 +315,7 @@ final class SimulatedNode: @unchecked Sendable {
     /// What its workers have not done, if there is anything.
     var leftToDo: String? {
         guard let status = running?.services.handler.status() else { return "it does not run" }
+        guard world.now >= hungUntil else { return "a call to its disks may still hang" }
         guard isSettled(status) else {
             let replicators = (running?.services.controls ?? []).map(\.status).filter { $0.name.hasSuffix("replicator") }
                 .map { "\($0.name): \($0.lastError)" }
