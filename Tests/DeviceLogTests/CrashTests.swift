@@ -20,6 +20,12 @@ struct CrashTests {
         #expect(failures.isEmpty)
     }
 
+    @Test func aFailedWriteThatIsOvertakenIsNotAcknowledged() {
+        var history = CrashHistory(seed: 327_003_097)
+        let failures = history.run()
+        #expect(failures.isEmpty)
+    }
+
     @Test func nothingAcknowledgedIsLost() throws {
         let first = Self.seed ?? TestRun.seed
         for seed in first..<first + UInt64(Self.seed == nil ? Self.histories : 1) {
@@ -183,12 +189,13 @@ struct CrashHistory {
     /// One group of writes, committed together.
     private mutating func commit(_ log: DeviceLog) {
         let changes = (0..<Int.random(in: 1...5, using: &random)).map { _ in randomChange() }
-        let answers = Answers()
-        for change in changes { log.submit(write(change, log), completion: answers) }
+        // One for each, because a write that waits for the index is overtaken by those of other objects.
+        let answers = changes.map { _ in Answers() }
+        for (change, answer) in zip(changes, answers) { log.submit(write(change, log), completion: answer) }
         while log.commitOnce() {}
-        for (change, outcome) in zip(changes, answers.outcomes) {
-            switch outcome {
-            case .failed: model.attempt(change)
+        for (change, answer) in zip(changes, answers) {
+            switch answer.outcomes.first {
+            case .failed, nil: model.attempt(change)
             // An object that is not stored gets no row, also where a crash has left the newer one without.
             case .superseded, .replaced: model.acknowledge(change.parts[0])
             default: model.acknowledge(change)
@@ -232,7 +239,7 @@ struct CrashHistory {
     }
 }
 
-/// Collects outcomes in the order of the writes.
+/// Collects outcomes in the order of their delivery.
 final class Answers: WriteCompletion, CompletionSink, @unchecked Sendable {
     private(set) var outcomes: [WriteOutcome] = []
 
