@@ -11,6 +11,7 @@ import tarfile
 import threading
 import unittest
 
+from botocore.exceptions import ClientError
 from harness.nodes import Node
 from harness.operating import Server, catalog, cloud_sign_in, run, s3_client, scratch_directory, use_small_rings
 from harness.postgresql import PostgreSQL
@@ -18,6 +19,17 @@ from harness.ringfort import BINARY, Client, call, free_port, ringfort, ringfort
 from harness.waiting import eventually
 
 PASSWORD, IMAGE = "the-password", b"image data" * 1000
+
+
+def is_served(request, **arguments):
+    try:
+        request(**arguments)
+    except ClientError as error:
+        code = error.response["Error"]["Code"]
+        # A creation that got 503 may have taken effect.
+        assert code in ("ServiceUnavailable", "BucketAlreadyOwnedByYou"), error
+        return code != "ServiceUnavailable"
+    return True
 
 
 class BackupTestCase(unittest.TestCase):
@@ -172,8 +184,10 @@ class DiskTests(BackupTestCase):
         shutil.copytree(two.data, old)
         two.again("up")
         s3 = s3_client(one.port, "admin:admin", PASSWORD)
-        s3.create_bucket(Bucket="photos")
-        s3.put_object(Bucket="photos", Key="secret", Body=b"dog", ServerSideEncryption="AES256")
+        # Each link to a node that was away is probed once a second, and here that node may have the only replica.
+        eventually(lambda: is_served(s3.create_bucket, Bucket="photos"), "the bucket's node is reached")
+        secret = {"Bucket": "photos", "Key": "secret", "Body": b"dog", "ServerSideEncryption": "AES256"}
+        eventually(lambda: is_served(s3.put_object, **secret), "the object's node is reached")
         ringfort("user", "remove", "old:gone", "--data", two.data)
         ringfort("backup", "key", key, "--data", three.data)
 
