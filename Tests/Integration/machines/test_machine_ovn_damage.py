@@ -36,7 +36,18 @@ def datapaths(machine):
     return subprocess.run(command, capture_output=True, text=True).stdout
 
 
+def server_count(machine):
+    return len(
+        tell_southbound(machine, "cluster/status", "OVN_Southbound").partition("Servers:")[2].strip().splitlines()
+    )
+
+
 class DamageTests(SickCloudTestCase):
+    def setUp(self):
+        super().setUp()
+        # A replaced server stays listed for two checks. Meanwhile `cluster/leave` can miss its confirmation and hang.
+        wait_until(lambda: all(server_count(m) == 3 for m in self.cloud.machines), "former servers are removed")
+
     def damage(self, *names, after_boot=lambda: None):
         """The file of each name, on one machine after the other."""
         cloud = self.cloud
