@@ -37,9 +37,10 @@ def datapaths(machine):
 
 
 def server_count(machine):
-    return len(
-        tell_southbound(machine, "cluster/status", "OVN_Southbound").partition("Servers:")[2].strip().splitlines()
-    )
+    """0 while the machine's server restarts."""
+    command = machine.command("ovs-appctl", "-t", southbound(machine, "ctl"), "cluster/status", "OVN_Southbound")
+    status = subprocess.run(command, capture_output=True, text=True).stdout
+    return len(status.partition("Servers:")[2].strip().splitlines())
 
 
 class DamageTests(SickCloudTestCase):
