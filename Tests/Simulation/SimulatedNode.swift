@@ -94,7 +94,7 @@ final class SimulatedNode: @unchecked Sendable {
     var hasSlowDisks = false
     /// Until then, its disks hang or crawl.
     var sickness: (until: UInt64, hangs: Bool)? { didSet { hungUntil = max(hungUntil, sickness?.until ?? 0) } }
-    /// A call that already hangs does not return earlier because the disk is mended.
+    /// A call that already hangs does not return earlier when the fault is cleared.
     private var hungUntil: UInt64 = 0
     /// Whether a crash is planned, or has come.
     private var mayCrash = false
