@@ -87,6 +87,21 @@ struct ReservationFileTests {
         #expect(log.put(1, at: 7, "older").isStored)
     }
 
+    @Test(arguments: [false, true])
+    func aWriteThatManyLaterOnesHaveDisplacedStillRefusesOlderOnes(restarts: Bool) throws {
+        var log = try open()
+        for timestamp: UInt64 in 10...30 {
+            #expect(log.perform(.reserve(key(1), timestamp: timestamp)) == .missing)
+            #expect(log.perform(.giveUp(key(1), timestamp: timestamp)) == .outdated(floor: timestamp))
+        }
+        if restarts { log = try restart() }
+        for timestamp: UInt64 in 11...30 {
+            #expect(log.perform(.forgetGivenUp(key(1), timestamp: timestamp)) == .missing)
+        }
+        #expect(log.put(1, at: 7, "older") == .outdated(floor: 30))
+        #expect(log.put(1, at: 31, "newer").isStored)
+    }
+
     @Test func aDamagedFileDoesNotKeepTheDeviceClosed() throws {
         #expect(persist(1, at: 10, in: try open()) == .missing)
         let file = try files.open("/device/reservations", .readWrite)

@@ -137,9 +137,9 @@ struct Reservations {
         isUnsaved = true
     }
 
-    /// Nobody has the write, and nobody will.
+    /// Nobody has the write, and nobody will. A full list stays, because it may have dropped a write that somebody has.
     mutating func forget(_ key: ObjectKey, givenUpAt timestamp: UInt64) {
-        guard floors(of: key).contains(timestamp) else { return }
+        guard floors(of: key).contains(timestamp), floors(of: key).count < Self.maxFloorsPerObject else { return }
         let rest = floors(of: key).filter { $0 != timestamp }
         olderFloors[key] = nil
         floors[key] = rest.isEmpty ? nil : rest
