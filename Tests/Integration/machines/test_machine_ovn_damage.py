@@ -2,6 +2,7 @@
 # run.py: level=test-all part=losses alone=always
 
 import hashlib
+import itertools
 import json
 import subprocess
 
@@ -41,6 +42,13 @@ def server_count(machine):
     command = machine.command("ovs-appctl", "-t", southbound(machine, "ctl"), "cluster/status", "OVN_Southbound")
     status = subprocess.run(command, capture_output=True, text=True).stdout
     return len(status.partition("Servers:")[2].strip().splitlines())
+
+
+def is_whole(file):
+    """Whether the entries of a Raft log follow each other. A term may overwrite those of an earlier one."""
+    records = [json.loads(line) for line in file.read_bytes().split(b"\n")[1:-1:2]]
+    indexes = [records[0]["prev_index"], *(record["index"] for record in records[1:] if "index" in record)]
+    return all(later <= earlier + 1 for earlier, later in itertools.pairwise(indexes))
 
 
 class DamageTests(SickCloudTestCase):
@@ -94,11 +102,15 @@ class DamageTests(SickCloudTestCase):
         self.fail_an_append("follower", "past last synced index")
 
     def test_a_leader_that_could_not_append_an_entry_catches_up(self):
-        self.fail_an_append("leader", "entering failure mode")
+        machine = self.fail_an_append("leader", "entering failure mode")
+        findings = json.loads(machine.ringfort("doctor", "--json"))["findings"]
+        self.assertIn("ovnsb", "".join(f["message"] for f in findings if f["check"] == "daemon-restarted"))
 
     def fail_an_append(self, role, symptom):
         statuses = {m: tell_southbound(m, "cluster/status", "OVN_Southbound") for m in self.cloud.machines}
-        folder = next(m for m, status in statuses.items() if f"Role: {role}" in status).data / "ovn"
+        machine = next(m for m, status in statuses.items() if f"Role: {role}" in status)
+        folder = machine.data / "ovn"
+        server = run("ovsdb-tool", "db-sid", folder / "ovnsb.db")
         earlier = (folder / "ovnsb.log").read_text().count(symptom)
         run("chattr", "+i", folder / "ovnsb.db")
         try:
@@ -108,6 +120,10 @@ class DamageTests(SickCloudTestCase):
             run("chattr", "-i", folder / "ovnsb.db")
         self.assert_changes_reach_all(during)
         self.cloud.wait_until_healthy()
+        # A gap in the file would make its next start fail, and the server would come back under a new ID.
+        wait_until(lambda: is_whole(folder / "ovnsb.db"), "the file has every entry")
+        self.assertEqual(run("ovsdb-tool", "db-sid", folder / "ovnsb.db"), server)
+        return machine
 
     def test_a_server_that_has_left_its_cluster_joins_again(self):
         machine = self.cloud.machines[2]

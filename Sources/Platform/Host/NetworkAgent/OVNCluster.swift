@@ -2,6 +2,7 @@ import Addressing
 import Daemon
 import Glibc
 import HostNetwork
+import PlatformKit
 
 /// This host's servers in the Raft clusters of OVN's two databases.
 ///
@@ -146,7 +147,7 @@ struct OVNCluster: Sendable {
     }
 
     private mutating func check(_ members: [HostPlan.OVNMember], isAlone: Bool, now: Int64) throws {
-        try restartStuckFollowers()
+        try repairFailedAppends()
         let statuses = try Self.databases.map(statusOrStop)
         hasJoined = hasJoined || statuses.allSatisfy(\.isMember)
         try restartStuckJoins(zip(Self.databases, statuses).filter(\.1.isJoining).map(\.0.process), now: now)
@@ -175,19 +176,27 @@ struct OVNCluster: Sendable {
             let status = Status(try control(database, "cluster/status", database.name))
             if !status.hasFailed { return status }
         } catch let error where "\(error)".contains("unknown cluster") {}
+        DaemonRestarts.note(database.process, logger: nil)
         try daemons.stop([database.process])
         throw HostNetworkError(
             "the server of \(database.name) has given up its database, as on a full disk, and is started again")
     }
 
-    /// A follower that could not append an entry waits forever for it to be synced, and gets no more. Its status stays
-    /// normal, but it keeps logging this error.
-    private mutating func restartStuckFollowers() throws {
+    /// A follower that could not append an entry keeps it in memory, and logs this error instead of replying. Its status
+    /// stays normal. If it appends a later entry, its file has a gap and a restart would refuse it, so the file is first
+    /// rewritten from memory.
+    private mutating func repairFailedAppends() throws {
         for database in Self.databases {
             let path = "\(daemons.directory)/\(database.process).log"
             guard logs[path, default: LogFollower()].newText(in: path).contains("is past last synced index") else {
                 continue
             }
+            if (try? control(database, "ovsdb-server/compact", database.name)) != nil {
+                _ = logs[path]?.newText(in: path)
+                throw HostNetworkError(
+                    "the server of \(database.name) has failed to write an entry, and has rewritten its file")
+            }
+            DaemonRestarts.note(database.process, logger: nil)
             try daemons.stop([database.process])
             logs[path] = nil
             throw HostNetworkError(

@@ -7,8 +7,9 @@ package enum DaemonRestarts {
     private static let (problemTime, noteTime) = (Duration.seconds(15), Duration.seconds(86_400))
     private static let times = Mutex<[String: ContinuousClock.Instant]>([:])
 
-    package static func note(_ daemon: String, logger: Logger) {
-        logger.error("Restarting a daemon that hangs", metadata: ["daemon": "\(daemon)"])
+    /// - Parameter logger: nil if the caller logs the reason itself.
+    package static func note(_ daemon: String, logger: Logger?) {
+        logger?.error("Restarting a daemon that hangs", metadata: ["daemon": "\(daemon)"])
         times.withLock { $0[daemon] = .now }
     }
 
