@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import unittest
 
+from botocore.exceptions import ClientError
 from harness.nodes import Node
 from harness.operating import (
     Server,
@@ -70,6 +71,33 @@ class DoctorTests(unittest.TestCase):
         self.assertRegex(found["device-missing"]["fix"], r"ringfort device replace \S+/d2 --with")
         self.assertEqual(self.check(store), 1)
         self.assertFalse(ringfort_json("status", "--data", store.data)["healthy"])
+
+    def test_a_device_that_cannot_save_its_reservations(self):
+        store = Server(self.addCleanup, self.scratch, "--admin-password", "a long password").with_cloud().start()
+        s3 = s3_client(store.port, "admin:admin", "a long password")
+        s3.create_bucket(Bucket="locks")
+        store.stop()
+        # Reservations are saved while a replica is missing.
+        shutil.rmtree(store.data / "devices/d2")
+        (store.data / "devices/d2").write_text("not a directory")
+        store.start()
+        obstacle = store.data / "devices/d1/reservations.new"
+        obstacle.mkdir()
+
+        def is_refused(key):
+            try:
+                s3.put_object(Bucket="locks", Key=key, IfNoneMatch="*")
+            except ClientError as error:
+                self.assertEqual(error.response["ResponseMetadata"]["HTTPStatusCode"], 503)
+                return True
+            return False
+
+        # Half of the keys have replicas on both devices.
+        key = next(filter(is_refused, map(str, range(100))))
+        self.assertIn("d1", self.problems(store)["reservations-unsaved"]["message"])
+        obstacle.rmdir()
+        self.assertFalse(is_refused(key))
+        self.assertNotIn("reservations-unsaved", self.problems(store))
 
     def test_problems_of_other_nodes(self):
         one = Node(self.scratch, "one")
