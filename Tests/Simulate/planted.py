@@ -403,6 +403,13 @@ def build():
         sys.exit("\n".join(["planted: the copy does not build", *errors[:5]]))
 
 
+def module_folder(root: pathlib.Path, file: str) -> pathlib.Path:
+    """The proxy's APIs are modules of their own, inside its folder."""
+    outer, inner, *_ = file.split("/")
+    is_nested = f'proxyAPI("{inner}"' in (root / "Package.swift").read_text()
+    return root / "Sources" / outer / (inner if outer == "Proxy" and is_nested else "")
+
+
 def planted(root):
     """The files below `root` that have bugs, with their new texts."""
     texts = {}
@@ -413,7 +420,7 @@ def planted(root):
             if text.count(old) != 1:
                 sys.exit(f"planted: {file} has this {text.count(old)} times, not once:\n{old}")
             texts[path] = text.replace(old, new.replace("PLANTED", f"(planted == {number})"))
-            texts[root / "Sources" / file.partition("/")[0] / "Planted.swift"] = SWITCH
+            texts[module_folder(root, file) / "Planted.swift"] = SWITCH
     return texts
 
 
