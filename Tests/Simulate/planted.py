@@ -369,7 +369,7 @@ OPTIONS = {
     "buckets, segments:": ("--buckets", "--features", "locks", "largeObjects"),
     "membership:": ("--membership",),
     "shards:": ("--with", "small", "short", "shards"),
-    "sharing: links are collected": ("--with", "delays", "contention", "hangs", "sharing"),
+    "sharing: links are collected": ("--with", "short", "sharing", "lateRecords"),
     "sharing:": ("--with", "small", "short", "sharing"),
     "growth:": ("--with", "short", "growth"),
     "hangs:": ("--with", "small", "short", "hangs"),
@@ -443,9 +443,13 @@ def main():
     if options.check:
         planted(ROOT)
         return
+    before = {path: (path.read_text(), path.stat().st_mtime_ns) for path in COPY.glob("Sources/**/*.swift")}
     prepare()
     for path, text in planted(COPY).items():
         path.write_text(text)
+        # A file that has the same bugs as in the last run is not compiled again.
+        if path in before and before[path][0] == text:
+            os.utime(path, ns=(before[path][1],) * 2)
     build()
     missed = 0
     print("| planted | seed | |\n|---|--:|---|")

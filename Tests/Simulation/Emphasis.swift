@@ -56,6 +56,8 @@ package enum Emphasis: String, CaseIterable, Sendable {
     case threeToFive
     /// A store has two or four replicas from the start.
     case even
+    /// With `sharing`: a copy's record arrives up to two seconds after its links, so that sweeps fall in between.
+    case lateRecords
 }
 
 extension Simulation.Shape {
@@ -84,6 +86,7 @@ extension Simulation.Shape {
         case .shards: (shards, keys) = (true, max(keys, 4))
         case .growth: (grows, ringChanges) = (true, true)
         case .sharing: (sharesBodies, upgrades, keys) = (true, false, max(keys, 3))
+        case .lateRecords: (delaysRecords, isSparing) = (true, false)
         case .syncs: sharesVolume = true
         case .replicas: addReplicaSteps(using: &random)
         case .oneToThree: raise(from: 1, to: 3, using: &random)

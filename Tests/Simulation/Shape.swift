@@ -60,6 +60,7 @@ extension Simulation {
         var shards = false
         var grows = false
         var sharesBodies = false
+        var delaysRecords = false
         /// The syncs of all nodes fail at once.
         var sharesVolume = false
         /// Counted in the order accounts, containers, objects.

@@ -4,6 +4,17 @@ import Ring
 import Storage
 
 extension Simulation {
+    /// What happens when a copy has its links and is about to send its record.
+    func beforeRecord(of body: Int, from node: SimulatedNode) -> ([UInt8]) -> Void {
+        { [self] etag in
+            numbers[etag] = body
+            guard shape.delaysRecords else { return }
+            let ways = nodes.map { Network.Way(from: node.number, to: $0.number) }
+            for way in ways { network.slowDown(way, by: 5_000) }
+            world.after(1_000, in: outside) { [self] in ways.forEach(network.speedUp) }
+        }
+    }
+
     /// Each link that a copy refers to is on all its devices, and there are no other links.
     func checkLinks() throws {
         guard shape.sharesBodies else { return }

@@ -52,7 +52,7 @@ package final class Simulation {
     /// By the numbers of the keys.
     var objects: [[Step]]
     var listing: [[Step]]
-    private var numbers: [[UInt8]: Int] = [:]
+    var numbers: [[UInt8]: Int] = [:]
     /// What clients have done and what went wrong under load, in that order.
     package internal(set) var decisions: [Decision] = []
     /// The number of the one under way, and how many were planned.
@@ -381,7 +381,7 @@ package final class Simulation {
                 done { [self] in end(read, key, found) }
                 guard case .register(let register) = found, register != .absent else { return done(next) }
                 let place = begin(client, other, .copy(body: register.body, type: type), node)
-                store.put(other, register.body, type: type, sharing: sources, onETag: { [self] in numbers[$0] = register.body }) {
+                store.put(other, register.body, type: type, sharing: sources, onETag: beforeRecord(of: register.body, from: node)) {
                     [self] outcome in
                     done { [self] in
                         end(place, other, outcome)
