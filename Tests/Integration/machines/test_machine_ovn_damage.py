@@ -103,8 +103,13 @@ class DamageTests(SickCloudTestCase):
 
     def test_a_leader_that_could_not_append_an_entry_catches_up(self):
         machine = self.fail_an_append("leader", "entering failure mode")
-        findings = json.loads(machine.ringfort("doctor", "--json"))["findings"]
-        self.assertIn("ovnsb", "".join(f["message"] for f in findings if f["check"] == "daemon-restarted"))
+        # It is a problem from the node's next health check on, and later a note.
+        doctor = machine.command(machine.program, "doctor")
+        wait_until(
+            lambda: "ovnsb has hung" in subprocess.run(doctor, capture_output=True, text=True).stdout,
+            "doctor reports the restart",
+        )
+        self.cloud.wait_until_healthy()
 
     def fail_an_append(self, role, symptom):
         statuses = {m: tell_southbound(m, "cluster/status", "OVN_Southbound") for m in self.cloud.machines}
