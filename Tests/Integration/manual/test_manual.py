@@ -45,7 +45,6 @@ NOT_RUN = {
     "conformance.md": "It is a make target, which `make test-all` runs.",
     "simulation.md": "It is a make target, which `make test-all` runs.",
     "testing.md": "It runs the tests themselves.",
-    "performance.md": "It is a benchmark, which needs an idle machine and other stores.",
 }
 
 
