@@ -1,5 +1,5 @@
 apiVersion: v2
 name: ringfort
 description: A distributed object store with the S3 and Swift APIs
-version: 1.0.0
-appVersion: 1.0.0
+version: 1.1.0
+appVersion: 1.1.0

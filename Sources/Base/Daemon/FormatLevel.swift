@@ -11,8 +11,9 @@ package struct FormatLevel: RawRepresentable, Hashable, Comparable, Sendable, Cu
     /// Shards and shared bodies, for example. The release that brought them also calls itself 0.11.
     package static let protocol11 = FormatLevel(rawValue: 11)
     package static let release1 = FormatLevel(rawValue: 1_000)
+    package static let release1Point1 = FormatLevel(rawValue: 1_001)
     /// This program's, which is also its major and minor version.
-    package static let current = release1
+    package static let current = release1Point1
 
     package init(rawValue: Int) { self.rawValue = rawValue }
 
