@@ -1,14 +1,22 @@
 """The rule by which a soak decides that a resource has levelled off.
 
-The run is cut into quarters, and the first is left out as the warm-up. The median of the last quarter may exceed the
-higher of the two before it by `SHARE` of that, or by the resource's `slack` if that is more. Medians ignore bursts and
-the sawtooth of compaction. A single step before the last quarter passes; steady growth does not.
+The run is cut into quarters, and the first is left out as the warm-up. Their medians ignore bursts and the sawtooth of
+compaction. A series fails in two ways:
+
+- It has a slope: the third and the last quarter both rise by more than noise explains, and the rise does not halve.
+- The last quarter exceeds the higher of the two before it by `SHARE` of that, and by the resource's `slack`.
+
+So a cache that fills passes, and so does a single step before the last quarter.
 """
 
 import dataclasses
+import itertools
+import math
 import statistics
 
 SHARE = 0.05
+# The part of that allowance by which a quarter may rise again and again.
+SLOPE_SHARE = 0.2
 # Abandoned fragments are kept for ten minutes, so a shorter run is still filling up.
 MIN_SECONDS = 1800
 MIN_SAMPLES = 5
@@ -20,6 +28,17 @@ class Trend:
 
     medians: list
     slack: float
+    # How far two medians of a flat series with such samples can lie apart.
+    noise: float
+
+    def allowance(self, level):
+        return max(SHARE * level, self.slack)
+
+    @property
+    def has_slope(self):
+        second, third, last = self.medians[1:]
+        earlier, later = third - second, last - third
+        return min(earlier, later) > max(self.noise, SLOPE_SHARE * self.allowance(second)) and later > earlier / 2
 
     @property
     def limit(self):
@@ -27,11 +46,11 @@ class Trend:
         if None in self.medians[1:]:
             return None
         level = max(self.medians[1:3])
-        return level + max(SHARE * level, self.slack)
+        return level + self.allowance(level)
 
     @property
     def is_level(self):
-        return self.limit is not None and self.medians[3] <= self.limit
+        return self.limit is not None and self.medians[3] <= self.limit and not self.has_slope
 
 
 def quarter(moment, seconds):
@@ -42,7 +61,14 @@ def quarter(moment, seconds):
 def trend(samples, seconds, slack):
     """Of pairs of a time since the start of a run and a value."""
     quarters = [[value for moment, value in samples if quarter(moment, seconds) == index] for index in range(4)]
-    return Trend([statistics.median(values) if len(values) >= MIN_SAMPLES else None for values in quarters], slack)
+    medians = [statistics.median(values) if len(values) >= MIN_SAMPLES else None for values in quarters]
+    return Trend(medians, slack, max(map(noise, quarters[1:])))
+
+
+def noise(values):
+    """Two standard errors of the difference of two medians. A slope adds little to the steps that it is taken from."""
+    steps = [abs(later - earlier) for earlier, later in itertools.pairwise(values)]
+    return 4 * statistics.median(steps) / math.sqrt(len(values)) if steps else 0
 
 
 def idle_quarters(moments, seconds):

@@ -3,9 +3,11 @@
 
 import math
 import random
+import types
 import unittest
 
 from harness.levelling import idle_quarters, trend
+from harness.soak_samples import SLACK, Sampler
 
 HOUR = 3600
 
@@ -33,6 +35,8 @@ class LevellingTests(unittest.TestCase):
         noise = random.Random(1)
         for name, value_at in {
             "a quarter more in an hour": lambda moment: 200 + 50 * moment / HOUR,
+            "a tenth more in an hour": lambda moment: 200 + 20 * moment / HOUR,
+            "more and more slowly, without an end": lambda moment: 200 + math.sqrt(moment),
             "under noise": lambda moment: noise.gauss(200 + moment / 30, 20),
             "under a sawtooth": lambda moment: 200 + moment % 300 + moment / 20,
             "in steps": lambda moment: 40 + moment // 120,
@@ -40,6 +44,23 @@ class LevellingTests(unittest.TestCase):
             "after a high warm-up": lambda moment: 900 if moment < 900 else 100 + moment / 20,
         }.items():
             self.assertFalse(is_level(value_at), name)
+
+    def test_a_straight_line_fails_with_any_slack(self):
+        for resource, slack in SLACK.items():
+            self.assertFalse(is_level(lambda moment: (133, 163, 183, 209)[4 * moment // HOUR], slack), resource)
+
+    def test_noise_around_a_level_passes(self):
+        for seed in range(200):
+            noise = random.Random(seed)
+            self.assertTrue(is_level(lambda moment, noise=noise: noise.gauss(200, 15), SLACK["memory, MiB"]), seed)
+
+    def test_each_resource_has_its_own_slack(self):
+        sampler = Sampler(10, log=None)
+        sampler.nodes = [types.SimpleNamespace(name="n1", may_wipe=False, may_restart=False)]
+        for resource in SLACK:
+            gain = 20 if resource in ("memory, MiB", "disk, MiB") else 0
+            sampler.series["n1", resource] = [(moment, 100 + gain * (moment >= 2700)) for moment in range(0, HOUR, 10)]
+        self.assertEqual(sampler.report(HOUR, is_judged=True)[1], ["memory, MiB of n1"])
 
     def test_the_limit_is_the_larger_of_the_share_and_the_slack(self):
         for level, limit in (0, 4), (20, 24), (1000, 1050):
