@@ -27,9 +27,11 @@ struct ImageCommand: ParsableCommand {
             discussion: "Example: ringfort image delete installer")
         @Argument(help: "The images' names or ids.", completion: .names(.image)) var images: [String]
         @OptionGroup var cloud: CloudAccessOptions
-        @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
+        @OptionGroup var confirmation: Confirmation
 
-        func run() throws { try cloud.run { try ProjectImages($0, log: ProgressLog()).delete(images, asking: !yes) } }
+        func run() throws {
+            try cloud.run { try ProjectImages($0, log: ProgressLog()).delete(images, confirm: confirmation.ask) }
+        }
     }
 
     struct Catalog: ParsableCommand {

@@ -75,8 +75,16 @@ struct KMSCommand: ParsableCommand {
             help: ArgumentHelp("The waiting period, from 7d to 365d. (default: 30d)", valueName: "days"),
             transform: OptionValues.wholeDays)
         var after: Int?
+        @OptionGroup var confirmation: Confirmation
 
-        func run() throws { try target.cloud.run { try KeyClient($0).delete(target.key, days: after) } }
+        func run() throws {
+            try target.cloud.run { session in
+                try confirmation.ask(
+                    "Delete the key \(target.key), and all data that it encrypts?",
+                    warning: "After the waiting period, this cannot be undone.")
+                return try KeyClient(session).delete(target.key, days: after)
+            }
+        }
     }
 
     struct Destroy: ParsableCommand {
@@ -89,9 +97,9 @@ struct KMSCommand: ParsableCommand {
                 Example: ringfort kms destroy payroll
                 """)
         @OptionGroup var target: Target
-        @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
+        @OptionGroup var confirmation: Confirmation
 
-        func run() throws { try target.cloud.run { try KeyClient($0).destroy(target.key, asking: !yes) } }
+        func run() throws { try target.cloud.run { try KeyClient($0).destroy(target.key, confirm: confirmation.ask) } }
     }
 
     struct Root: ParsableCommand {

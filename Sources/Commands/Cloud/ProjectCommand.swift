@@ -71,13 +71,18 @@ struct ProjectCommand: ParsableCommand {
         @Flag(help: "Confirm that the store's account with this id was a project's, though none is on record.")
         var unknownProject = false
         @Flag(help: "Only list what would be deleted.") var dryRun = false
-        @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
             let deletion = try ProjectDeletion(
                 of: project, mayBeUnknown: unknownProject, cloud.signIn(), log: ProgressLog())
             guard !dryRun else { return print(try deletion.plan(purges: purge).text(asJSON: cloud.json)) }
-            let (result, problem) = try deletion.run(purges: purge, asking: !yes)
+            let (result, problem) = try deletion.run(purges: purge) { question in
+                guard !purge || confirmation.yes || confirmation.isNeeded else {
+                    throw CommandError("pass --yes to purge without being asked")
+                }
+                try confirmation.ask(question)
+            }
             print(result.text(asJSON: cloud.json))
             if let problem { throw problem }
         }

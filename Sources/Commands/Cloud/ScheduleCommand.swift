@@ -55,12 +55,16 @@ struct ScheduleCommand: ParsableCommand {
         @OptionGroup var cloud: CloudAccessOptions
         @OptionGroup var options: ScheduleOptions
         @Option(help: ArgumentHelp("A new name.", valueName: "name")) var rename: String?
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
             try cloud.run { session in
                 try ScheduleClient(session).edit(name) { request, old in
                     if let resource = try options.apply(to: &request), resource != old.resource {
                         throw ValidationError("This schedule is for \(old.resource)s. Create another for \(resource)s.")
+                    }
+                    if options.keepsFewer(than: old.keep) {
+                        try confirmation.ask("Let \(name) delete the snapshots or backups that exceed the new counts?")
                     }
                     request.keep = options.retention(over: old.keep)
                     if let rename { request.name = rename }

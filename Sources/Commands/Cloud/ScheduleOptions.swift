@@ -51,6 +51,14 @@ struct ScheduleOptions: ParsableArguments {
         return choice.resource
     }
 
+    func keepsFewer(than old: RetentionCounts) -> Bool {
+        let new = retention(over: old)
+        let pairs = [
+            (new.last, old.last), (new.daily, old.daily), (new.weekly, old.weekly), (new.monthly, old.monthly),
+        ]
+        return pairs.contains { ($0 ?? 0) < ($1 ?? 0) }
+    }
+
     /// The counts that were given, and otherwise the old ones.
     func retention(over old: RetentionCounts) -> RetentionCounts {
         var counts = old

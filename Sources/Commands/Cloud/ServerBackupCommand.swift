@@ -135,12 +135,15 @@ struct ServerBackupCommand: ParsableCommand {
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The backup's name or id.") var name: String
         @Flag(help: "For administrators: forget it if deleting it at its target fails.") var force = false
+        @OptionGroup var confirmation: Confirmation
         @OptionGroup var cloud: CloudAccessOptions
 
         func run() throws {
             try cloud.run { session in
                 let client = RestorePointClient(session, .backup)
-                return try client.delete(client.find(name, of: server), isForced: force)
+                let point = try client.find(name, of: server)
+                try confirmation.ask("Delete the backup \(name) of \(server)?")
+                return try client.delete(point, isForced: force)
             }
         }
     }

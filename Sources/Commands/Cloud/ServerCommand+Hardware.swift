@@ -20,7 +20,7 @@ extension ServerCommand {
         @Option(help: "A flavor's name or id, instead of sizes.", completion: .names(.flavor)) var flavor: String?
         @Flag(help: "Keep the new size after an interrupted resize.") var confirm = false
         @Flag(help: "Return to the old size after an interrupted resize.") var revert = false
-        @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
+        @OptionGroup var confirmation: Confirmation
 
         func validate() throws {
             let choices = [size.cpus != nil || size.memory != nil, flavor != nil, confirm, revert]
@@ -33,8 +33,8 @@ extension ServerCommand {
             let wanted = try ServerSize(cpus: size.cpus, memory: size.memory)
             try cloud.run { session in
                 let resize = try ServerResize(of: server, session, log: ProgressLog())
-                if let wanted { return try resize.resize(to: wanted, asking: !yes) }
-                if let flavor { return try resize.resize(toFlavor: flavor) }
+                if let wanted { return try resize.resize(to: wanted, confirm: confirmation.ask) }
+                if let flavor { return try resize.resize(toFlavor: flavor, confirm: confirmation.ask) }
                 return try resize.finish(keeping: confirm)
             }
         }

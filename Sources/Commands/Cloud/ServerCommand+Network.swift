@@ -68,10 +68,15 @@ struct ServerAddressCommand: ParsableCommand {
 
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Flag(help: "Give them back to the external network. Another project may get them.") var release = false
+        @OptionGroup var confirmation: Confirmation
         @OptionGroup var cloud: CloudAccessOptions
 
         func run() throws {
-            try cloud.run { try ServerAddressing(of: server, $0, log: ProgressLog()).detach(releasing: release) }
+            try cloud.run { session in
+                let addressing = try ServerAddressing(of: server, session, log: ProgressLog())
+                if release { try confirmation.ask("Give up the floating IPs of \(server)?") }
+                return try addressing.detach(releasing: release)
+            }
         }
     }
 }

@@ -51,10 +51,10 @@ extension ServerCommand {
 
         @Argument(help: "The servers' names or ids.", completion: .names(.server)) var servers: [String]
         @OptionGroup var cloud: CloudAccessOptions
-        @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
-            try cloud.run { try ServerActions(on: servers, $0, log: ProgressLog()).delete(asking: !yes) }
+            try cloud.run { try ServerActions(on: servers, $0, log: ProgressLog()).delete(confirm: confirmation.ask) }
         }
     }
 }

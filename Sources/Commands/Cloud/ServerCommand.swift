@@ -36,6 +36,7 @@ struct ServerCommand: ParsableCommand {
                 "Keep this much history from now on: 1m to 30d, or 0 to drop it.", valueName: "duration"),
             transform: OptionValues.wholeSeconds)
         var window: Int?
+        @OptionGroup var confirmation: Confirmation
 
         func validate() throws {
             guard to == nil || window == nil else { throw ValidationError("Give either --to or --window.") }
@@ -43,8 +44,13 @@ struct ServerCommand: ParsableCommand {
         }
 
         func run() throws {
-            guard let to else { return try cloud.run { try RewindClient($0).window(ofServer: server, setTo: window) } }
-            try cloud.run { try RewindClient($0).rewind(server: server, to: to, disks: disk) }
+            try cloud.run { session in
+                let client = RewindClient(session)
+                guard let to else {
+                    return try client.window(ofServer: server, setTo: window, confirm: confirmation.ask)
+                }
+                return try client.rewind(server: server, to: to, disks: disk)
+            }
         }
     }
 
@@ -58,7 +64,13 @@ struct ServerCommand: ParsableCommand {
         @OptionGroup var cloud: CloudAccessOptions
         @Option(help: "The new size. A bare number is in GiB.", transform: { try Int($0) ?? SizeOptions.gibibytes($0) })
         var size: Int
+        @OptionGroup var confirmation: Confirmation
 
-        func run() throws { try cloud.run { try $0.growRootDisk(of: server, to: size) } }
+        func run() throws {
+            try cloud.run { session in
+                try confirmation.ask("Grow the root disk of \(server) to \(size) GiB?")
+                return try session.growRootDisk(of: server, to: size)
+            }
+        }
     }
 }

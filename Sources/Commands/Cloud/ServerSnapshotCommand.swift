@@ -76,11 +76,14 @@ struct ServerSnapshotCommand: ParsableCommand {
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String
         @Argument(help: "The snapshot's name or id.") var name: String
         @OptionGroup var cloud: CloudAccessOptions
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
             try cloud.run { session in
                 let client = RestorePointClient(session, .snapshot)
-                return try client.delete(client.find(name, of: server))
+                let point = try client.find(name, of: server)
+                try confirmation.ask("Delete the snapshot \(name) of \(server)?")
+                return try client.delete(point)
             }
         }
     }

@@ -20,7 +20,9 @@ struct VolumeDeleteCommand: ParsableCommand {
 
     @Argument(help: "The volumes' names or ids.", completion: .names(.volume)) var volumes: [String]
     @OptionGroup var cloud: CloudAccessOptions
-    @Flag(name: .shortAndLong, help: "Do not ask.") var yes = false
+    @OptionGroup var confirmation: Confirmation
 
-    func run() throws { try cloud.run { try ProjectVolumes($0, log: ProgressLog()).delete(volumes, asking: !yes) } }
+    func run() throws {
+        try cloud.run { try ProjectVolumes($0, log: ProgressLog()).delete(volumes, confirm: confirmation.ask) }
+    }
 }

@@ -132,6 +132,7 @@ struct BackupCommand: ParsableCommand {
         var force = false
         @Flag(help: "With --force: also give back the services' access that has been taken away since the backup.")
         var liftRevocations = false
+        @OptionGroup var confirmation: Confirmation
         @OptionGroup var location: DataOptions
         @Flag(help: "Print the result as JSON.") var json = false
 
@@ -145,6 +146,7 @@ struct BackupCommand: ParsableCommand {
 
         func run() throws {
             let input = try FileOwner.asCaller { try FileStream(reading: file) }
+            if force { try confirmation.ask("Replace the state in \(location.path) with that of the backup?") }
             var restore = RestoreBackup(
                 target: ClusterDirectory(location.path), database: cloudDatabase, keepsDatabase: keepDatabase,
                 isForced: force

@@ -37,8 +37,13 @@ struct ClockCommand: ParsableCommand {
                 Example: ringfort clock confirm --data ./data
                 """)
         @OptionGroup var options: RunningStoreOptions
+        @OptionGroup var confirmation: Confirmation
 
-        func run() throws { try ClockCommand.ask(options, confirms: true) }
+        func run() throws {
+            let now = Moment.text(WallClock.system.seconds)
+            try confirmation.ask("Delete or unlock everything that has expired by \(now)?")
+            try ClockCommand.ask(options, confirms: true)
+        }
     }
 
     private static func ask(_ options: RunningStoreOptions, confirms: Bool) throws {

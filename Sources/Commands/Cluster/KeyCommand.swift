@@ -62,8 +62,13 @@ struct KeyCommand: ParsableCommand {
         @OptionGroup var options: AdminOptions
         @Argument(help: UserCommand.Name.help) var name: UserCommand.Name
         @Argument(help: "The access key, as `list` shows it.") var key: String
+        @OptionGroup var confirmation: Confirmation
 
-        func run() throws { try options.show(RemoveKey(name: name.text, key: key)) }
+        func run() throws {
+            try options.show(RemoveKey(name: name.text, key: key)) {
+                try confirmation.ask("Delete the key \(key) of \(name)?")
+            }
+        }
     }
 
     struct List: ParsableCommand {

@@ -146,6 +146,7 @@ struct PolicyCommand: ParsableCommand {
                 "Raise its replicas to this number, also for existing objects and their listings.",
                 discussion: "Each further replica is copied in the background, as soon as there is a device for it."))
         var replicas: Int?
+        @OptionGroup var confirmation: Confirmation
 
         func validate() throws {
             guard ReplicaGrowth.range.contains(replicas ?? 1) else {
@@ -180,6 +181,7 @@ struct PolicyCommand: ParsableCommand {
                 if let replicas { policy.targetReplicas = replicas }
                 return policy
             }
+            if let replicas { try confirmation.ask("Raise \(name) to \(replicas) replicas?") }
             try options.change(.changePolicy(name: name, policy), "\(name) is changed")
             if replicas != nil, !options.json { print("`ringfort rebalance status --watch` follows the copying.") }
         }

@@ -19,8 +19,10 @@ extension PolicyCommand {
                 """)
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "The policy's name or one of its aliases.") var name: String
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
+            try confirmation.ask("Delete the storage policy \(name)?")
             let result = try options.ask { try PolicyRemoval(client: $0).run(name) }
             result.print("\(name) is removed", json: options.json)
         }

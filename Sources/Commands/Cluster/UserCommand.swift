@@ -81,8 +81,13 @@ struct UserCommand: ParsableCommand {
                 """)
         @OptionGroup var options: AdminOptions
         @Argument(help: Name.help) var name: Name
+        @OptionGroup var confirmation: Confirmation
 
-        func run() throws { try options.show(RemoveUser(name: name.text)) }
+        func run() throws {
+            try options.show(RemoveUser(name: name.text)) {
+                try confirmation.ask("Delete the user \(name), with their keys and policies?")
+            }
+        }
     }
 
     struct SetKey: ParsableCommand {

@@ -59,8 +59,13 @@ struct UserPolicyCommand: ParsableCommand {
         @OptionGroup var options: AdminOptions
         @Argument(help: "ACCOUNT:USER") var user: UserCommand.Name
         @Argument(help: "The name of the policy.") var name: String
+        @OptionGroup var confirmation: Confirmation
 
-        func run() throws { try options.show(RemoveUserPolicy(user: user.text, name: name)) }
+        func run() throws {
+            try options.show(RemoveUserPolicy(user: user.text, name: name)) {
+                try confirmation.ask("Delete the policy \(name) of \(user)?")
+            }
+        }
     }
 
     struct Show: ParsableCommand {

@@ -20,6 +20,11 @@ struct UserRevokeCommand: ParsableCommand {
     var name: String
     @Flag(help: "Also end what applications may depend on.") var applications = false
     @Flag(help: "Only list what would be ended.") var dryRun = false
+    @OptionGroup var confirmation: Confirmation
 
-    func run() throws { try options.show(RevokeCredentials(name: name, applications: applications, dryRun: dryRun)) }
+    func run() throws {
+        try options.show(RevokeCredentials(name: name, applications: applications, dryRun: dryRun)) {
+            if !dryRun { try confirmation.ask("End the credentials that \(name) has made?") }
+        }
+    }
 }

@@ -29,6 +29,7 @@ struct BucketTransferCommand: ParsableCommand, ProjectArgument {
     @Flag(help: "Only say what prevents the transfer, and what the bucket would lose.") var dryRun = false
     @Flag(help: "End an unfinished transfer: delete the copy, and allow writes again.") var cancel = false
     @OptionGroup var store: RunningStoreOptions
+    @OptionGroup var confirmation: Confirmation
 
     private static let progressInterval = Duration.seconds(5)
 
@@ -39,7 +40,11 @@ struct BucketTransferCommand: ParsableCommand, ProjectArgument {
     }
 
     func run() throws {
-        let report = try transfer()
+        if !dryRun, !cancel, confirmation.isNeeded {
+            let losses = try transfer(.check).losses
+            if !losses.isEmpty { try confirmation.ask("Transfer \(name) without: \(losses.joined(separator: "; "))?") }
+        }
+        let report = try transfer(cancel ? .cancel : dryRun ? .check : .run)
         if store.json {
             let document: JSONValue = [
                 "bucket": .string(name), "to": .string(to), "records": .integer(report.objects),
@@ -75,7 +80,7 @@ struct BucketTransferCommand: ParsableCommand, ProjectArgument {
         }
     }
 
-    private func transfer() throws -> BucketTransfer.Report {
+    private func transfer(_ mode: BucketTransfer.Mode) throws -> BucketTransfer.Report {
         let map = try store.ask { try $0.map() }
         guard map.formats >= .release1 else {
             throw CommandError(
@@ -83,7 +88,6 @@ struct BucketTransferCommand: ParsableCommand, ProjectArgument {
         }
         let (old, new) = (try place(.bucket, name), try place(.account, to).account)
         let requiresEncryption = try ProxySettings(map.settings, proxies: 1).encryptedAccounts.contains(new)
-        let mode: BucketTransfer.Mode = cancel ? .cancel : dryRun ? .check : .run
         let data = store.data
         @Sendable func ringVersions() -> [String]? {
             (try? ClusterDirectory(data).storedMap())?.rings.all.map { "\($0.version)" }

@@ -79,8 +79,10 @@ struct ControlCommand: ParsableCommand {
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "The name of a control node.") var name: String
         @Flag(help: "Promote it although acknowledged changes may be lost.") var force = false
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
+            if force { try confirmation.ask("Promote \(name), although acknowledged changes may be lost?") }
             try Session.run(options) { session in
                 guard let node = session.map.controlMembers.first(where: { $0.name == name }) else {
                     throw CommandError("\(name) is not a control node")
@@ -104,10 +106,12 @@ struct ControlCommand: ParsableCommand {
                 """)
 
         @OptionGroup var options: RunningStoreOptions
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
             try Session.run(options) { session in
                 if try !session.report().isUpgrading {
+                    try confirmation.ask("Move the database to the newest PostgreSQL that is installed?")
                     guard let version = try session.ask(ControlCalls.upgrade, Nothing()) else {
                         Terminal.say("The database already runs on the newest PostgreSQL that is installed.")
                         return session.print(try session.report())

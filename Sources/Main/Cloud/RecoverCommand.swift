@@ -40,7 +40,7 @@ struct RecoverCommand: ParsableCommand {
     @Flag(help: "Restore volumes whose keys are revoked, and with --at undo later revocations.")
     var liftRevocations = false
     @Flag(help: "Only print the plan.") var dryRun = false
-    @Flag(help: "Do not ask at a terminal.") var yes = false
+    @OptionGroup var confirmation: Confirmation
     @Option(
         help: ArgumentHelp(
             "Use no backup after this time, such as 2030-01-31T14:05:00Z or '2d ago'.", valueName: "time"))
@@ -158,7 +158,7 @@ struct RecoverCommand: ParsableCommand {
         let planned = try recovery.plan(source, request)
         RecoveryReport(planned, asJSON: options.json).printPlan(target: changes)
         guard !dryRun else { return planned }
-        if !yes { try RecoveryClient.confirm(drill ? "Begin the drill?" : "Is the lost cloud off for good?") }
+        try confirmation.ask(drill ? "Begin the drill?" : "Is the lost cloud off for good?")
         try place.save(as: identity.clusterID, replacing: source.manifest.predecessors + [source.entry.cloud])
         return try recovery.addRows(source, request)
     }

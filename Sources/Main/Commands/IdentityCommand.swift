@@ -29,10 +29,13 @@ struct RotateKeysCommand: ParsableCommand {
     @Flag(help: "Rotate even if that invalidates unexpired tokens, for example after a key has leaked.")
     var force = false
 
+    @OptionGroup var confirmation: Confirmation
+
     @Flag(help: "Print the result as JSON.")
     var json = false
 
     func run() throws {
+        if force { try confirmation.ask("Rotate the keys, even if that invalidates unexpired tokens?") }
         let directory = CloudFiles.keys(ClusterDirectory(data))
         do { try CloudMembership.rotateKeys(in: ClusterDirectory(data), endsTokens: force) } catch {
             throw CommandError("\(error)")

@@ -88,6 +88,8 @@ class Fork:
         try:
             for fork in (self, *others):
                 fork.lock.close()
+            # Commands would ask their questions at the developer's terminal.
+            os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
             os.dup2(self.output.fileno(), 1)
             os.dup2(self.output.fileno(), 2)
             os.environ["RINGFORT_TEST_PORTS"] = f"{ports.start}-{ports.stop}"

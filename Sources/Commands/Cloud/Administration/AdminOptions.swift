@@ -60,11 +60,13 @@ package struct AdminOptions: ParsableArguments {
         return .cloud(session)
     }
 
-    /// Sends a request, and prints its report. A change says first which cluster it goes to.
+    /// Sends a request, and prints its report. A change says first which cluster it goes to, and then calls `confirm`.
     @discardableResult
-    package func show<Request: AdminRequest>(_ request: Request) throws -> AdminReport
+    package func show<Request: AdminRequest>(_ request: Request, confirm: () throws -> Void = {}) throws -> AdminReport
     where Request.Response == AdminReport {
-        let report = try connect(announcing: !Request.route.isRead).send(request)
+        let client = try connect(announcing: !Request.route.isRead)
+        try confirm()
+        let report = try client.send(request)
         for line in json ? [report.document.text] : report.lines.map(\.printable) { print(line) }
         if let note = report.note {
             Terminal.flush()

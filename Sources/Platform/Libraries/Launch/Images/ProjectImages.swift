@@ -41,13 +41,13 @@ package struct ProjectImages {
             notes: [])
     }
 
-    /// Finds every image first. If `asking`, a user at a terminal has to agree.
-    package func delete(_ names: [String], asking: Bool) throws -> CommandResult {
+    /// Finds every image before it calls `confirm`.
+    package func delete(_ names: [String], confirm: (String) throws -> Void) throws -> CommandResult {
         guard names.count <= Self.maxDeleted else { throw LaunchError("name at most \(Self.maxDeleted) images") }
         var seen: Set<String> = []
         let images = try names.map { try find($0) }.filter { seen.insert($0.id).inserted }
         for image in images { log.step("To be deleted: \(image.title) (\(image.id))") }
-        if asking, Prompt.isInteractive { try Prompt.confirm("This cannot be undone. Delete?") }
+        try confirm("Delete?")
         var failures: [String] = []
         for image in images {
             do {

@@ -40,12 +40,10 @@ package struct KeyClient {
         return result(try session.submit(.keyManager, "POST", path(of: key) + "/schedule-deletion", request).view())
     }
 
-    /// If `asking`, a user at a terminal has to agree.
-    package func destroy(_ key: String, asking: Bool) throws -> CommandResult {
+    /// Finds the key before it calls `confirm`.
+    package func destroy(_ key: String, confirm: (String) throws -> Void) throws -> CommandResult {
         let found = try session.get(KeyView.self, .keyManager, path(of: key))
-        if asking, Prompt.isInteractive {
-            try Prompt.confirm("All data under key \(found.id) of project \(found.projectID) is lost. Destroy it?")
-        }
+        try confirm("All data under key \(found.id) of project \(found.projectID) is lost. Destroy it?")
         try session.send(.keyManager, "POST", "/v1/keys/\(found.id)/destroy")
         return CommandResult(["id": .string(found.id), "state": "destroyed"], "Destroyed key \(found.id).")
     }

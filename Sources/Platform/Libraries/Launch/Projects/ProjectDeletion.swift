@@ -29,7 +29,7 @@ package struct ProjectDeletion {
     }
 
     /// Returns the result, and what to fail with if something is left.
-    package func run(purges: Bool, asking: Bool) throws -> (CommandResult, problem: LaunchError?) {
+    package func run(purges: Bool, confirm: (String) throws -> Void) throws -> (CommandResult, problem: LaunchError?) {
         try requireEmpty(unless: purges)
         if project.state == .deleted, project.resources.isEmpty {
             var result = project
@@ -38,11 +38,8 @@ package struct ProjectDeletion {
         }
         if purges {
             for line in table(project, notes: outlook).lines { log.step(line) }
-            if asking {
-                guard Prompt.isInteractive else { throw LaunchError("pass --yes to purge without being asked") }
-                try Prompt.confirm("This cannot be undone. Purge project \(title)?")
-            }
         }
+        try confirm("\(purges ? "Purge" : "Delete") project \(title)?")
         if project.state != .deleted { try session.send(.identity, "PATCH", path, ["project": ["enabled": false]]) }
         let result = try purge(onlySettings: !purges)
         guard result.status == .done else { return remainder(result) }

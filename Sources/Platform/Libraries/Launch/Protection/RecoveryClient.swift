@@ -29,9 +29,6 @@ package struct RecoveryClient {
     /// A time with a zone, or such as `2h ago`, in microseconds since 1970.
     package static func instant(_ text: String) throws -> Int64 { try Moment.instant(RewindClient.absolute(text)) }
 
-    /// Asks a user at a terminal.
-    package static func confirm(_ question: String) throws { if Prompt.isInteractive { try Prompt.confirm(question) } }
-
     /// All volumes are restored at once, and each server starts as soon as it has its own.
     package func run(_ plan: RecoveryPlan) throws -> [Result] {
         log.step("Restoring \(plan.volumes.map(\.size).reduce(0, +)) GiB of disks")

@@ -10,9 +10,14 @@ package struct RewindClient {
     package init(_ session: CloudSession) { self.session = session }
 
     /// Shows a server's window, after setting it if `seconds` is given.
-    package func window(ofServer server: String, setTo seconds: Int?) throws -> CommandResult {
+    /// Calls `confirm` before it shortens the window.
+    package func window(ofServer server: String, setTo seconds: Int?, confirm: (String) throws -> Void) throws
+        -> CommandResult
+    {
         let path = "/servers/\(try session.serverID(server))/os-rewind-window"
-        guard let seconds else { return try describe(session.get(RewindWindow.self, .compute, path), of: server) }
+        let present = try session.get(RewindWindow.self, .compute, path)
+        guard let seconds else { return try describe(present, of: server) }
+        if seconds < present.seconds { try confirm("Drop the history of \(server) that is outside the new window?") }
         return try describe(
             session.submit(.compute, "PUT", path, RewindWindowRequest { $0.seconds = seconds }).view(), of: server)
     }

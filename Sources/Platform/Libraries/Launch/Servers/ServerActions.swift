@@ -38,8 +38,8 @@ package struct ServerActions {
         try act("Rebooting", unless: nil) { try session.begin(RebootRequest(hard ? .hard : .soft), on: $0.id) }
     }
 
-    /// Says what will be lost. If `asking`, a user at a terminal has to agree.
-    package func delete(asking: Bool) throws -> CommandResult {
+    /// Says what will be lost before it calls `confirm`.
+    package func delete(confirm: (String) throws -> Void) throws -> CommandResult {
         // The API would let an administrator ignore the lock.
         if let locked = servers.first(where: \.locked) {
             throw LaunchError("the server \(locked.name) is locked; nothing was deleted")
@@ -54,7 +54,7 @@ package struct ServerActions {
             losses += snapshots.map { "the snapshot \($0.view.name)" }
             log.step("To be deleted: " + (["\(server.name) (\(server.id))"] + losses).joined(separator: ", "))
         }
-        if asking, Prompt.isInteractive { try Prompt.confirm("This cannot be undone. Delete?") }
+        try confirm("Delete?")
         try forEach(servers) { server in
             try session.send(.compute, "DELETE", "/servers/\(server.id)")
             return {

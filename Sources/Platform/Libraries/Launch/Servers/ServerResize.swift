@@ -15,8 +15,8 @@ package struct ServerResize {
         self.server = try session.server(server)
     }
 
-    /// Keeps the disks and extra specs. If `asking`, a user at a terminal has to agree to a larger flavor.
-    package func resize(to size: ServerSize, asking: Bool) throws -> CommandResult {
+    /// Keeps the disks and extra specs. Calls `confirm` if only a larger flavor fits.
+    package func resize(to size: ServerSize, confirm: (String) throws -> Void) throws -> CommandResult {
         try requireSettled()
         let present = server.hardware
         var wanted = size.applied(to: present)
@@ -29,18 +29,23 @@ package struct ServerResize {
                 "\(server.name) already has the nearest flavor; its disk cannot shrink to a smaller one's")
         }
         if server.bootsFromVolume { wanted.disk = flavor.disk }
-        if flavor.hardware != wanted, asking, Prompt.isInteractive {
-            try Prompt.confirm("A disk that grows cannot shrink again. Resize to \(flavor.name)?")
-        }
+        if flavor.hardware != wanted { try confirm(Self.question(about: flavor.name)) }
         return try resize(to: flavor)
     }
 
     /// Resizes to the flavor with this name or id.
-    package func resize(toFlavor name: String) throws -> CommandResult {
+    package func resize(toFlavor name: String, confirm: (String) throws -> Void) throws -> CommandResult {
         try requireSettled()
         let flavor = try flavors.flavor(named: name)
         let isPresent = flavor.name == server.flavor.originalName && flavor.hardware == server.hardware
+        if !server.bootsFromVolume, flavor.disk > server.hardware.disk {
+            try confirm(Self.question(about: flavor.name))
+        }
         return try isPresent ? result() : resize(to: flavor)
+    }
+
+    private static func question(about flavor: String) -> String {
+        "A disk that grows cannot shrink again. Resize to \(flavor)?"
     }
 
     /// Confirms or reverts a resize that waits in `VERIFY_RESIZE`.

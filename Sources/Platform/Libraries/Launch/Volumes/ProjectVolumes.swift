@@ -35,8 +35,8 @@ package struct ProjectVolumes {
             ["volumes": .array(views)], table: [["NAME", "STATUS", "SIZE", "SERVER", "ID"]] + rows, notes: [])
     }
 
-    /// Finds and checks every volume first. If `asking`, a user at a terminal has to agree.
-    package func delete(_ names: [String], asking: Bool) throws -> CommandResult {
+    /// Finds and checks every volume before it calls `confirm`.
+    package func delete(_ names: [String], confirm: (String) throws -> Void) throws -> CommandResult {
         guard names.count <= Self.maxDeleted else { throw LaunchError("name at most \(Self.maxDeleted) volumes") }
         var seen: Set<VolumeID> = []
         let ids = try names.map { try session.volumeID($0) }.filter { seen.insert($0).inserted }
@@ -49,7 +49,7 @@ package struct ProjectVolumes {
             }
             log.step("To be deleted: \(volume.title) (\(volume.size) GiB, \(volume.id))")
         }
-        if asking, Prompt.isInteractive { try Prompt.confirm("This cannot be undone. Delete?") }
+        try confirm("Delete?")
         var failures: [String] = []
         for volume in volumes {
             do { try delete(volume) } catch { failures.append("\(volume.title): \(error)") }
