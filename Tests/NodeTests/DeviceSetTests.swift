@@ -5,6 +5,8 @@ import Glibc
 import LocalNode
 import ObjectServer
 import OperatorTools
+import PlatformKit
+import Ring
 import Setup
 import Storage
 import Synchronization
@@ -17,6 +19,10 @@ final class DeviceSetTests {
     private let registry = WorkerRegistry()
     private let opener = DeviceOpener(clusterID: "test", devices: 1, logger: silent)
     private let set: DeviceSet
+    /// The devices in the rings of `restart`. Those after the first two are on other nodes.
+    private var clusterSize = 2
+    /// The replicas of each storage policy; `nil` is one on each device.
+    private var policies: [Int?] = [nil]
 
     init() throws {
         scratch = try Scratch()
@@ -98,17 +104,31 @@ final class DeviceSetTests {
     }
 
     /// Opens both devices in a set of their own, as after a restart, and closes them after `body`.
-    private func restart(paths: [String] = [], isFounding: Bool = false, _ body: (DeviceSet) throws -> Void = { _ in })
-        throws
-    {
-        let ring = try TestRing.make(devices: 2)
-        let rings = ClusterRings(hasher: TestRing.hasher, account: ring, container: ring, objects: [ring])
+    ///
+    /// - Parameter report: what a neighbor remembers of the disks.
+    private func restart(
+        paths: [String] = [], isFounding: Bool = false, report: DiskStamp.Table = [:],
+        _ body: (DeviceSet) throws -> Void = { _ in }
+    ) throws {
+        let objects = try policies.map { try Self.ring(devices: clusterSize, replicas: $0 ?? clusterSize) }
+        let ring = try TestRing.make(devices: clusterSize)
+        let rings = ClusterRings(hasher: TestRing.hasher, account: ring, container: ring, objects: objects)
         let next = try DeviceSet(
             opener: opener, registry: registry, directory: scratch.directory, rings: CurrentRings(rings), paths: paths,
             logger: silent)
+        _ = next.stamps.receive([:], report: report, from: "neighbor")
         _ = try next.open([device(0), device(1)], isFounding: isFounding, before: rings)
         defer { next.close() }
         try body(next)
+    }
+
+    private static func ring(devices: Int, replicas: Int) throws -> Ring {
+        var builder = try RingBuilder(partPower: 4, replicas: Double(replicas), minPartHours: 0)
+        for zone in 0..<devices {
+            try builder.add(RingDevice(zone: zone, ip: "10.0.0.1", port: 1, device: "d\(zone)", weight: 1))
+        }
+        try builder.rebalance(now: 1)
+        return builder.ring()
     }
 
     @Test func movedDisksAreFoundAndNeverReplacedByEmptyDirectories() throws {
@@ -138,8 +158,7 @@ final class DeviceSetTests {
     /// Runs the node so many minutes from now, and returns the stamps that a snapshot of each disk would have.
     @discardableResult
     private func use(atMinute minute: Int) throws -> [[UInt8]] {
-        let now = Int(WallClock.system.ticks / 100) + minute * 60_000
-        try restart(isFounding: minute == 0) { $0.renewStamps(now: now) }
+        try restart(isFounding: minute == 0) { $0.renewStamps(now: Self.time(atMinute: minute)) }
         return try [0, 1].map { try AtomicFile.read(stampFile($0), limit: 4096) ?? [] }
     }
 
@@ -181,6 +200,105 @@ final class DeviceSetTests {
             #expect(set.served.map(\.log.behindCount) == [0, 0])
             #expect(set.oldDisks.isEmpty)
         }
+    }
+
+    /// Takes a member back from this minute to minute 0, and returns what its neighbors remember.
+    private func restoreMember(fromMinute minute: Int, withDirectory: Bool = true) throws -> DiskStamp.Table {
+        clusterSize = 3
+        let snapshot = try use(atMinute: 0)
+        try use(atMinute: minute)
+        let report = try #require(DiskStamps.Reading(in: device(0).directory).table)
+        for id in 0..<2 { try AtomicFile.write(snapshot[id], to: stampFile(UInt16(id))) }
+        if withDirectory { try AtomicFile.write(snapshot[0], to: scratch.directory.file(DiskStamps.fileName)) }
+        return report
+    }
+
+    private static func time(atMinute minute: Int) -> Int { Int(WallClock.system.ticks / 100) + minute * 60_000 }
+
+    @Test(arguments: [false, true])
+    func aNeighborKnowsThatAMemberIsOutdated(withDirectory: Bool) throws {
+        let report = try restoreMember(fromMinute: 120, withDirectory: withDirectory)
+        try restart(report: report) { set in
+            set.renewStamps()
+            #expect(set.served.isEmpty && set.stamps.inUse.isEmpty)
+            #expect(set.oldDisks.map(\.isRefused) == [true, true])
+        }
+        unlink(device(0).directory + "/generation")
+        for _ in 0..<2 { try restart(report: report) { #expect($0.served.map(\.id) == [0]) } }
+    }
+
+    @Test func aNeighborKnowsThatAMemberIsBehind() throws {
+        try restart(report: restoreMember(fromMinute: 5)) { set in
+            #expect(set.served.map { $0.log.behindCount > 0 } == [true, true])
+            #expect(set.oldDisks.isEmpty)
+        }
+    }
+
+    @Test func aMemberThatStartsAloneIsFoundOutdatedLater() throws {
+        let report = try restoreMember(fromMinute: 120)
+        for minute in 180..<200 { try use(atMinute: minute) }
+        try restart { set in
+            set.renewStamps(now: Self.time(atMinute: 300))
+            let newer = try #require(set.stamps.inUse[0])
+            #expect(try !newer.replaces(#require(report[0])), "the neighbor keeps its proof")
+            set.reopen(old: set.stamps.receive([:], report: report, from: "neighbor"))
+            #expect(set.served.isEmpty)
+        }
+    }
+
+    @Test func aClusterThatIsRestoredTogetherServes() throws {
+        _ = try restoreMember(fromMinute: 120, withDirectory: false)
+        let report = try #require(DiskStamps.Reading(in: device(0).directory).table)
+        try restart { set in
+            #expect(set.served.count == 2 && set.oldDisks.count == 2)
+            set.reopen(old: set.stamps.receive([:], report: report, from: "neighbor"))
+            #expect(set.served.count == 2 && set.oldDisks.isEmpty)
+        }
+    }
+
+    @Test func anOutdatedLastCopyServes() throws {
+        policies = [1]
+        let report = try restoreMember(fromMinute: 120)
+        try restart(report: report) { set in
+            set.renewStamps()
+            #expect(set.served.count == 2)
+            #expect(set.oldDisks.map(\.hasLastCopy) == [true, true])
+            let newer = try #require(set.stamps.inUse[0])
+            #expect(try newer.replaces(#require(report[0])))
+        }
+        try restart(report: report) { #expect($0.served.count == 2 && $0.oldDisks.isEmpty) }
+    }
+
+    @Test func anOutdatedLastCopyServesBesideANewerDiskOfItsNode() throws {
+        policies = [1]
+        let snapshot = try use(atMinute: 0)
+        try use(atMinute: 120)
+        try AtomicFile.write(snapshot[0], to: stampFile(0))
+        try restart { #expect($0.served.count == 2 && $0.oldDisks.map(\.isRefused) == [false]) }
+    }
+
+    @Test func theLastCopyOfOnePolicyRevivesNothingOfAnother() throws {
+        policies = [nil, 1]
+        try restart(report: restoreMember(fromMinute: 120)) { set in
+            var report = StateReport()
+            report.oldDisks = set.oldDisks
+            let fixes = StateReport.findings(["one": report], isAlone: false, data: "data").map(\.fix)
+            #expect(set.served.isEmpty && fixes.count == 2)
+            #expect(fixes.allSatisfy { $0.contains("rename") && !$0.contains("aside") })
+        }
+    }
+
+    @Test func theDisksRememberANeighborsStamps() throws {
+        let theirs: DiskStamp.Table = [2: DiskStamp(generation: 1, time: 9, oldest: 5)]
+        try restart(isFounding: true) { set in
+            set.renewStamps()
+            _ = set.stamps.receive(theirs, report: [:], from: "neighbor")
+        }
+        let stamps = DiskStamps(scratch.directory, reclaimAfter: .seconds(1))
+        stamps.recall(from: [device(1)], clusterID: "another")
+        #expect(stamps.remembered(of: [2]).isEmpty)
+        stamps.recall(from: [device(1)], clusterID: "test")
+        #expect(stamps.remembered(of: [2]) == theirs)
     }
 
     @Test func aDiskThatMissedItsStampsIsNoOldCopy() throws {

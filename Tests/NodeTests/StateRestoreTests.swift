@@ -159,6 +159,21 @@ final class StateRestoreTests {
         #expect(ClusterDirectory.entries(of: new.path).isEmpty)
     }
 
+    @Test func disksThatNobodyHasNamedAreFoundBesideTheirLostDirectory() throws {
+        try copy(directory)
+        #expect(rename(directory.path, scratch.directory.file("lost")) == 0)
+        let restore = StateRestore(try empty("data"), devices: [], command: .minio)
+        let error = #expect(throws: CommandError.self) { try restore.refuseOldDisks() }
+        #expect(error?.description.contains("RINGFORT_RECOVERY_KEY_FILE") == true)
+        try restore.refuseOldDisks(isJoining: true)
+        try StateRestore(try empty("other"), devices: []).refuseOldDisks()
+        // A disk that is not where its map has it may be a backup.
+        for disk in disks { #expect(rename(disk, disk + "-copy") == 0) }
+        try restore.refuseOldDisks()
+        #expect(rename(disks[1] + "-copy", disks[1]) == 0)
+        #expect(try users(in: recreated("data", from: [])) == ["ann"])
+    }
+
     @Test func anOldDirectoryCatchesUpAndKeepsWhatItHad() throws {
         try copy(directory)
         let old = try recreated("old")
@@ -407,6 +422,14 @@ final class StateRestoreTests {
         report.hasSeparateDisks = true
         #expect(checks(["a": report]) == ["recovery-key-unsaved"])
         #expect(checks(["a": report, "b": saved]).isEmpty)
+        (report.separateDisks, report.unnamedDisks) = (["/b", "/c"], ["/b", "/c"])
+        #expect(checks(["a": report]) == ["disks-unnamed", "recovery-key-unsaved"])
+        report.command = .minio
+        #expect(checks(["a": report]) == ["disks-unnamed!", "recovery-key-unsaved!"])
+        (report.unnamedDisks, report.hasSavedKey) = (["/c"], true)
+        #expect(checks(["a": report]) == ["disks-unnamed"])
+        report.command = .up
+        #expect(checks(["a": report]).isEmpty)
         saved.stale = ["d1 (full)"]
         #expect(checks(["a": saved]) == ["state-copy-stale"])
         saved.hasNoCopy = true

@@ -27,15 +27,13 @@ struct MemberRun {
 
     /// Blocks until the end.
     ///
-    /// - Parameters:
-    ///   - isFounding: whether this start has made the cluster.
-    ///   - firstKey: the key of the first user, if it was made just now.
-    func run(isFounding: Bool, firstKey: [UInt8]?, data: String, json: Bool) throws {
+    /// - Parameter firstKey: the key of the first user, if it was made just now.
+    func run(firstKey: [UInt8]?, data: String, json: Bool) throws {
         for name in CommandEnvironment.unknownVariables(for: Ringfort.nodeCommands) {
             process.logger.warning("Ignoring an unknown environment variable", metadata: ["name": "\(name)"])
         }
         let audit = try parts.start("audit log") { try AuditService.start(of: member, process: process) } stop: { $0.close() }
-        try member.serve(places, replication: replication, isFounding: isFounding, process: process, parts: parts)
+        try member.serve(places, replication: replication, isFounding: false, process: process, parts: parts)
         try minio?.applySettings(to: member)
         if let port = member.proxy?.listener.address.port { minio?.createBuckets(on: places, port: port, logger: process.logger) }
         try parts.start("link checks") {
@@ -54,8 +52,6 @@ struct MemberRun {
             let ready = ReadyLine(
                 host: places.storeHost, port: proxy.listener.address.port ?? places.port, data: data,
                 encryption: places.encryption, frontend: places.frontend)
-            // A new key is nowhere else.
-            if firstKey != nil { try ready.writeCredentials(to: member.directory, firstKey: firstKey) }
             try process.logger.toleratingFullDisk { try ready.writeCredentials(to: member.directory, firstKey: nil) }
             if places.clientHost.isAutomatic { try followAddress(ready) }
             if let origin = places.dashboard.origin { proxy.application.dashboard.lead(to: origin, port: 0) }

@@ -6,16 +6,20 @@ import Logging
 import NIOCore
 import ObjectServer
 import OperatorTools
+import PlatformKit
 import Proxy
 import Ring
 import Storage
 import StorageWire
+import Synchronization
 
 /// The devices of this node and everything that serves them.
 final class StorageAssembly: Sendable {
     private let directory: ClusterDirectory
     private let logger: Logger
     private let devices: DeviceSet
+    private let exchange: StampExchange?
+    private let exchanges = Mutex<[PeriodicTask]>([])
     private let services: StorageServices
     let registry: WorkerRegistry
     func add(_ workers: [WorkerControl]) { workers.forEach(registry.add) }
@@ -27,11 +31,12 @@ final class StorageAssembly: Sendable {
     ///   - directory: of this process; what operators change about its workers is kept there.
     ///   - before: the rings that the devices were placed in last, if that is known.
     ///   - paths: those of `--device`.
-    ///   - isFounding: whether empty devices are those of a new cluster; else they join others that have data.
+    ///   - member: `nil` for a process that goes by ring files.
+    ///   - isFounding: whether this begins a first start; see `ClusterDirectory.isInFirstStart`.
     init(
         devices: [NodeDevice], directory: ClusterDirectory, clusterID: String, rings: CurrentRings,
         nodes: any NodeDirectory, process: ServerProcess, replication: ReplicationTimes, tieBreak: UInt64,
-        objectKeys: ObjectKeys? = nil, isFounding: Bool,
+        objectKeys: ObjectKeys? = nil, member: MemberContext? = nil, isFounding: Bool = false,
         before: ClusterRings? = nil, indexDirectory: String?, paths: [String] = [], logger: Logger,
         listeners: EventHub? = nil, mayShard: @escaping ShardWorker.Gate
     ) throws {
@@ -43,7 +48,10 @@ final class StorageAssembly: Sendable {
                 logger: logger),
             registry: registry, directory: directory, rings: rings, paths: paths,
             reclaimAfter: .nanoseconds(replication.reclaimAfter.nanoseconds), logger: logger)
-        let served = try self.devices.open(devices, isFounding: isFounding, before: before)
+        exchange = member.map { [set = self.devices] in StampExchange($0, devices: set, opening: devices) }
+        if isFounding { try directory.beginFirstStart() }
+        let served = try self.devices.open(devices, isFounding: directory.isInFirstStart, before: before)
+        try directory.endFirstStart()
         let logs = Self.logs(served)
         self.directory = directory
         self.logger = logger
@@ -110,11 +118,16 @@ final class StorageAssembly: Sendable {
     func start() throws -> EventLoopFuture<Void> {
         try auditor.start()
         try devices.supervise { [services] in services.catchUp() }
+        if let exchange {
+            let started = try [Chore("disk-stamps", everySeconds: 1) { _ in exchange.exchange() }].start(logger: logger)
+            exchanges.withLock { $0 = started }
+        }
         return services.start()
     }
 
     /// Commits what is queued and closes the devices. Blocks.
     func close() {
+        for task in exchanges.withLock({ $0 }) { task.stop() }
         services.stop()
         registry.stop()
         auditor.stop()

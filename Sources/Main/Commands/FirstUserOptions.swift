@@ -74,8 +74,11 @@ struct FirstUserOptions: ParsableArguments {
     }
 
     /// Creates the user and returns their password.
-    func add(to store: UserStore, ownsAllAccounts: Bool) throws -> [UInt8] {
+    ///
+    /// - Parameter save: gets the password first, so that no interruption leaves a user whose password nobody has.
+    func add(to store: UserStore, ownsAllAccounts: Bool, save: ([UInt8]) throws -> Void) throws -> [UInt8] {
         let key = try adminPassword.map { Array($0.utf8) } ?? RandomBytes.makeKeyText()
+        try save(key)
         let (name, now) = (Self.name, WallClock.system.ticks)
         let bucketKeys = try bucketKey.map(BucketKey.init)
         let roles: UserRoles = ownsAllAccounts ? [.admin, .resellerAdmin] : [.admin]

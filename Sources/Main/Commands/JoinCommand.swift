@@ -69,7 +69,7 @@ struct JoinCommand: ServingCommand {
             let restore = StateRestore(directory, devices: placement.paths)
             try recovery.prepare(restore, key: recoveryKey, logger: process.logger)
             // A new node checks the disks that it is given when it joins.
-            if token == nil || placement.paths.isEmpty { try restore.refuseOldDisks() }
+            if token == nil || placement.paths.isEmpty { try restore.refuseOldDisks(isJoining: true) }
             try serve(directory, parts: parts, process: process)
         }
     }
@@ -114,8 +114,7 @@ struct JoinCommand: ServingCommand {
         try MemberRun(
             member: member, places: places, process: process, parts: parts, replication: replication, host: host,
             cloudOptions: cloudOptions
-        ).run(
-            isFounding: false, firstKey: nil, data: data, json: server.json)
+        ).run(firstKey: nil, data: data, json: server.json)
     }
 
     /// Throws where clients could not be listened to.

@@ -93,6 +93,8 @@ struct MemberOptions: ParsableArguments {
         var peerKey: ClusterKey?
         /// Those of `--device`, at which the node also looks for its disks.
         var devicePaths: [String] = []
+        /// Set on a node that `minio server` has started: its directories.
+        var volumes: [String]?
         var dashboard = DashboardPlace()
 
         var cloudListen: String { dashboard.listen ?? listen }

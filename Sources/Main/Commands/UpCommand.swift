@@ -7,6 +7,7 @@ import HTTPServer
 import Logging
 import Membership
 import NIOCore
+import OperatorTools
 import Proxy
 import Ring
 import StorageWire
@@ -114,9 +115,9 @@ struct UpCommand: ServingCommand {
         }
         let recoveryKey = recovery.readKey()
         try Parts.runNode(in: directory, server) { parts, process in
-            let restore = StateRestore(directory, devices: placement.paths)
+            let restore = StateRestore(directory, devices: placement.paths, command: minio == nil ? .up : .minio)
             try recovery.prepare(restore, key: recoveryKey, logger: process.logger)
-            try restore.refuseOldDisks()
+            try restore.refuseOldDisks(isJoining: peers.key != nil)
             try serve(directory, parts: parts, process: process, minio: minio)
         }
     }
@@ -131,6 +132,7 @@ struct UpCommand: ServingCommand {
         var places = try places.settle(&file, listen: server.givenListen)
         places.peerKey = peers.key
         places.devicePaths = placement.paths
+        places.volumes = minio?.volumes.folders
         if let minio { places.dashboard = minio.dashboard }
         let member = try Member(
             directory: directory, identity: identity, nodeID: file.node, places: places, process: process, parts: parts)
@@ -140,19 +142,15 @@ struct UpCommand: ServingCommand {
         if isFounding, !placement.paths.isEmpty {
             process.logger.notice("Save the recovery key, for the loss of the system disk: `ringfort backup key`")
         }
-        try checkShape(member, logger: process.logger)
-        let firstKey = try addFirstUser(member, logger: process.logger)
-        // Waiting peers ask for the key as soon as the port is open.
-        if isFounding, peers.key != nil || minio != nil {
-            try ReadyLine(places, data: data).writeCredentials(to: directory, firstKey: firstKey)
-        }
+        try minio?.volumes.checkDisks(of: member, logger: process.logger)
+        try checkShape(member, volumes: minio?.volumes, logger: process.logger)
+        let firstKey = try addFirstUser(member, places, logger: process.logger)
         try minio?.setRoot(of: member, logger: process.logger)
         try process.logger.toleratingFullDisk { try file.write(to: directory) }
         try MemberRun(
             member: member, places: places, process: process, parts: parts, replication: replication, host: host,
             cloudOptions: cloudOptions, minio: minio
-        ).run(
-            isFounding: isFounding, firstKey: firstKey, data: data, json: server.json)
+        ).run(firstKey: firstKey, data: data, json: server.json)
     }
 
     /// Blocks until an empty directory has joined the peers' cluster, or may create it.
@@ -201,13 +199,14 @@ struct UpCommand: ServingCommand {
             if member.localDevices(map).allSatisfy(\.isEmpty) {
                 map.settings[Setting.swiftEnforcesPolicies.rawValue] = "yes"
                 map.finishedFormats = .current
+                try directory.beginFirstStart()
             }
             try member.map.found(map)
         } catch { throw CommandError("cannot convert the rings in \(data) to a cluster map: \(error)") }
     }
 
     /// The key of the first user, when it was made just now. A node among others gets the users that it lacks from them.
-    private func addFirstUser(_ member: Member, logger: Logger) throws -> [UInt8]? {
+    private func addFirstUser(_ member: Member, _ places: MemberOptions.Places, logger: Logger) throws -> [UInt8]? {
         let store = member.directory.users(member.identity)
         let users: UserFile
         do { users = try store.load() } catch { throw CommandError("\(store.path): \(error)") }
@@ -215,11 +214,13 @@ struct UpCommand: ServingCommand {
             firstUser.warnIfUnused(users, logger: logger)
             return nil
         }
-        return try firstUser.add(to: store, ownsAllAccounts: StateRecord(member.directory).needsAdministrator)
+        return try firstUser.add(to: store, ownsAllAccounts: StateRecord(member.directory).needsAdministrator) {
+            try ReadyLine(places, data: data).writeCredentials(to: member.directory, firstKey: $0)
+        }
     }
 
     /// What a store was made with stays; asking for something else is a mistake that should be heard.
-    private func checkShape(_ member: Member, logger: Logger) throws {
+    private func checkShape(_ member: Member, volumes: MinIOVolumes?, logger: Logger) throws {
         guard let map = member.map.map else { return }
         guard !encrypt || map.encryptsLinks else {
             throw CommandError(
@@ -239,8 +240,12 @@ struct UpCommand: ServingCommand {
             let isTyped = CommandLine.arguments.contains { $0 == "--device" || $0.hasPrefix("--device=") }
             let isElsewhere = (placement.zone ?? node.zone, placement.region ?? node.region) != (node.zone, node.region)
             guard !isTyped, !isElsewhere else { throw CommandError(difference) }
-            logger.warning("--device applies only to a new store", metadata: ["detail": "\(difference)"])
+            if volumes?.folders.count ?? 1 == 1 {
+                logger.warning("--device applies only to a new store", metadata: ["detail": "\(difference)"])
+            }
         }
+        // Those numbers were meant for a new store, and this one has come back from its disks.
+        guard volumes?.hasStore != false else { return }
         let present = map.devices(of: member.map.nodeID).count
         // A service's environment may still have the numbers from before a raise.
         let target = map.policies[0].targetReplicas

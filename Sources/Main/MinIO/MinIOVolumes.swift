@@ -1,9 +1,14 @@
+import ClusterMap
 import Glibc
+import Logging
+import Membership
 import Setup
 
 /// The folders of `minio server`. The store keeps to `.ringfort` in each, and the first has its data directory.
 struct MinIOVolumes {
-    private let folders: [String]
+    let folders: [String]
+    /// Whether the first one had a data directory at the start.
+    let hasStore: Bool
     /// The folders in the first one that are named like buckets. MinIO takes them for buckets.
     let bucketFolders: [(name: String, path: String)]
 
@@ -18,6 +23,7 @@ struct MinIOVolumes {
     init(_ given: [String], certificates: String?) throws {
         let resolved = given.map { MountTable.resolved(ClientEncryptionOptions.absolute($0)) }
         folders = resolved
+        hasStore = Self.hasStore(resolved[0])
         try resolved.forEach(Self.check)
         try Self.checkOrder(of: resolved)
         let other = certificates.map { MountTable.resolved(ClientEncryptionOptions.absolute($0)) }
@@ -38,14 +44,50 @@ struct MinIOVolumes {
         var words = ["--data=\(data)"]
         // A store that began with one folder has that device elsewhere, and must not be told to add it again.
         let numbered = zip(1..., folders).dropFirst(access(data + "/devices/d1", F_OK) == 0 ? 1 : 0)
-        if folders.count > 1 { words += numbered.map { "--device=\($1)/.ringfort/d\($0)" } }
-        guard !Self.hasStore(folders[0]) else { return words }
+        var hasDisks = false
+        for (number, folder) in numbered where folders.count > 1 || !hasStore {
+            let found = Self.devices(in: folder)
+            let new = folders.count > 1 ? ["\(folder)/.ringfort/d\(number)"] : []
+            words += (found.isEmpty ? new : found).map { "--device=\($0)" }
+            hasDisks = hasDisks || !found.isEmpty
+        }
+        guard !hasStore, !hasDisks else { return words }
         let replicas = try CommandEnvironment.value(of: "RINGFORT_REPLICAS")
         let devices =
             try CommandEnvironment.value(of: "RINGFORT_DEVICES") ?? CommandEnvironment.value(of: "RINGFORT_DEVICE")
         if replicas == nil { words.append("--replicas=\(min(folders.count, Self.maxReplicas))") }
         if folders.count == 1, devices == nil { words.append("--devices=\(replicas ?? "1")") }
         return words
+    }
+
+    /// Reports the folders that the store does not use. Throws if it would hide another store's data.
+    func checkDisks(of member: Member, logger: Logger) throws {
+        let own = member.map.map?.devices(of: member.map.nodeID).map { member.directory.resolved($0.path) + "/" } ?? []
+        let others = folders.dropFirst()
+        let foreign = others.filter { folder in
+            let clusters = Self.devices(in: folder).compactMap { DeviceLabel.read(in: $0)?.cluster }
+            return !clusters.isEmpty && !clusters.contains(member.identity.clusterID)
+        }
+        let unused = others.filter { folder in !own.contains { $0.hasPrefix(folder + "/") } }
+        // One wrong disk in the place of a device is only a failed disk.
+        if let folder = foreign.first(where: { unused.contains($0) || foreign.count == others.count }) {
+            throw CommandError(
+                "\(folder) has the data of another store than the one in \(data). If that one was created after the "
+                    + "first disk was lost, move \(data) away, and start again. Otherwise mount the right disk, or "
+                    + "remove \(folder) from the command line")
+        }
+        for folder in unused where Self.devices(in: folder).isEmpty {
+            logger.warning(
+                "A directory is not used; add it with `ringfort device add`", metadata: ["path": "\(folder)"])
+        }
+    }
+
+    /// Those that a new store has made, or `ringfort device add`.
+    private static func devices(in folder: String) -> [String] {
+        func isDevice(_ path: String) -> Bool { access(path + "/device.json", F_OK) == 0 }
+        guard !isDevice(folder) else { return [folder] }
+        return [folder + "/.ringfort", folder].flatMap { parent in entries(of: parent).map { "\(parent)/\($0)" } }
+            .filter(isDevice)
     }
 
     private static func hasStore(_ folder: String) -> Bool { access(folder + "/.ringfort/object.builder", F_OK) == 0 }
@@ -56,11 +98,13 @@ struct MinIOVolumes {
         if let former = folders.first(where: hasStore) {
             throw CommandError("\(former) has the data directory of a store, so it has to be named first")
         }
+        let advice = "Name all its directories in their former order, with an empty one in the place of a lost one"
         for name in entries(of: folders[0] + "/.ringfort") where name.hasPrefix("d") {
             guard let number = Int(name.dropFirst()), number > 1 else { continue }
-            throw CommandError(
-                "\(folders[0]) is directory \(number) of a store. Name all its directories in their former order, "
-                    + "with an empty one in the place of a lost one")
+            throw CommandError("\(folders[0]) is directory \(number) of a store. \(advice)")
+        }
+        if devices(in: folders[0]) == [folders[0]] {
+            throw CommandError("\(folders[0]) is a further disk of a store. \(advice)")
         }
     }
 

@@ -56,7 +56,7 @@ package final class DeviceSet: Sendable {
     private let opener: DeviceOpener
     private let search: DeviceSearch
     private let requests: PathRequests
-    private let stamps: DiskStamps
+    let stamps: DiskStamps
     private let registry: WorkerRegistry
     private let rings: CurrentRings
     private let logger: Logger
@@ -90,7 +90,13 @@ package final class DeviceSet: Sendable {
     package var moves: [DeviceMove] { unrecorded.withLock { $0 } }
 
     /// The disks that have gone back in time so far that deleted objects could reappear from them.
-    package var oldDisks: [StateReport.OldDisk] { oldCopies.withLock { $0.sorted { $0.key < $1.key }.map(\.value) } }
+    package var oldDisks: [StateReport.OldDisk] {
+        // If another node agrees with a disk, the whole cluster has gone back.
+        oldCopies.withLock { $0 }.filter { $1.isRefused || $1.hasLastCopy == true || !stamps.isConfirmed($0) }
+            .sorted { $0.key < $1.key }.map(\.value)
+    }
+
+    private var refused: Set<UInt16> { oldCopies.withLock { Set($0.filter(\.value.isRefused).keys) } }
 
     package func onChange(_ listener: @escaping @Sendable ([Auditor.Device]) -> Void) {
         listeners.withLock { $0.append(listener) }
@@ -128,11 +134,10 @@ package final class DeviceSet: Sendable {
                 let failures = state.slots.values.compactMap { slot in
                     if case .failed(let error) = slot.phase { (slot.device, error) } else { nil }
                 }
+                // A node whose disks are outdated runs without them, so that `doctor` can say so.
+                let hasNone = failures.count == devices.count && refused.isEmpty
                 for (device, error) in failures {
-                    let isFatal =
-                        if case DeviceLogError.unknownFormat = error { true } else {
-                            isFounding || failures.count == devices.count
-                        }
+                    let isFatal = if case DeviceLogError.unknownFormat = error { true } else { isFounding || hasNone }
                     if isFatal { throw CommandError(Self.describe(device, error)) }
                 }
                 let isChanged = rings.now.differ(from: before)
@@ -191,6 +196,17 @@ package final class DeviceSet: Sendable {
             }
         }
         stamps.renew(disks, isLast: isLast, now: now)
+    }
+
+    /// Takes disks out of service that turn out to have gone back in time. Opening them again decides on them.
+    func reopen(old ids: [UInt16]) {
+        guard !ids.isEmpty else { return }
+        state.withLock { state in
+            for id in ids where state.slots[id]?.opened != nil && !isClosed.load(ordering: .relaxed) {
+                state.slots[id]?.due = .now
+                retire(id, because: CommandError("another node remembers a later use of its disk"), &state)
+            }
+        }
     }
 
     /// Commits what is queued and closes the devices, except those that hang.
@@ -370,11 +386,11 @@ package final class DeviceSet: Sendable {
         guard !ready.isEmpty else { return }
         let placements = rings.now.placements(of: Set(ready.keys), after: before)
         let devices = ready.mapValues(\.device)
-        let (ages, unread) = self.ages(of: ready)
+        let (verdicts, unread) = self.verdicts(on: ready)
         let read = ready.filter { unread[$0.key] == nil }
         let (entries, failures) = run(on: read.map { ($0.key, $0.value.log) }) { [disks = state.disks] id, log in
             var disks = disks
-            if let device = devices[id] { try disks.admit(log, as: device, age: ages[id] ?? .current) }
+            if let device = devices[id] { try disks.admit(log, as: device, verdicts[id] ?? .init()) }
             try placements[id]?.apply(to: log)
             return disks.entries[id]
         }
@@ -396,33 +412,20 @@ package final class DeviceSet: Sendable {
     }
 
     /// Finds out which of the disks that have just been opened are old copies.
-    private func ages(of ready: [UInt16: Opened]) -> (ages: [UInt16: DiskStamps.Age], failures: [UInt16: any Error]) {
+    private func verdicts(on ready: [UInt16: Opened]) -> ([UInt16: OldDiskCheck.Verdict], [UInt16: any Error]) {
         let devices = ready.mapValues(\.device)
         let (readings, failures) = run(on: ready.map { ($0.key, $0.value.log) }) { id, _ in
             DiskStamps.Reading(in: devices[id]?.directory ?? "")
         }
-        for reading in readings.values { stamps.learn(reading) }
-        let now = rings.now
-        let isWholeStore = ([now.account, now.container] + now.objects).allSatisfy { ring in
-            ring.devices.compactMap { $0?.id }.allSatisfy { ready[UInt16(truncatingIfNeeded: $0)] != nil }
+        let verdicts = OldDiskCheck(stamps: stamps, rings: rings.now, refused: refused).verdicts(on: devices, readings)
+        for (id, verdict) in verdicts {
+            oldCopies.withLock { $0[id] = verdict.finding }
+            guard verdict.age == .behind, let device = devices[id] else { continue }
+            logger.warning(
+                "A disk is older than when the node last used it, and is out of sync until it has caught up",
+                metadata: ["device": "\(device.name)"])
         }
-        var ages: [UInt16: DiskStamps.Age] = [:]
-        for (id, reading) in readings {
-            guard let device = devices[id] else { continue }
-            let (byDisks, byDirectory) = stamps.age(of: id, reading)
-            // The whole store may go back in time. Whether the disks that are not here have done so too is unknown.
-            let unconfirmed = isWholeStore ? .current : byDirectory
-            ages[id] = byDisks == .current && unconfirmed != .current ? .behind : byDisks
-            let finding = StateReport.OldDisk(
-                name: device.name, path: device.directory, isRefused: byDisks == .outdated)
-            oldCopies.withLock { $0[id] = byDisks == .outdated || unconfirmed == .outdated ? finding : nil }
-            if ages[id] == .behind {
-                logger.warning(
-                    "A disk is older than when the node last used it, and is out of sync until it has caught up",
-                    metadata: ["device": "\(device.name)"])
-            }
-        }
-        return (ages, failures)
+        return (verdicts, failures)
     }
 
     /// Makes durable which disks are in use and which have missed something, and then serves the open ones.

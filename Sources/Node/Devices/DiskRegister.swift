@@ -76,7 +76,7 @@ struct DiskRegister: Equatable, Sendable {
     /// Looks at a disk that was just opened: unless the node has had it all the time, it is behind. `writeIfChanged` has to follow before it is served.
     ///
     /// - Throws: `CommandError` for one whose place another has had since, or an outdated copy: deletions that it has missed may be forgotten by now.
-    mutating func admit(_ log: DeviceLog, as device: NodeDevice, age: DiskStamps.Age = .current) throws {
+    mutating func admit(_ log: DeviceLog, as device: NodeDevice, _ verdict: OldDiskCheck.Verdict = .init()) throws {
         let file = device.directory + "/generation"
         let found = try AtomicFile.read(file, limit: 32).flatMap { Int(String(decoding: $0, as: UTF8.self)) }
         let known = entries[device.id] ?? Entry()
@@ -86,17 +86,20 @@ struct DiskRegister: Equatable, Sendable {
                     + "this disk (number \(found); the device has had \(known.generation)). If the other devices lack its "
                     + "data, rename \(file). Otherwise move its contents aside, and restart the node to backfill it")
         }
-        guard age != .outdated else {
+        guard verdict.age != .outdated else {
             throw CommandError(
                 "it is an old copy of the disk, such as a restored snapshot, so deleted objects could reappear from it. "
                     + "It is left as it is. If the other devices lack its data, rename \(file). Otherwise move its "
                     + "contents aside, and restart the node to backfill it")
         }
-        if age == .behind || known.wasAway || knows(device.id) && found != known.generation { try log.fallBehind() }
+        let isOther = knows(device.id) && found != known.generation
+        if verdict.age == .behind || known.wasAway || isOther { try log.fallBehind() }
         // A copy that stays at the former path is out of date from now on.
         let lastPath = known.foundAt ?? known.path ?? device.path
         let hasMoved = lastPath != device.foundAt ?? device.path
-        let generation = found.map { hasMoved ? $0 + 1 : $0 } ?? known.generation + 1
+        let isNew = found == nil || hasMoved || verdict.startsAnew
+        let last = found ?? known.generation
+        let generation = isNew ? max(last, verdict.reportedGeneration) + 1 : last
         if found != generation { try AtomicFile.write(Array("\(generation)".utf8), to: file) }
         entries[device.id] = Entry(
             generation: generation, mount: MountTable.currentMount(of: device.directory), path: device.path,

@@ -11,8 +11,10 @@ struct DiskSearch {
     private let directory: ClusterDirectory
     private let timeout: Duration
 
-    /// - Parameter isLost: whether the disks are all that there is, so that slow ones are worth waiting for.
-    init(_ directory: ClusterDirectory, paths: [String], isLost: Bool) {
+    /// - Parameters:
+    ///   - isLost: whether the disks are all that there is, so that slow ones are worth waiting for.
+    ///   - looksNearby: whether to ask `NearbyDisks` if there is no other copy.
+    init(_ directory: ClusterDirectory, paths: [String], isLost: Bool, looksNearby: Bool = false) {
         self.directory = directory
         timeout = .seconds(isLost ? 30 : 2)
         let node = (try? MemberFile.open(directory))?.node
@@ -23,6 +25,7 @@ struct DiskSearch {
         let found = (try? DiskRegister(directory))?.entries.values.compactMap { $0.foundAt } ?? []
         search(paths + usual + mapped.map { $0.path })
         search(requested + found)
+        if looksNearby, copies.isEmpty { search(NearbyDisks.paths(of: directory)) }
         // A newer map may have disks with a yet newer one.
         while let newest = copies.newest, newest.manifest.mapVersion > map?.version ?? 0,
             let newer = try? copies.clearMap(of: newest), case let count = searched.count

@@ -9,6 +9,8 @@ package import Proxy
 struct NodeState: Sendable {
     let identity: ClusterIdentity
     let node: String
+    /// Absolute, and without symbolic links.
+    let dataDirectory: String
     private(set) var mapVersion: UInt64 = 0
     private(set) var nodeCount = 1
     /// What is needed to find objects. The map and the options are also here, without their secrets.
@@ -36,6 +38,7 @@ struct NodeState: Sendable {
         self.directory = directory
         self.identity = identity
         self.node = node
+        dataDirectory = directory.resolved(".")
         coder = PieceCoder(identity.recoveryKey)
     }
 

@@ -3,6 +3,7 @@ import ClusterMap
 import Daemon
 import Glibc
 import LocalNode
+import OperatorTools
 import Proxy
 
 /// Brings a data directory up to the copies of its state on the disks. It is safe to repeat after a crash.
@@ -15,6 +16,7 @@ struct StateCatchUp {
     /// Of this node.
     let copies: [StateCopy]
     let replacement: Replacement
+    let command: StartCommand
 
     private static let users = "users.json"
 
@@ -25,7 +27,7 @@ struct StateCatchUp {
         guard !newest.manifest.formerKeyIDs.contains(key.id) else {
             throw CommandError(
                 "this node has got its original key back since \(directory.path) was in use. Start it on a new data "
-                    + "directory, with its disks and --recovery-key-file")
+                    + "directory, with its disks and \(command.recoveryKey)")
         }
         let record = StateRecord(directory)
         let readable = copies.filter { $0.manifest.open(with: key) != nil }
@@ -47,8 +49,8 @@ struct StateCatchUp {
         guard isTrusted else {
             throw CommandError(
                 "\(newest.folder) has a newer cluster map that this node's key does not verify. If the store has run "
-                    + "with --without-recovery-key since, start it once more with that flag. Otherwise the disk has "
-                    + "been altered: move \(newest.folder) off it")
+                    + "with \(command.withoutRecoveryKey) since, start it once more with that. Otherwise the disk "
+                    + "has been altered: move \(newest.folder) off it")
         }
         let map = try copies.clearMap(of: newest)
         let files = try newest.manifest.clear.filter { Self.followsMap($0.key) && $0.key != "cluster.map" }.mapValues {

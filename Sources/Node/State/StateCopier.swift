@@ -7,7 +7,8 @@ import OperatorTools
 /// The work of `StateMirror`'s thread: numbers the versions of the state, and knows which disk has which.
 struct StateCopier {
     private enum Outcome: Sendable {
-        case written(sequence: Int, isSeparate: Bool, hasSealedCopy: Bool)
+        /// `separatePath` is set for a device that can outlast the data directory.
+        case written(sequence: Int, separatePath: String?, hasSealedCopy: Bool)
         /// `doctor` reports that in another way.
         case noDevice
         /// The disk was missing at the start, and has a state that this node has not seen.
@@ -115,17 +116,19 @@ struct StateCopier {
             try disk.write(state, manifest: manifest, verifies: verifies)
             let keys = state.identity.recoveryKeyIDs
             return .written(
-                sequence: sequences.upperBound, isSeparate: Self.isSeparate(disk.path, from: directory),
+                sequence: sequences.upperBound, separatePath: Self.separatePath(disk.path, from: directory),
                 hasSealedCopy: disk.copies.contains { !keys.contains($0.manifest.keyID) })
         }
     }
 
-    /// Whether a device can outlast the data directory.
-    private static func isSeparate(_ device: String, from directory: ClusterDirectory) -> Bool {
+    /// The path of a device without symbolic links, if it can outlast the data directory.
+    private static func separatePath(_ device: String, from directory: ClusterDirectory) -> String? {
         let (device, data) = (ClusterDirectory(device).resolved("."), directory.resolved("."))
         var (own, other) = (stat(), stat())
-        return !device.hasPrefix(data + "/")
+        let isSeparate =
+            !device.hasPrefix(data + "/")
             || stat(device, &own) == 0 && stat(data, &other) == 0 && own.st_dev != other.st_dev
+        return isSeparate ? device : nil
     }
 
     /// Whether all disks that work have this sequence, or a majority of all if some are slow.
@@ -146,8 +149,11 @@ struct StateCopier {
             case .success(.newer)?:
                 report.newer.append(device.name)
                 continue
-            case .success(.written(_, let isSeparate, let hasSealedCopy))?:
-                if isSeparate { report.hasSeparateDisks = true }
+            case .success(.written(_, let separatePath, let hasSealedCopy))?:
+                if let separatePath {
+                    report.hasSeparateDisks = true
+                    report.separateDisks = (report.separateDisks ?? []) + [separatePath]
+                }
                 if hasSealedCopy { report.lacksKey = true }
             case .failure(let error)?: reason = "\(error)"
             case nil: break

@@ -9,6 +9,8 @@ struct StateManifest: Sendable {
     let hashPrefix: String
     let hashSuffix: String
     let node: String
+    /// Where the node has run. Version 1.0 does not record it.
+    let dataDirectory: String?
     let sequence: Int
     let mapVersion: UInt64
     let keyID: String
@@ -41,6 +43,7 @@ struct StateManifest: Sendable {
         self.hashPrefix = hashPrefix
         self.hashSuffix = hashSuffix
         self.node = node
+        dataDirectory = json["data_directory"]?.string
         self.sequence = sequence
         self.mapVersion = UInt64(mapVersion)
         self.keyID = keyID
@@ -63,6 +66,7 @@ struct StateManifest: Sendable {
             JSONMember("hash_prefix", .string(String(decoding: identity.hashPrefix, as: UTF8.self))),
             JSONMember("hash_suffix", .string(String(decoding: identity.hashSuffix, as: UTF8.self))),
             JSONMember("node", .string(state.node)), JSONMember("sequence", .integer(sequence)),
+            JSONMember("data_directory", .string(state.dataDirectory)),
             JSONMember("map_version", .integer(Int(state.mapVersion))),
             JSONMember("key_id", .string(identity.recoveryKey.id)),
             JSONMember("former_key_ids", .array(identity.recoveryKeyIDs.dropFirst().map { JSONValue.string($0) })),

@@ -56,12 +56,24 @@ package final class StateMirror: Sendable {
     }
 
     /// Responds to `doctor`.
-    package func serve(on calls: CallTable, oldDisks: @escaping @Sendable () -> [StateReport.OldDisk] = { [] }) {
+    ///
+    /// - Parameter named: the directories on the node's command line, in which it would find its disks.
+    package func serve(
+        on calls: CallTable, command: StartCommand = .up, named: [String] = [],
+        oldDisks: @escaping @Sendable () -> [StateReport.OldDisk] = { [] }
+    ) {
+        // A start always looks into `DIR/devices`, where links may lead to other disks.
+        let places = (named + ["devices"] + directory.deviceFolders.map { "devices/\($0)" }).map {
+            directory.resolved($0) + "/"
+        }
         calls.serve(StateReport.call) { [self] _ in
             var report = shared.withLock { $0.report }
             report.hasSavedKey = access(directory.file(RecoveryKey.savedMark), F_OK) == 0
             report.holdsVote = access(directory.file(StateRecord.voteHoldMark), F_OK) == 0
             report.oldDisks = oldDisks()
+            report.command = command
+            report.unnamedDisks = report.separateDisks?.filter { disk in !places.contains { (disk + "/").hasPrefix($0) }
+            }
             return report
         }
     }

@@ -4,6 +4,8 @@ import Daemon
 import Glibc
 import JSON
 package import LocalNode
+package import OperatorTools
+import Ring
 
 /// What a start does about the state on its disks, before it writes anything else. The caller has locked the directory.
 package struct StateRestore {
@@ -11,14 +13,16 @@ package struct StateRestore {
     /// Of the devices that were named.
     private let paths: [String]
     private let replacement: Replacement
+    private let command: StartCommand
 
     /// Tells the services that their databases have to come from a backup in the store.
     private static let cloudMark = "cloud/restored-from-disks"
     private static let credentialKeys = "cloud/credential-keys/"
 
-    package init(_ directory: ClusterDirectory, devices paths: [String]) {
+    package init(_ directory: ClusterDirectory, devices paths: [String], command: StartCommand = .up) {
         self.directory = directory
         self.paths = paths
+        self.command = command
         replacement = Replacement(in: directory)
     }
 
@@ -39,11 +43,13 @@ package struct StateRestore {
         try catchUp.takeUnverifiedMap(isTrusted: trustsUnverified)
     }
 
-    /// Throws if a new store would be created on the disks of an old one.
-    package func refuseOldDisks() throws {
+    /// Throws if a new store would be created on the disks of an old one, or beside them.
+    ///
+    /// - Parameter isJoining: a node that joins others hides nothing by leaving its former disks alone.
+    package func refuseOldDisks(isJoining: Bool = false) throws {
         guard try !hasNode else { return }
         let own = try directory.load()?.clusterID
-        let search = DiskSearch(directory, paths: paths, isLost: true)
+        let search = DiskSearch(directory, paths: paths, isLost: true, looksNearby: !isJoining)
         if let path = search.silent.first { throw CommandError("\(path) does not respond") }
         let old = search.disks.filter { own == nil || $0.clusterID != own }
         guard let disk = old.first else { return }
@@ -51,8 +57,10 @@ package struct StateRestore {
         let advice =
             old.allSatisfy { $0.copies.isEmpty }
             ? Self.adviceWithoutCopies
-            : "To bring its node back, add --recovery-key-file FILE, with the key from `ringfort backup key`. If that "
-                + "key is lost, --without-recovery-key serves all that was not encrypted, under a new administrator"
+            : "If the disk with \(directory.path) is only not mounted, mount it. If it is lost, start again with "
+                + "\(command.recoveryKey), where FILE has the key from `ringfort backup key`. If that key is lost too, "
+                + "\(command.withoutRecoveryKey) serves all that was not encrypted, without the former users. For a "
+                + "new, empty store, first move the old disks' contents away"
         throw CommandError("\(cause), but \(disk.path) has the data of a store. \(advice)")
     }
 
@@ -108,6 +116,7 @@ package struct StateRestore {
             try replacement.removeNode()
             try StateRecord(sequence: 0).write(to: directory)
         }
+        try makeLostDevices(among: copies)
         let isOfNewestCopy = copies.newest?.manifest.keyID == key.id
         try markCloud(of: copy, among: copies, hasKey: isOfNewestCopy || knowsFormerAdministrator)
         try makeCatchUp(identity, copies).run()
@@ -208,7 +217,7 @@ package struct StateRestore {
         guard map.nodes.count == 1 else {
             throw CommandError(
                 "these are the disks of one of \(map.nodes.count) nodes, which share their key. Run `ringfort backup "
-                    + "key` on another node, and start this one with --recovery-key-file")
+                    + "key` on another node, and start this one with \(command.recoveryKey)")
         }
         let files = try manifest.clear.filter { $0.key != "cluster.map" }.mapValues {
             try copies.read($0, of: copy, .clear)
@@ -216,6 +225,7 @@ package struct StateRestore {
         try replacement.removeNode()
         for (name, bytes) in files { try replacement.put(bytes, as: name) }
         _ = try MapFile(path: directory.file("cluster.map")).update { $0.learn(version: map.version, map.encoded()) }
+        try makeLostDevices(among: copies)
         var record = StateRecord(sequence: copies.map { $0.manifest.sequence }.max() ?? 0)
         record.needsAdministrator = true
         try record.write(to: directory)
@@ -232,14 +242,14 @@ package struct StateRestore {
 
     /// At least one, and all of the same node.
     private func copiesOfLostNode() throws -> [StateCopy] {
-        let search = DiskSearch(directory, paths: paths, isLost: true)
+        let search = DiskSearch(directory, paths: paths, isLost: true, looksNearby: true)
         guard let first = search.copies.first else {
             if let disk = search.disks.first {
                 throw CommandError("\(disk.path) is a device. \(Self.adviceWithoutCopies)")
             }
             throw CommandError(
                 "no disk of a store was found. Mount the old disks, let the node's user read them, and name their "
-                    + "directories with --device")
+                    + "directories \(command.namingDisks)")
         }
         if let other = search.copies.first(where: { $0.manifest.node != first.manifest.node }) {
             throw CommandError("\(first.folder) and \(other.folder) are of different nodes: give only one node's disks")
@@ -247,12 +257,26 @@ package struct StateRestore {
         return search.copies
     }
 
+    /// Makes empty directories for the devices that were lost with the data directory, if the other devices can fill
+    /// them. The node would otherwise wait for these disks to turn up.
+    private func makeLostDevices(among copies: [StateCopy]) throws {
+        guard let copy = copies.newest, let map = try? copies.clearMap(of: copy) else { return }
+        let lost = map.devices(of: copy.manifest.node).filter {
+            DataFile.wayBack(of: $0.path) == .replicas && !$0.path.hasPrefix("/")
+                && access(directory.file($0.path), F_OK) != 0
+        }
+        let others = Set(map.devices.map(\.id)).subtracting(lost.map(\.id))
+        let rings = map.rings.all.filter { $0.replicaCount > 0 }
+        guard !lost.isEmpty, rings.allSatisfy({ $0.partitions(withFewerThan: 1, of: others).isEmpty }) else { return }
+        for device in lost { try ClusterDirectory.makeDirectory(directory.file(device.path)) }
+    }
+
     private func makeCatchUp(_ identity: ClusterIdentity, _ copies: [StateCopy]) -> StateCatchUp {
         let ours = copies.filter { $0.manifest.clusterID == identity.clusterID }
         let node = (try? MemberFile.open(directory))?.node ?? ours.newest?.manifest.node
         return StateCatchUp(
             directory: directory, identity: identity, copies: ours.filter { $0.manifest.node == node },
-            replacement: replacement)
+            replacement: replacement, command: command)
     }
 
     private func markCloud(of copy: StateCopy, among copies: [StateCopy], hasKey: Bool) throws {

@@ -80,7 +80,21 @@ extension ClusterDirectory {
     /// Whether a start has begun to create a store here, and has failed before it served.
     package var isLeftByFailedStart: Bool {
         func has(_ name: String) -> Bool { access(file(name), F_OK) == 0 }
-        guard has("member.json"), !has("disks.json"), !has("credentials.env") else { return false }
+        guard has("member.json"), !has("disks.json"), isInFirstStart || !has("credentials.env") else { return false }
         return !has("cluster.map") || (try? storedMap())?.nodes.count == 1
+    }
+
+    /// Whether a new store has yet to open all its devices. Until then it has stored nothing, so an empty device lacks
+    /// nothing.
+    package var isInFirstStart: Bool { access(file("first-start"), F_OK) == 0 }
+
+    /// Call it before the first map or device is written.
+    package func beginFirstStart() throws { try AtomicFile.write([], to: file("first-start")) }
+
+    /// Call it before anything is stored.
+    package func endFirstStart() throws {
+        guard isInFirstStart else { return }
+        try FileError.check("remove", file("first-start")) { unlink(file("first-start")) }
+        try AtomicFile.syncDirectory(path)
     }
 }

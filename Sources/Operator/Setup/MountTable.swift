@@ -5,7 +5,7 @@ import Glibc
 package struct MountTable {
     private static let maxBytes = 16 << 20
 
-    private let mountPoints: [String]
+    package let mountPoints: [String]
 
     package init(_ text: String) {
         mountPoints = text.split(whereSeparator: \.isNewline).compactMap { line in

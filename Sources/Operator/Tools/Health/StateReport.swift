@@ -8,7 +8,9 @@ package struct StateReport: StoredValue {
     package struct OldDisk: StoredValue {
         let name: String
         let path: String
-        package let isRefused: Bool
+        package var isRefused: Bool
+        /// Whether it has objects that no other disk has. Version 1.0 does not say.
+        package var hasLastCopy: Bool?
 
         package init(name: String, path: String, isRefused: Bool) {
             self.name = name
@@ -32,6 +34,12 @@ package struct StateReport: StoredValue {
     /// Whether the node's map has come from a copy, and it has not heard from all others since.
     package var holdsVote = false
     package var oldDisks: [OldDisk] = []
+    /// Version 1.0 reports neither this nor the two lists.
+    package var command: StartCommand?
+    /// The paths of the devices that can outlast the data directory.
+    package var separateDisks: [String]?
+    /// Those of them that the node knows of only through its data directory.
+    package var unnamedDisks: [String]?
 
     package init() {}
 
@@ -51,12 +59,14 @@ package struct StateReport: StoredValue {
         guard reports.values.contains(where: { $0.hasSeparateDisks }),
             !reports.values.contains(where: { $0.hasSavedKey })
         else { return findings }
-        let unsaved = Finding.note(
-            "recovery-key-unsaved",
+        // There the key is on one of the data disks, which are expected to fail, and no other node has it.
+        let isOnDataDisk = isAlone && reports.values.contains { $0.command == .minio }
+        let message =
             "The recovery key has not been saved. Without it, the data disks cannot bring back users and encrypted "
-                + "data after the loss of the system disk.",
-            fix: "Run `ringfort backup key --data \(Quoting.shell(data))`, and keep the key off this machine.")
-        return findings + [unsaved]
+            + "data after the loss of the \(isOnDataDisk ? "first" : "system") disk."
+        let fix = "Run `ringfort backup key --data \(Quoting.shell(data))`, and keep the key off this machine."
+        let check = "recovery-key-unsaved"
+        return findings + [isOnDataDisk ? .problem(check, message, fix: fix) : .note(check, message, fix: fix)]
     }
 
     private func findings(of node: String, isAlone: Bool) -> [Finding] {
@@ -77,19 +87,8 @@ package struct StateReport: StoredValue {
                         + "missing when the node started.",
                     fix: "Restart the node. It then catches up."))
         }
-        for disk in oldDisks {
-            let backfill = "move the contents of \(disk.path) aside, and restart the node to backfill it."
-            findings.append(
-                .problem(
-                    "disk-outdated",
-                    "Device \(disk.name) of node \(node) is an old copy of its disk, so deleted objects could reappear "
-                        + "from it. " + (disk.isRefused ? "It is not used, and keeps its data." : "It is in use."),
-                    fix: disk.isRefused
-                        ? "If the other devices lack its data, rename \(disk.path)/generation. Otherwise \(backfill)"
-                        : "If all disks of the cluster were restored together, restart the node. Otherwise stop it, "
-                            + backfill
-                ).about(["\(node)/\(disk.name)"]))
-        }
+        findings += oldDisks.map { $0.finding(of: node).about(["\(node)/\($0.name)"]) }
+        if isAlone, let finding = unnamedDisksFinding { findings.append(finding) }
         if holdsVote, !isAlone {
             findings.append(
                 .note(
@@ -107,9 +106,52 @@ package struct StateReport: StoredValue {
                     "recovery-key-missing",
                     "Node \(node) was started without a recovery key that it has had, so the users and encrypted data "
                         + "of that key's time are unavailable.",
-                    fix: "Restart it with --recovery-key-file FILE. If that key is lost for good, move "
+                    fix: "Restart it with \((command ?? .up).recoveryKey). If that key is lost for good, move "
                         + "`state.*` out of its devices while it is stopped."))
         }
         return findings
+    }
+
+    /// One named disk is enough, because its copy of the map leads to the others. `up` is often started without any.
+    private var unnamedDisksFinding: Finding? {
+        guard let unnamed = unnamedDisks, !unnamed.isEmpty else { return nil }
+        let namesNone = unnamed.count == separateDisks?.count
+        guard namesNone || command == .minio else { return nil }
+        let message =
+            "The node's command line does not name \(Finding.list(unnamed)). If the disk with the data directory is "
+            + "lost, the node may not find the other disks, and would then start an empty store."
+        let fix = "Name these directories \((command ?? .up).namingDisks), and restart the node."
+        return namesNone && command == .minio
+            ? .problem("disks-unnamed", message, fix: fix) : .note("disks-unnamed", message, fix: fix)
+    }
+}
+
+extension StateReport.OldDisk {
+    fileprivate func finding(of node: String) -> Finding {
+        let message =
+            "Device \(name) of node \(node) is an old copy of its disk, so deleted objects could reappear from it. "
+        let backfill = "move the contents of \(path) aside, and restart the node to backfill it."
+        let use = "rename \(path)/generation"
+        return switch (isRefused, hasLastCopy == true) {
+        case (true, false):
+            .problem(
+                "disk-outdated", message + "It is not used, and keeps its data.",
+                fix: "If the other devices lack its data, \(use). Otherwise \(backfill)")
+        case (true, true):
+            .problem(
+                "disk-outdated", message + "It is not used, although it has the last copy of some objects.",
+                fix:
+                    "Mount the newer disk if you have it. Otherwise \(use) to use this one, with what was deleted since."
+            )
+        case (false, true):
+            .note(
+                "disk-outdated", message + "It is in use, because it has the last copy of its objects.",
+                fix: "Run `ringfort bucket repair --all`, so that the listings match the objects again.")
+        case (false, false):
+            .problem(
+                "disk-outdated", message + "It is in use, and no other node has confirmed its age.",
+                fix: "If all disks of the cluster were restored together, restart the node. Otherwise stop it, "
+                    + backfill)
+        }
     }
 }
