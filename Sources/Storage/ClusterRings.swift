@@ -23,13 +23,13 @@ package struct ClusterRings: Sendable {
     package let policies: [MapPolicy]
     /// Whether clients may come by other nodes too. Files don't tell.
     package var hasOtherProxies: Bool
-    /// The formats that may be written. Ring files allow no newer ones.
-    package var formats = FormatLevel.original
+    /// The formats that may be written.
+    package var formats: FormatLevel
 
     package init(
         version: UInt64 = 0, hasher: PathHasher, account: Ring, container: Ring, objects: [Ring],
         previous: PerRing<Ring>? = nil, policies: [MapPolicy] = [.first], devices: Set<Int>? = nil,
-        hasOtherProxies: Bool = true
+        hasOtherProxies: Bool = true, formats: FormatLevel = .current
     ) {
         self.version = version
         self.hasher = hasher
@@ -44,13 +44,14 @@ package struct ClusterRings: Sendable {
         self.previous = previous
         self.policies = policies
         self.hasOtherProxies = hasOtherProxies
+        self.formats = formats
     }
 
     /// Rings that were read from files.
-    package init(_ files: PerRing<Ring>, hasher: PathHasher, policies: [MapPolicy] = [.first]) {
+    package init(_ files: PerRing<Ring>, hasher: PathHasher, policies: [MapPolicy] = [.first], formats: FormatLevel = .original) {
         self.init(
             hasher: hasher, account: files.account, container: files.container, objects: files.objects,
-            policies: policies)
+            policies: policies, formats: formats)
     }
 
     package init(map: ClusterMap, hasher: PathHasher) {
@@ -58,15 +59,15 @@ package struct ClusterRings: Sendable {
         self.init(
             version: map.version, hasher: hasher, account: rings.account, container: rings.container,
             objects: rings.objects, previous: map.previous, policies: map.policies, devices: Set(map.devices.map(\.id)),
-            hasOtherProxies: map.nodes.count(where: \.role.hasAPI) > 1)
-        formats = map.formats
+            hasOtherProxies: map.nodes.count(where: \.role.hasAPI) > 1, formats: map.formats)
     }
 
     /// The rings before the last change.
     package var before: ClusterRings? {
         previous.map {
             ClusterRings(
-                hasher: hasher, account: $0.account, container: $0.container, objects: $0.objects, policies: policies)
+                hasher: hasher, account: $0.account, container: $0.container, objects: $0.objects, policies: policies,
+                formats: formats)
         }
     }
 

@@ -1,3 +1,4 @@
+package import Daemon
 package import Logging
 package import NIOCore
 package import StorageWire
@@ -21,25 +22,46 @@ package enum ProcessNumbers {
     }
 }
 
-/// The proxies' numbers, as one storage process knows them.
+/// The proxies' numbers and formats, as one storage process knows them.
 package final class ProcessNumberLeases: Sendable {
     private static let duration = TimeAmount.seconds(60)
-    private let leases = Mutex<[Int: (holder: UInt64, end: NIODeadline)]>([:])
+    private let leases = Mutex<[Int: Lease]>([:])
+    private let own: ProcessFormats
 
-    package init() {}
+    private struct Lease {
+        let holder: UInt64
+        let renewed: NIODeadline
+        var formats: ProcessFormats
+    }
 
-    /// Grants or renews a lease. Returns `nil` if the message is not a claim.
+    /// - Parameter formats: those that the storage process writes.
+    package init(formats: FormatLevel = .current) { own = ProcessFormats(written: formats) }
+
+    /// Handles a claim, an announcement of formats or a request for them. Returns `nil` for any other message.
     package func reply(to message: ByteBuffer, now: NIODeadline) -> StorageReply? {
+        if message == ProcessFormats.Report.request { return .nodeCall(report(now: now).encoded) }
         var message = message
-        guard let (number, holder, isFixed) = message.readMultipleIntegers(as: (UInt16, UInt64, UInt8).self),
-            message.readableBytes == 0, ProcessNumbers.all.contains(Int(number))
+        guard let (number, holder) = message.readMultipleIntegers(as: (UInt16, UInt64).self),
+            ProcessNumbers.all.contains(Int(number))
         else { return nil }
+        if let formats = ProcessFormats(reading: &message) {
+            leases.withLock { if $0[Int(number)]?.holder == holder { $0[Int(number)]?.formats = formats } }
+            return .nodeCall(ByteBuffer())
+        }
+        guard let isFixed = message.readInteger(as: UInt8.self), message.readableBytes == 0 else { return nil }
         let isGranted = leases.withLock { leases in
-            if isFixed == 0, let lease = leases[Int(number)], lease.holder != holder, lease.end > now { return false }
-            leases[Int(number)] = (holder, now + Self.duration)
+            let last = leases[Int(number)]
+            if isFixed == 0, let last, last.holder != holder, last.renewed + Self.duration > now { return false }
+            let formats = last.flatMap { $0.holder == holder ? $0.formats : nil } ?? .unannounced
+            leases[Int(number)] = Lease(holder: holder, renewed: now, formats: formats)
             return true
         }
         return .nodeCall(ByteBuffer(bytes: [isGranted ? 1 : 0]))
+    }
+
+    private func report(now: NIODeadline) -> ProcessFormats.Report {
+        let recent = leases.withLock { $0.filter { $1.renewed + .seconds(ProcessFormats.Report.proxySeconds) > now } }
+        return ProcessFormats.Report(own: own, proxies: recent.mapValues(\.formats))
     }
 }
 
@@ -53,6 +75,7 @@ package final class ProcessNumberClaim: Sendable {
     private let nodes: [any StorageNode]
     private let holder: UInt64
     private let isFixed: Bool
+    private let formats: ProcessFormats
     private let draw: @Sendable () -> Int
     private let logger: Logger
     private let current: Mutex<Int>
@@ -60,12 +83,14 @@ package final class ProcessNumberClaim: Sendable {
     /// - Parameters:
     ///   - fixed: an operator's choice, which displaces a drawn number.
     ///   - holder: random, and new at each start.
+    ///   - formats: those that the proxy writes.
     package init(
-        fixed: Int?, holder: UInt64, nodes: [any StorageNode], logger: Logger,
+        fixed: Int?, holder: UInt64, formats: FormatLevel, nodes: [any StorageNode], logger: Logger,
         draw: @escaping @Sendable () -> Int = { .random(in: ProcessNumbers.all) }
     ) {
         self.nodes = nodes
         self.holder = holder
+        self.formats = ProcessFormats(written: formats)
         self.draw = draw
         self.logger = logger
         isFixed = fixed != nil
@@ -79,9 +104,14 @@ package final class ProcessNumberClaim: Sendable {
 
     private func renew(on eventLoop: any EventLoop, drawsLeft: Int) -> EventLoopFuture<Int> {
         let number = current.withLock { $0 }
-        var message = ByteBuffer()
-        message.writeMultipleIntegers(UInt16(number), holder, UInt8(isFixed ? 1 : 0))
-        let replies = nodes.map { $0.ask(.nodeCall(message), within: Self.timeout, on: eventLoop) }
+        var claim = ByteBuffer()
+        claim.writeMultipleIntegers(UInt16(number), holder)
+        var announcement = claim
+        claim.writeInteger(UInt8(isFixed ? 1 : 0))
+        formats.write(to: &announcement)
+        let replies = nodes.flatMap { node in
+            [claim, announcement].map { node.ask(.nodeCall($0), within: Self.timeout, on: eventLoop) }
+        }
         return EventLoopFuture.whenAllSucceed(replies, on: eventLoop).flatMap { [self] replies in
             let isTaken = replies.contains {
                 if case .nodeCall(let reply) = $0 { reply.readableBytesView.first == 0 } else { false }

@@ -1,3 +1,4 @@
+import Daemon
 import Logging
 import NIOCore
 import NIOEmbedded
@@ -9,7 +10,7 @@ import Testing
 struct ProcessNumbersTests {
     private final class Process: StorageHandler {
         let isDown = Atomic(false)
-        private let leases = ProcessNumberLeases()
+        let leases = ProcessNumberLeases(formats: .current)
 
         func handle(_ request: StorageRequest, call: ServerCall) {
             guard !isDown.load(ordering: .relaxed), case .nodeCall(let message) = request,
@@ -28,7 +29,8 @@ struct ProcessNumbersTests {
     private func proxy(_ holder: UInt64, fixed: Int? = nil) -> ProcessNumberClaim {
         let draws = Atomic(0)
         return ProcessNumberClaim(
-            fixed: fixed, holder: holder, nodes: processes.map { LocalNode(handler: $0) }, logger: Logger(label: "test")
+            fixed: fixed, holder: holder, formats: .original, nodes: processes.map { LocalNode(handler: $0) },
+            logger: Logger(label: "test")
         ) { draws.add(1, ordering: .relaxed).newValue }
     }
 
@@ -57,6 +59,25 @@ struct ProcessNumbersTests {
         #expect(renew(first, second) == [1, 1])
         for process in processes { process.isDown.store(false, ordering: .relaxed) }
         #expect(renew(first, second) == [1, 2])
+    }
+
+    @Test func aStorageProcessReportsTheFormatsOfTheProxiesThatRun() {
+        let leases = processes[0].leases
+        func report() -> ProcessFormats.Report? {
+            guard case .nodeCall(let bytes) = leases.reply(to: ProcessFormats.Report.request, now: eventLoop.now) else {
+                return nil
+            }
+            return ProcessFormats.Report(decoding: bytes)
+        }
+        let (announcing, announced) = (proxy(1), ProcessFormats(written: .original))
+        var bareClaim = ByteBuffer()
+        bareClaim.writeMultipleIntegers(UInt16(7), UInt64(2), UInt8(0))
+        _ = leases.reply(to: bareClaim, now: eventLoop.now)
+        #expect(renew(announcing) == [1])
+        #expect(report() == .init(own: ProcessFormats(written: .current), proxies: [1: announced, 7: .unannounced]))
+        eventLoop.advanceTime(by: .seconds(ProcessFormats.Report.proxySeconds))
+        #expect(renew(announcing) == [1])
+        #expect(report()?.proxies == [1: announced])
     }
 
     @Test func storageProcessesHaveDifferentNumbers() {

@@ -12,7 +12,8 @@ struct UpgradeCommand: ParsableCommand {
         abstract: "Show how far an upgrade has come, or finish it.",
         discussion: """
             An upgraded cluster keeps to the formats of the version that it came from, so that you can roll back. \
-            Features that need newer formats wait until you finish the upgrade. A new cluster starts finished.
+            Features that need newer formats wait until you finish the upgrade. A new cluster starts finished. \
+            For `ringfort storage` and `ringfort proxy`, --data is the directory with the rings.
 
             Examples:
               ringfort upgrade status --data ./data
@@ -28,6 +29,11 @@ struct UpgradeCommand: ParsableCommand {
         @OptionGroup var options: RunningStoreOptions
 
         func run() throws {
+            if let directory = try UpgradeCommand.ringFiles(options) {
+                let status = try RingFileStatus(directory)
+                return print(
+                    options.json ? status.json.text : (status.table + ["", status.summary]).joined(separator: "\n"))
+            }
             let status = try UpgradeCommand.status(options)
             if options.json { return print(status.json.text) }
             print("NODE".padded(20), "PROTOCOL", "VERSION")
@@ -39,14 +45,13 @@ struct UpgradeCommand: ParsableCommand {
             print("")
             if status.isFinished { return print(UpgradeCommand.finished) }
             print("The upgrade to \(FormatLevel.current) is not finished. You can roll back to \(status.formats).")
-            print("That release accepts sessions, links and signed-out tokens that you have revoked with this one.")
+            if status.formats < .release1 {
+                print("That release accepts sessions, links and signed-out tokens that you have revoked with this one.")
+            }
             if status.formats == .original, status.nodes.contains(where: \.node.hasCloudPort) {
                 print("For that, the OpenStack services need the backup of their tables from before the upgrade.")
             }
-            print(
-                status.obstacles.isEmpty
-                    ? "To finish it, run `ringfort upgrade finish`."
-                    : "It cannot be finished yet: \(status.obstacles.joined(separator: ", ")).")
+            print(UpgradeCommand.advice(status.obstacles))
         }
     }
 
@@ -56,13 +61,15 @@ struct UpgradeCommand: ParsableCommand {
             abstract: "Allow this version's formats. Afterwards you cannot roll back.",
             discussion: """
                 Every node must be reachable and run this version. None has to restart. Afterwards, older versions \
-                neither start nor join. Running it again changes nothing.
+                neither start nor join. Running it again changes nothing. A store of ring files needs the changed \
+                cluster.json on every machine, and a restart of each process.
 
                 Example: ringfort upgrade finish --data ./data
                 """)
         @OptionGroup var options: RunningStoreOptions
 
         func run() throws {
+            if let directory = try UpgradeCommand.ringFiles(options) { return try finish(directory) }
             var status = try UpgradeCommand.status(options)
             if !status.isFinished {
                 guard status.obstacles.isEmpty else {
@@ -78,18 +85,39 @@ struct UpgradeCommand: ParsableCommand {
             }
             print(options.json ? status.json.text : UpgradeCommand.finished)
         }
+
+        private func finish(_ directory: ClusterDirectory) throws {
+            var status = try RingFileStatus(directory)
+            if status.formats < .current {
+                guard status.obstacles.isEmpty else {
+                    throw CommandError(
+                        "cannot finish the upgrade: \(status.obstacles.joined(separator: ", ")). Every process must "
+                            + "run \(FormatLevel.current). A proxy that has stopped still counts for "
+                            + "\(ProcessFormats.Report.proxySeconds) seconds")
+                }
+                try directory.lockOutReleases(before: .current)
+                status = try RingFileStatus(directory)
+            }
+            print(options.json ? status.json.text : status.summary)
+        }
     }
 
-    private static let finished = "The upgrade to \(FormatLevel.current) is finished. A rollback is not possible."
+    static let finished = "The upgrade to \(FormatLevel.current) is finished. A rollback is not possible."
+
+    static func advice(_ obstacles: [String]) -> String {
+        obstacles.isEmpty
+            ? "To finish it, run `ringfort upgrade finish`."
+            : "It cannot be finished yet: \(obstacles.joined(separator: ", "))."
+    }
+
+    /// `nil` for a node with a cluster map.
+    private static func ringFiles(_ options: RunningStoreOptions) throws -> ClusterDirectory? {
+        let directory = ClusterDirectory(options.data)
+        return try directory.hasRing("object") && directory.storedMap() == nil ? directory : nil
+    }
 
     private static func status(_ options: RunningStoreOptions) throws -> UpgradeStatus {
-        let directory = ClusterDirectory(options.data)
-        if directory.hasRing("object"), try directory.storedMap() == nil {
-            throw CommandError(
-                "\(options.data) has no cluster map. Processes of `ringfort storage` and `ringfort proxy` have no "
-                    + "upgrade to finish")
-        }
-        return try options.ask { client in
+        try options.ask { client in
             let map = try client.newestMap()
             return UpgradeStatus(formats: map.formats, nodes: try NodeView.all(map, client))
         }

@@ -1,5 +1,6 @@
 import Access
 import ArgumentParser
+import Daemon
 import Logging
 import NIOCore
 import Ring
@@ -43,9 +44,12 @@ final class ProxyNumber {
     private var renewals: RepeatedTask?
 
     /// - Parameter storage: connections of its own, so that a failed renewal delays no client's request.
-    init(_ fixed: Int?, storage: DeviceTable.Connected, on eventLoop: any EventLoop, logger: Logger) throws {
+    init(
+        _ fixed: Int?, formats: FormatLevel, storage: DeviceTable.Connected, on eventLoop: any EventLoop, logger: Logger
+    ) throws {
         let start = try RandomBytes.makeUInt64()
-        let claim = ProcessNumberClaim(fixed: fixed, holder: start, nodes: storage.remote, logger: logger)
+        let claim = ProcessNumberClaim(
+            fixed: fixed, holder: start, formats: formats, nodes: storage.remote, logger: logger)
         let number = try eventLoop.flatSubmit { claim.renew(on: eventLoop) }.wait()
         tieBreak = TimestampSource.tieBreak(node: number, isOfWorkers: false, start: start)
         self.start = start

@@ -46,7 +46,7 @@ struct StorageCommand: ServingCommand {
         let process = try ServerProcess(
             directory: ClusterDirectory(data), log: try server.makeLog(), bufferMemory: server.bufferMemory)
         try process.clock.start()
-        let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher)
+        let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher, formats: identity.formats)
         let credentials = try identity.wireCredentials()
         let nodes = NodeTable()
         let table = DeviceTable(rings)
@@ -149,7 +149,7 @@ struct ProxyCommand: ServingCommand {
         let process = try ServerProcess(
             directory: directory, log: try server.makeLog(), bufferMemory: server.bufferMemory)
         try process.clock.start()
-        let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher)
+        let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher, formats: identity.formats)
         let nodes = NodeTable()
         let remote = DeviceTable(rings).connect(
             except: nil, group: process.group, credentials: try identity.wireCredentials(),
@@ -160,7 +160,8 @@ struct ProxyCommand: ServingCommand {
         let leasing = DeviceTable(rings).connect(
             except: nil, group: process.group, credentials: try identity.wireCredentials(), encryption: links.encryption,
             logger: quiet)
-        let ownNumber = try ProxyNumber(number.processNumber, storage: leasing, on: process.group.next(), logger: quiet)
+        let ownNumber = try ProxyNumber(
+            number.processNumber, formats: rings.formats, storage: leasing, on: process.group.next(), logger: quiet)
         var frontendSettings = FrontendSettings()
         try frontend.apply(to: &frontendSettings)
         let frontend = try Frontend(frontendSettings, process: process)

@@ -23,6 +23,8 @@ package struct ClusterIdentity: Sendable {
         self.hashSuffix = hashSuffix
     }
 
+    /// What a process without a cluster map may write.
+    package var formats: FormatLevel { finishedFormats ?? .original }
     package var accessKey: ClusterKey { ClusterKey(secret: key, former: formerKeys.map { ClusterKey(secret: $0) }) }
     package var hasher: PathHasher { PathHasher(prefix: hashPrefix, suffix: hashSuffix) }
 }
@@ -112,23 +114,26 @@ package struct ClusterDirectory: Sendable {
                 "\(path) has started to join a cluster: run `ringfort join` again, or use another directory for a new store"
             )
         }
-        let identity = ClusterIdentity(
+        var identity = ClusterIdentity(
             clusterID: String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self),
             key: try RandomBytes.make(32), hashPrefix: ByteText.hex(try RandomBytes.make(16)),
             hashSuffix: ByteText.hex(try RandomBytes.make(16)))
+        identity.finishedFormats = .current
         try write(identity)
         return identity
     }
 
     package func write(_ identity: ClusterIdentity) throws {
-        try AtomicFile.write(identity.json.encoded, to: file("cluster.json"), mode: 0o600)
+        let version = identity.finishedFormats?.rawValue ?? ClusterIdentity.version
+        try AtomicFile.write(identity.encode(version: version).encoded, to: file("cluster.json"), mode: 0o600)
     }
 
     /// Makes the level the version of `cluster.json`. Every release reads that file first, and refuses a newer one.
     package func lockOutReleases(before level: FormatLevel) throws {
-        let identity = try open()
-        guard identity.finishedFormats ?? .original < level else { return }
-        try AtomicFile.write(identity.encode(version: level.rawValue).encoded, to: file("cluster.json"), mode: 0o600)
+        var identity = try open()
+        guard identity.formats < level else { return }
+        identity.finishedFormats = level
+        try write(identity)
     }
 
     /// The identity of a cluster that must be there.

@@ -1,5 +1,6 @@
 """Storage servers and a proxy as processes of their own. Every command line of theirs is here."""
 
+import json
 import pathlib
 import secrets
 import shutil
@@ -14,7 +15,9 @@ PART_POWER = 8
 class Cluster:
     """Storage processes with one device each, and proxies."""
 
-    def __init__(self, nodes=3, replicate_every=30, proxies=1, options=()):
+    def __init__(self, nodes=3, replicate_every=30, proxies=1, options=(), is_new=True):
+        """Unless it `is_new`, it has the `cluster.json` that 1.0 wrote, and an upgrade to finish."""
+        self.is_new = is_new
         # Of every process.
         self.options = options
         self.replicate_every = replicate_every
@@ -64,6 +67,9 @@ class Cluster:
             ringfort("ring", "rebalance", builder)
         self.key = secrets.token_hex(24)
         ringfort("user", "add", "--data", self.shared, "admin:admin", "--key", self.key, "--role", ".admin")
+        if not self.is_new:
+            path = self.shared / "cluster.json"
+            path.write_text(json.dumps(json.loads(path.read_text()) | {"version": 1}))
 
     def start(self):
         self.create()

@@ -1,4 +1,4 @@
-"""`ringfort upgrade status` and `finish`, on new clusters and on the recorded data of the first release."""
+"""`ringfort upgrade status` and `finish`, on new clusters, ring files and the recorded data of the first release."""
 # run.py: level=ci part=cluster
 
 import json
@@ -6,9 +6,14 @@ import pathlib
 import shutil
 import tempfile
 import unittest
+import uuid
+
+from botocore.exceptions import ClientError
 
 from harness import directory_dump
+from harness.cluster import Cluster
 from harness.nodes import Node
+from harness.operating import s3_client
 from harness.ringfort import ROOT, Process, free_port, ringfort, ringfort_json
 from harness.waiting import eventually
 
@@ -154,6 +159,54 @@ class FinishTests(unittest.TestCase):
         upgrade(node, "finish")
         self.assertTrue(upgrade(self.restored(node, "after"), "status")["finished"])
 
-    def test_ring_files_have_nothing_to_finish(self):
-        (self.scratch / "object.ring.gz").touch()
-        self.assertIn("has no cluster map", ringfort("upgrade", "finish", "--data", self.scratch, check=False).stderr)
+
+class RingFileTests(unittest.TestCase):
+    def start(self, **options):
+        self.cluster = Cluster(**options)
+        self.addCleanup(self.cluster.remove)
+        self.cluster.start()
+
+    def run_upgrade(self, verb, *options):
+        return ringfort("upgrade", verb, "--data", self.cluster.shared, *options, check=False)
+
+    def status(self):
+        return json.loads(self.run_upgrade("status", "--json").stdout)
+
+    def takes_a_newer_rule(self):
+        s3 = s3_client(self.cluster.proxy.port, "admin:admin", self.cluster.key)
+        self.addCleanup(s3.close)
+        bucket = s3.create_bucket(Bucket=uuid.uuid4().hex)["Location"].lstrip("/")
+        rule = {"Status": "Enabled", "Filter": {}, "NoncurrentVersionExpiration": {"NewerNoncurrentVersions": 2}}
+        try:
+            s3.put_bucket_lifecycle_configuration(Bucket=bucket, LifecycleConfiguration={"Rules": [rule]})
+        except ClientError as error:
+            self.assertIn("upgrade finish", str(error))
+            return False
+        return True
+
+    def test_a_new_store_starts_finished(self):
+        self.start()
+        self.assertTrue(self.takes_a_newer_rule())
+        status = self.status()
+        self.assertEqual((status["finished"], status["rollback_possible"], len(status["processes"])), (True, False, 4))
+
+    def test_the_finish_needs_every_process_and_holds_from_its_next_start(self):
+        self.start(is_new=False)
+        self.assertFalse(self.takes_a_newer_rule())
+        self.assertIn("You can roll back to 1.0", self.run_upgrade("status").stdout)
+        last = self.cluster.storage[-1]
+        last.kill()
+        refused = self.run_upgrade("finish")
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn(f"storage 127.0.0.1:{self.cluster.ports[-1]} is unreachable", refused.stderr)
+        self.assertTrue(self.status()["rollback_possible"])
+
+        last.start()
+        self.assertRegex(self.run_upgrade("finish").stdout, r"restart these one at a time: proxy \d+, storage ")
+        for process in self.cluster.proxy, *self.cluster.storage:
+            status = self.status()
+            self.assertEqual((status["finished"], status["rollback_possible"]), (False, False))
+            self.assertEqual(process.stop(), 0)
+            process.start()
+        eventually(lambda: self.status()["finished"], "the stopped proxy no longer counts", pause=0.5)
+        self.assertTrue(self.takes_a_newer_rule())

@@ -72,7 +72,7 @@ final class TestProjects {
         let store = Cluster(
             hasher: TestRing.hasher, accounts: ring, containers: ring, objects: [0: ring],
             policies: [StoragePolicy(index: 0, name: "default", isDefault: true)],
-            nodes: OneNode(node: LocalNode(handler: server)))
+            nodes: OneNode(node: LocalNode(handler: server)), formats: .current)
         loop = try eventLoop.submit { [eventLoop, workers] in
             let loop = ProxyLoop(
                 eventLoop: eventLoop, cluster: store, timestamps: TimestampSource(tieBreak: 1, clock: .system),

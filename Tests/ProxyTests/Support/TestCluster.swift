@@ -44,7 +44,7 @@ final class TestCluster: @unchecked Sendable {
     ///   - isEventual: the consistency of the storage policy.
     init(
         devices: Int = 3, skews: [Int] = [0], limits: StoreLimits = TestCluster.limits, isEventual: Bool = false,
-        formats: FormatLevel = .original, objectReplicas: Int = 3
+        formats: FormatLevel = .current, objectReplicas: Int = 3
     ) async throws {
         group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
         eventLoop = group.next()
@@ -139,7 +139,7 @@ final class TestCluster: @unchecked Sendable {
         }
         let drained = Cluster(
             hasher: cluster.hasher, accounts: try ring(seed: 1), containers: try ring(seed: 2),
-            objects: [0: try ring(seed: 3)], policies: cluster.policies, nodes: directory)
+            objects: [0: try ring(seed: 3)], policies: cluster.policies, nodes: directory, formats: cluster.formats)
         let proxies = proxies
         try await eventLoop.submit { for proxy in proxies { proxy.value.cluster = drained } }.get()
     }

@@ -31,7 +31,9 @@ package final class ReplicaQuestions {
     package func rings() throws -> ClusterRings {
         let stamps = RingStamps(directory)
         if let known, known.stamps == stamps { return known.rings }
-        let rings = try ClusterRings(directory.ringFiles(), hasher: identity.hasher, policies: try directory.storedPolicies())
+        let rings = try ClusterRings(
+            directory.ringFiles(), hasher: identity.hasher, policies: try directory.storedPolicies(),
+            formats: identity.formats)
         known = (stamps, rings)
         return rings
     }

@@ -25,7 +25,7 @@ package final class Cluster: Sendable {
     package init(
         hasher: PathHasher, accounts: Ring, containers: Ring, objects: [UInt8: Ring], policies: [StoragePolicy],
         fragments: [UInt8: FragmentPlacement] = [:], nodes: any NodeDirectory, hasOtherProxies: Bool = true,
-        formats: FormatLevel = .original
+        formats: FormatLevel
     ) {
         self.hasher = hasher
         self.accounts = accounts
