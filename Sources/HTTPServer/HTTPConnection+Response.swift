@@ -130,7 +130,7 @@ extension HTTPConnection {
         var closes = response.closes
         withOutput {
             response.encoder.start(
-                status, headers: headers, contentLength: contentLength, date: loop.dateLine, closes: &closes, into: &$0)
+                status, headers: headers, contentLength: contentLength, date: loop.date(), closes: &closes, into: &$0)
         }
         response.closes = closes
     }

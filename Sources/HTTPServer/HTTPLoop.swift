@@ -15,8 +15,8 @@ final class HTTPLoop: @unchecked Sendable {
     let logger: Logger
     /// The time of the last sweep, so that requests need no clock; up to `sweepInterval` old.
     private(set) var now = NIODeadline.uptimeNanoseconds(0)
-    /// `Date: ...` with its CRLF, as of the last sweep.
-    private(set) var dateLine = ByteBuffer()
+    /// `Date: ...` with its CRLF, for `dateSecond`.
+    private var dateLine = ByteBuffer()
     private(set) var isDraining = false
     /// False once every response is to end its connection.
     var keepsAlive = true
@@ -68,11 +68,13 @@ extension HTTPLoop {
         }
     }
 
-    /// Brings time and date up to date; before the first connection is served, and then by each sweep.
-    func updateTime() {
-        now = eventLoop.now
+    /// Brings the time up to date; before the first connection is served, and then by each sweep.
+    func updateTime() { now = eventLoop.now }
+
+    /// The `Date` line. It reads the clock for each response, so that it is never before `Last-Modified`.
+    func date() -> ByteBuffer {
         let second = configuration.wallClock()
-        guard second != dateSecond else { return }
+        guard second != dateSecond else { return dateLine }
         dateSecond = second
         var line = ByteBuffer()
         line.reserveCapacity(40)
@@ -80,6 +82,7 @@ extension HTTPLoop {
         line.writeBytes(HTTPDate.text(second))
         line.writeCRLF()
         dateLine = line
+        return line
     }
 
     private func startSweeping() {

@@ -38,6 +38,31 @@ struct ImportMatchTests {
         #expect(again.versions.allSatisfy { $0.copy != nil } && again.extra.isEmpty)
     }
 
+    @Test(arguments: [1_000_000, 1_000_400])
+    func copiesThatWereDatedByTheNextSecondStillMatch(milliseconds: Int64) throws {
+        for id in ["a", nil] {
+            var original = entry(id, "1", at: 1000)
+            original.milliseconds = milliseconds
+            let versions = try copies(of: [entry(id, "1", at: 1001)])
+            #expect(try match([original], versions).versions[0].id.text == versions[0].versionID)
+            #expect(try match([original], versions).extra.isEmpty)
+        }
+        #expect(try match([entry(nil, "1", at: 1000)], [entry("null", "1", at: 1001)]).extra.isEmpty)
+        #expect(try match([entry(nil, "1", at: 1000)], [entry("null", "1", at: 1002)]).extra.count == 1)
+    }
+
+    @Test func aCopyFromAClockThatIsAheadIsKnownByItsMark() throws {
+        let (original, copy) = (entry(nil, "1", at: 1060), entry("null", "1", at: 1000))
+        let id = try #require(try match([original], []).versions.first?.id)
+        #expect(try match([original], [copy], marks: [mark(original, id: id.text)]).extra.isEmpty)
+        #expect(try match([original], [copy], marks: [mark(original, id: "1000.00000_1")]).extra.count == 1)
+    }
+
+    @Test func onlyAnIDShowsTheFractionOfAListedSecond() {
+        let ids = ["1000.40000_1", "1000.00000_1", "990.40000_1", "null"]
+        #expect(ids.map { entry($0, "1", at: 1000).followsListedSecond } == [true, false, false, false])
+    }
+
     @Test func deletingAVersionDoesNotShiftThoseOfTheSameSecond() throws {
         let there = [entry("b", "2", at: 1000), entry("a", "1", at: 1000)]
         let here = try copies(of: there)

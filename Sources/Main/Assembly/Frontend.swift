@@ -39,6 +39,8 @@ struct Frontend: Sendable {
     /// The configuration of a listener for clients.
     var httpConfiguration: HTTPConfiguration {
         var configuration = HTTPConfiguration()
+        // The clock that dates objects. `time` lags behind it by up to a tick of the kernel.
+        configuration.wallClock = { Int(WallClock.system.seconds) }
         let networks = settings.trustedProxies.compactMap { AddressRange($0) }
         if !networks.isEmpty {
             configuration.isTrustedProxy = { address in networks.contains { $0.contains(address) } }

@@ -74,12 +74,11 @@ struct SiteListing {
         add("<tr class=\"folder\">", cell(name), "<td></td><td></td></tr>\n")
     }
 
-    /// - Parameter modified: in 10 µs ticks.
-    mutating func add(object name: [UInt8], bytes: Int64, modified: UInt64) {
+    mutating func add(object name: [UInt8], bytes: Int64, modified: ObjectDate) {
         // The folder's own mark.
         guard name.count > prefix.count else { return }
         add("<tr class=\"object\">", cell(name), "<td>\(bytes)</td><td>")
-        add("", SwiftTimestamp.lastModified(modified), "</td></tr>\n")
+        add("", modified.header, "</td></tr>\n")
     }
 
     mutating func end() { add("</table>\n</body>\n</html>\n") }

@@ -69,6 +69,9 @@ class AWSTests(S3ClientTests):
 
     def test_files(self):
         self.make_files()
+        # The CLI compares a file's exact time with a whole second, so it repeats an upload made in that second.
+        for path in self.files.rglob("*"):
+            os.utime(path, (path.stat().st_mtime - 1,) * 2)
         bucket, other = f"s3://{self.name}", f"s3://{self.name}-new"
         self.aws("sync", "files", f"{bucket}/all")
         self.assertEqual(self.aws("sync", "files", f"{bucket}/all"), "", "nothing is sent twice")

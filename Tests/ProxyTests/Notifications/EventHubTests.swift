@@ -16,7 +16,9 @@ import Testing
     }
 
     private func event(_ key: String, account: String = "a") -> LiveEvent {
-        LiveEvent(.put, account: account.bytes, bucket: "b".bytes, key: key.bytes, at: Timestamp(ticks: 1))
+        LiveEvent(
+            .put, account: account.bytes, bucket: "b".bytes, key: key.bytes, at: Timestamp(ticks: 1),
+            date: ObjectDate(.never, now: .never))
     }
 
     /// - Parameter other: `nil` if the poll does not arrive.

@@ -24,12 +24,17 @@ import Testing
         let event = try #require(
             source.events(
                 .put, of: object, EventSource.Subject(etag: Array("e".utf8), size: 5), at: time,
-                now: { Timestamp(ticks: 7) }
+                date: ObjectDate(time, now: time), now: { Timestamp(ticks: 7) }
             ).first)
         let record = String(decoding: event.record, as: UTF8.self)
         #expect(record.contains("\"key\": \"red+flower%2520.jpg\""))
         #expect(record.contains("\"eventTime\": \"2026-05-28T20:26:40.123Z\""))
-        #expect(source.events(.deletion, of: object, EventSource.Subject(), at: time, now: { time }).isEmpty)
+        func events(_ kind: NotificationRules.Event) -> [WaitingEvent] {
+            let date = ObjectDate(time, now: Timestamp(ticks: time.ticks - 300_000))
+            return source.events(kind, of: object, EventSource.Subject(), at: time, date: date) { time }
+        }
+        #expect(events(.put).first?.record.text.contains("2026-05-28T20:26:37.123Z") == true)
+        #expect(events(.deletion).isEmpty)
         let isWritten = await cluster.run { loop, then in
             event.write(loop, beside: cluster.target("o")) { then($0 == nil) }
         }

@@ -1,4 +1,5 @@
 import HTTPServer
+import StorageWire
 import Testing
 
 @testable import Proxy
@@ -71,7 +72,7 @@ import Testing
             _ = try? stored?.copied(headers, keepsManifest: false, now: now, constraints: constraints)
             _ = try? BodyLength(headers, constraints: constraints)
             _ = try? ObjectName.destination(headers, account: [97], constraints: constraints)
-            _ = Preconditions(headers).evaluate(etag: text, timestamp: now)
+            _ = Preconditions(headers).evaluate(etag: text, modified: ObjectDate(.never, now: .never))
             let rights = MetadataUpdate.Rights(isOwner: true, isResellerAdmin: true)
             _ = try? MetadataUpdate(container: headers, rights: rights, constraints: constraints)
             _ = try? MetadataUpdate(account: headers, rights: rights, constraints: constraints)

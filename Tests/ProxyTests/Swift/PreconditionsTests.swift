@@ -1,3 +1,4 @@
+import StorageWire
 import Testing
 
 @testable import Proxy
@@ -6,7 +7,7 @@ import Testing
 @Suite struct PreconditionsTests {
     private let etag = Array("abc".utf8)
     /// Shown as Sun, 06 Nov 1994 08:49:37 GMT.
-    private let timestamp: UInt64 = 78_411_177_650_000
+    private let date = ObjectDate(Timestamp(ticks: 78_411_177_750_000), now: Timestamp(ticks: 78_411_180_000_000))
 
     private static let same = "Sun, 06 Nov 1994 08:49:37 GMT"
     private static let before = "Sun, 06 Nov 1994 08:49:36 GMT"
@@ -39,8 +40,8 @@ import Testing
         ] as [([(String, String)], Preconditions.Outcome)])
     func outcomes(_ headers: [(String, String)], _ outcome: Preconditions.Outcome) {
         let conditions = Preconditions(headers.map { MetadataItem($0.0, $0.1) })
-        #expect(conditions.evaluate(etag: etag, timestamp: timestamp) == outcome)
-        #expect(conditions.evaluate(etag: Array("\"abc\"".utf8), timestamp: timestamp) == outcome)
+        #expect(conditions.evaluate(etag: etag, modified: date) == outcome)
+        #expect(conditions.evaluate(etag: Array("\"abc\"".utf8), modified: date) == outcome)
     }
 
     /// Nobody gets the rest of something else than he has the beginning of.
@@ -51,8 +52,23 @@ import Testing
     func ranges(_ value: String, _ isAllowed: Bool) {
         let conditions = Preconditions([MetadataItem("If-Range", value)])
         #expect(conditions.isEmpty)
-        #expect(conditions.allowsRange(etag: etag, timestamp: timestamp) == isAllowed)
-        #expect(Preconditions([]).allowsRange(etag: etag, timestamp: timestamp))
+        #expect(conditions.allowsRange(etag: etag, modified: date) == isAllowed)
+        #expect(Preconditions([]).allowsRange(etag: etag, modified: date))
+    }
+
+    /// Written at 08:49:39 by a clock that is two seconds ahead.
+    @Test(arguments: [
+        (before, false), (same, true), (after, false), ("Sun, 06 Nov 1994 08:49:39 GMT", true),
+    ])
+    func aTimeInTheFutureIsShownAsThePresent(_ text: String, _ isUnmodified: Bool) {
+        let date = ObjectDate(Timestamp(ticks: 78_411_177_950_000), now: Timestamp(ticks: 78_411_177_750_000))
+        #expect(date.header.text == Self.same && date.s3.text == "1994-11-06T08:49:37.000Z")
+        func conditions(_ name: String) -> Preconditions { Preconditions([MetadataItem(name, text)]) }
+        let cached = conditions("If-Modified-Since").evaluateInOrder(etag: etag, modified: date)
+        #expect(cached == (isUnmodified ? .notModified : .proceed))
+        let guarded = conditions("If-Unmodified-Since").evaluateInOrder(etag: etag, modified: date)
+        #expect(guarded == (isUnmodified ? .proceed : .failed))
+        #expect(conditions("If-Range").allowsRange(etag: etag, modified: date) == isUnmodified)
     }
 
     @Test func missingObjects() {

@@ -21,8 +21,8 @@ import Testing
             site, account: Array("AUTH_a".utf8), container: Array("c&".utf8), prefix: Array(prefix.utf8),
             hasParent: !prefix.isEmpty, query: Array(query.utf8))
         listing.add(folder: Array((prefix + "é/").utf8))
-        listing.add(object: Array(prefix.utf8), bytes: 0, modified: 0)
-        listing.add(object: Array((prefix + "a <b>\"?").utf8), bytes: 7, modified: 0)
+        listing.add(object: Array(prefix.utf8), bytes: 0, modified: ObjectDate(.never, now: .never))
+        listing.add(object: Array((prefix + "a <b>\"?").utf8), bytes: 7, modified: ObjectDate(.never, now: .never))
         listing.end()
         return String(decoding: listing.page, as: UTF8.self)
     }

@@ -18,13 +18,13 @@ import Testing
     func forms(_ ticks: UInt64, _ header: String, _ iso: String, _ lastModified: String) {
         #expect(SwiftTimestamp.header(ticks) == Array(header.utf8))
         #expect(SwiftTimestamp.iso(ticks) == Array(iso.utf8))
-        #expect(SwiftTimestamp.lastModified(ticks) == Array(lastModified.utf8))
+        #expect(SwiftTimestamp.containerModified(ticks) == Array(lastModified.utf8))
     }
 
     @Test func extremesDoNotTrap() {
         #expect(SwiftTimestamp.header(.max).count == 16)
         #expect(SwiftTimestamp.iso(.max).count == 26)
-        #expect(SwiftTimestamp.lastModified(.max).count == 29)
+        #expect(SwiftTimestamp.containerModified(.max).count == 29)
     }
 }
 

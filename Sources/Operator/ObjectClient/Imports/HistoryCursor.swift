@@ -24,8 +24,7 @@ struct HistoryCursor {
     mutating func take() throws -> ObjectHistory {
         var history = ObjectHistory()
         let wanted = key
-        while var entry = entries.first, entry.location.key == wanted {
-            if entry.versionID == nil { entry.milliseconds = (entry.modified?.seconds ?? 0) * 1000 }
+        while let entry = entries.first, entry.location.key == wanted {
             try history.entries.appendWithinLimit(entry)
             entries.removeFirst()
             try fill()

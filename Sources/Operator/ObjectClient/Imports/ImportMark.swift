@@ -26,10 +26,13 @@ struct ImportMark: Equatable {
 
     var text: String { "\(origin) \(id) \(content) \(tags)" }
 
-    /// Whether an import from this origin wrote the entry. A copy that has inherited the mark has another id or time.
+    /// Whether an import from this origin wrote the entry. A copy that has inherited the mark has another id or a later time.
     func isOf(_ copy: ObjectEntry, from origin: String) -> Bool {
         guard origin == self.origin else { return false }
-        return copy.isNullVersion ? VersionStamp(parsing: id)?.seconds == copy.modified?.seconds : copy.versionID == id
+        guard copy.isNullVersion else { return copy.versionID == id }
+        guard let stamp = VersionStamp(parsing: id), let listed = copy.modified else { return false }
+        // 1.0 rounds up, and a time in the future is listed as the present.
+        return (listed.seconds - 1) * VersionStamp.ticksPerSecond < stamp.ticks
     }
 }
 
@@ -47,8 +50,8 @@ extension ImportMark {
 }
 
 extension VersionStamp {
-    /// Rounded up, as in a Ringfort's listings.
-    var seconds: Int64 { (ticks + Self.ticksPerSecond - 1) / Self.ticksPerSecond }
+    /// Rounded down, as in a Ringfort's listings.
+    var seconds: Int64 { ticks / Self.ticksPerSecond }
 }
 
 extension ObjectEntry {

@@ -28,10 +28,12 @@ struct KeyMatch {
             // A time before 1970 gives no valid id.
             var id = VersionStamp(parsing: text) ?? VersionStamp(ticks: VersionStamp.ticksPerSecond)
             let listed = original.milliseconds * 100
+            // 1.0 gave copies the next whole second if the source had no versions, or was a Ringfort.
+            let roundedUp = (original.milliseconds / 1000 + 1) * VersionStamp.ticksPerSecond
             var found: Int?
             for (index, ticks) in free[id.tieBreak] ?? []
             where !taken.contains(index) && here[index].kind == original.kind
-                && (ticks == id.ticks || (listed..<listed + Self.maxShift).contains(ticks))
+                && (ticks == id.ticks || [listed, roundedUp].contains { ($0..<$0 + Self.maxShift).contains(ticks) })
             {
                 if try Self.isCopy(here[index], of: original, mark) {
                     found = index
@@ -45,7 +47,7 @@ struct KeyMatch {
             // A copy from before versioning has no place among other versions.
             if found == nil, original.isNullVersion, source.entries.count == 1,
                 let index = here.firstIndex(where: \.isNullVersion), here[index].kind == original.kind,
-                here[index].modified?.seconds == id.seconds, try Self.isCopy(here[index], of: original, mark)
+                try Self.hasTime(here[index], of: id, mark), try Self.isCopy(here[index], of: original, mark)
             {
                 found = index
             }
@@ -59,6 +61,15 @@ struct KeyMatch {
     /// Has a version copied again, in place of its present copy.
     mutating func discardCopy(at index: Int) {
         if let copy = versions[index].copy.take() { extra.insert(copy, at: 0) }
+    }
+
+    /// Whether a copy without an id was dated by this one, exactly or rounded up.
+    private static func hasTime(_ copy: ObjectEntry, of id: VersionStamp, _ mark: (ObjectEntry) throws -> ImportMark?)
+        throws -> Bool
+    {
+        guard let listed = copy.modified?.seconds else { return false }
+        // If the source's clock is ahead, the copy is listed with the present time.
+        return try listed < id.seconds ? mark(copy)?.id == id.text : listed <= id.seconds + 1
     }
 
     private static func isCopy(

@@ -118,7 +118,8 @@ package struct ReplicaImport: Sendable {
         var originals: [String: VersionStamp] = [:]
         var unnamed: Set<String> = []
         var sourceKeys: [String: String?] = [:]
-        for entry in listed.entries where until.map({ entry.milliseconds / 1000 <= $0 }) ?? true {
+        for entry in listed.entries {
+            if let until, entry.milliseconds / 1000 + (entry.followsListedSecond ? 1 : 0) > until { continue }
             let copy = entry.versionID ?? "null"
             // A version that cannot be read fails when it is copied.
             if entry.kind == .object,

@@ -35,6 +35,7 @@ struct ListingPage {
             throw S3Failure.malformed("it lists an object without a time")
         }
         var entry = ObjectEntry(location: bucket.appending(ObjectKey(bytes: row.key)), modified: modified)
+        entry.milliseconds = modified.milliseconds(listed: time)
         if row.isDeleteMarker {
             entry.kind = .deleteMarker
         } else {
@@ -46,7 +47,6 @@ struct ListingPage {
             guard !id.isEmpty else { throw S3Failure.malformed("it lacks VersionId") }
             guard let isLatest = row.isLatest else { throw S3Failure.malformed("it lacks IsLatest") }
             entry.versionID = id
-            entry.milliseconds = modified.milliseconds(listed: time)
             entry.isLatest = isLatest
         }
         return entry

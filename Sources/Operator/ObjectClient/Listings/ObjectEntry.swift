@@ -17,7 +17,7 @@ package struct ObjectEntry: Sendable {
     /// `nil` stands for whichever version is current.
     package var versionID: String?
     package var isLatest = true
-    /// The listed time of a version, since 1970.
+    /// The listed time, since 1970. `modified` is rounded up.
     var milliseconds: Int64 = 0
 
     /// 1 PiB, far above S3's limit, so that offsets cannot overflow.
@@ -25,6 +25,12 @@ package struct ObjectEntry: Sendable {
 
     /// A header that makes a request fail if the object has been replaced.
     func condition(_ name: String) -> [HTTPField] { etag.map { [HTTPField(name, "\"\($0)\"")] } ?? [] }
+
+    /// Whether the id of a Ringfort's version shows that it was written after the start of its listed second.
+    var followsListedSecond: Bool {
+        guard let stamp = versionID.flatMap({ VersionStamp(parsing: $0) }) else { return false }
+        return stamp.seconds * 1000 == milliseconds && stamp.ticks > milliseconds * 100
+    }
 
     static func unquoted(_ etag: String) -> String { etag.utf8.filter { $0 != UInt8(ascii: "\"") }.text }
 

@@ -14,9 +14,10 @@ extension S3Client {
     package func buckets() throws -> [ObjectEntry] {
         let result = try document("ListAllMyBucketsResult", S3Request("GET", nil))
         return try (result.child("Buckets")?.all("Bucket") ?? []).map { row in
+            // Rounded down like the dates of a Ringfort's objects, with which an import compares it.
             ObjectEntry(
                 location: S3Location(bucket: try row.required("Name")), kind: .bucket,
-                modified: row.value(of: "CreationDate").flatMap(ObjectTime.init(listed:)))
+                modified: row.value(of: "CreationDate").flatMap(Moment.seconds).map(ObjectTime.init(seconds:)))
         }
     }
 

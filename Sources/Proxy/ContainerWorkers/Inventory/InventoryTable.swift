@@ -11,7 +11,7 @@ struct InventoryTable {
     let configuration: InventoryConfiguration
 
     /// - Parameter item: no subdirectory.
-    func line(_ item: VersionListing.Item, in cluster: Cluster) -> [UInt8] {
+    func line(_ item: VersionListing.Item, in cluster: Cluster, now: Timestamp) -> [UInt8] {
         guard case .version(let row, let id, let isLatest) = item else { return [] }
         let value = try? ObjectRowValue(decoding: row.value)
         let type = StoredType(value?.contentType ?? [])
@@ -23,7 +23,7 @@ struct InventoryTable {
         for field in configuration.fields {
             switch field {
             // A mark of deletion has a time, and nothing else.
-            case .lastModified: columns.append(SwiftTimestamp.s3(row.modified.ticks))
+            case .lastModified: columns.append(ObjectDate(row.modified, now: now).s3)
             case _ where isMark: columns.append([])
             case .size: columns.append(Array("\(type.link?.size ?? type.size(of: row.bytes))".utf8))
             case .etag: columns.append(row.visibleETag)

@@ -115,8 +115,9 @@ final class InventoryWrite {
         guard completion != nil else { return }
         let isLast = marker == nil
         let (table, packer, cluster) = (table, packer, loop.cluster)
+        let now = Timestamp(ticks: loop.timestamps.wallTicks())
         loop.workers.run(on: loop.eventLoop) {
-            packer.pack(items.flatMap { table.line($0, in: cluster) }, isLast: isLast)
+            packer.pack(items.flatMap { table.line($0, in: cluster, now: now) }, isLast: isLast)
         }.assumeIsolated().whenComplete { [self] result in
             guard case .success(let packed) = result, let upload else { return end("the list can't be packed") }
             upload.write(packed)

@@ -43,7 +43,8 @@ extension BucketPermit {
     /// Tells listeners that the bucket was created or deleted.
     func publish(_ change: LiveEvent.Name) {
         guard let hub = loop.listeners, hub.wants(change, account: account, bucket: name, key: []) else { return }
-        var event = LiveEvent(change, account: account, bucket: name, at: loop.timestamps.next())
+        let time = loop.timestamps.next()
+        var event = LiveEvent(change, account: account, bucket: name, at: time, date: loop.date(of: time))
         event.sender = EventSource(nil, request.eventOrigin).sender
         hub.publish(event)
     }

@@ -58,32 +58,28 @@ package struct Preconditions: Sendable {
     }
 
     /// For GET and HEAD of an object that exists.
-    /// - Parameters:
-    ///   - etag: with or without quotes.
-    ///   - timestamp: of the object, in 10 µs ticks; dates are compared with its `Last-Modified`.
-    package func evaluate(etag: [UInt8], timestamp: UInt64) -> Outcome {
+    /// - Parameter etag: with or without quotes.
+    package func evaluate(etag: [UInt8], modified: ObjectDate) -> Outcome {
         let tag = Self.unquoted(etag)
-        let lastModified = SwiftTimestamp.ceilingSeconds(timestamp)
         if let ifNoneMatch, ifNoneMatch.contains(tag) { return .notModified }
         if let ifMatch, !ifMatch.contains(tag) { return .failed }
-        if let ifModifiedSince, lastModified <= ifModifiedSince { return .notModified }
-        if let ifUnmodifiedSince, lastModified > ifUnmodifiedSince { return .failed }
+        if let ifModifiedSince, !modified.isAfter(ifModifiedSince) { return .notModified }
+        if let ifUnmodifiedSince, modified.isAfter(ifUnmodifiedSince) { return .failed }
         return .proceed
     }
 
     /// The same as RFC 9110 13.2.2 has it, and the S3 API: a tag that is given counts, and the date beside it does not.
-    package func evaluateInOrder(etag: [UInt8], timestamp: UInt64) -> Outcome {
+    package func evaluateInOrder(etag: [UInt8], modified: ObjectDate) -> Outcome {
         let tag = Self.unquoted(etag)
-        let lastModified = SwiftTimestamp.ceilingSeconds(timestamp)
         if let ifMatch {
             guard ifMatch.contains(tag) else { return .failed }
-        } else if let ifUnmodifiedSince, lastModified > ifUnmodifiedSince {
+        } else if let ifUnmodifiedSince, modified.isAfter(ifUnmodifiedSince) {
             return .failed
         }
         if let ifNoneMatch {
             return ifNoneMatch.contains(tag) ? .notModified : .proceed
         }
-        if let ifModifiedSince, lastModified <= ifModifiedSince { return .notModified }
+        if let ifModifiedSince, !modified.isAfter(ifModifiedSince) { return .notModified }
         return .proceed
     }
 
@@ -99,9 +95,9 @@ package struct Preconditions: Sendable {
     package var hasTags: Bool { ifMatch != nil || ifNoneMatch != nil }
 
     /// Whether a part may be sent: not to somebody who has the beginning of what was there before (RFC 9110 13.1.5).
-    package func allowsRange(etag: [UInt8], timestamp: UInt64) -> Bool {
+    package func allowsRange(etag: [UInt8], modified: ObjectDate) -> Bool {
         guard let ifRange else { return true }
-        if let date = HTTPDate.parse(ifRange) { return date == SwiftTimestamp.ceilingSeconds(timestamp) }
+        if let date = HTTPDate.parse(ifRange) { return modified.matches(date) }
         return Self.unquoted(ifRange) == Self.unquoted(etag)
     }
 

@@ -23,6 +23,9 @@ extension OpenObject {
         case noSuchPart
     }
 
+    /// What `Last-Modified` shows.
+    package var date: ObjectDate { request.date(of: modified) }
+
     /// For several ranges this changes `view.contentType`, so render the headers after it.
     package func select() -> Selection {
         request.objectSize = view.size
@@ -30,13 +33,13 @@ extension OpenObject {
         if !preconditions.isEmpty {
             let outcome =
                 request.call.api == .s3
-                ? preconditions.evaluateInOrder(etag: view.etag, timestamp: modified.ticks)
-                : preconditions.evaluate(etag: view.etag, timestamp: modified.ticks)
+                ? preconditions.evaluateInOrder(etag: view.etag, modified: date)
+                : preconditions.evaluate(etag: view.etag, modified: date)
             if outcome != .proceed { return outcome == .notModified ? .notModified : .preconditionFailed }
         }
         if let part = view.part { return part.range.map { .content(.range($0)) } ?? .noSuchPart }
         guard let size = view.size, let header = request.head.value(of: "range"),
-            preconditions.allowsRange(etag: view.etag, timestamp: modified.ticks)
+            preconditions.allowsRange(etag: view.etag, modified: date)
         else { return .content(.whole) }
         switch RangeHeader.resolve(header, size: size) {
         case .whole: return .content(.whole)

@@ -373,6 +373,8 @@ extension ProxyRequest {
     package var timestamps: TimestampSource { loop.timestamps }
     /// By the clock of this machine.
     package var now: Timestamp { Timestamp(ticks: loop.timestamps.wallTicks()) }
+    /// How this request's response dates what was written at that time.
+    package func date(of written: Timestamp) -> ObjectDate { loop.date(of: written) }
     /// Whether a large body's SHA-256 is best computed with those of others. Alone, two threads hash it sooner.
     package var hashesInLanes: Bool { loop.digestLanes.takesSHA256 && loop.digestLanes.openBodies > 1 }
     package var isRead: Bool { head.method == .get || head.method == .head }

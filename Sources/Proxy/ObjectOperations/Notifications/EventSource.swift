@@ -79,7 +79,7 @@ package final class EventSource: Sendable {
     ///   - now: gives times that no other event has.
     func events(
         _ event: NotificationRules.Event, of target: ObjectTarget, _ subject: Subject, at written: Timestamp,
-        targets: NotificationTargets? = nil, now: () -> Timestamp
+        date: ObjectDate, targets: NotificationTargets? = nil, now: () -> Timestamp
     ) -> [WaitingEvent] {
         var event = event
         if origin.isLifecycle {
@@ -90,7 +90,7 @@ package final class EventSource: Sendable {
             WaitingEvent(target: ReplicaCopy.target, time: now(), record: $0.record)
         }
         if let rule = rules?.rule(for: event, key: target.object) {
-            let record = record(event, of: target, subject, at: written, rule: rule.id)
+            let record = record(event, of: target, subject, at: written, date: date, rule: rule.id)
             let name = targets?.name(for: rule) ?? rule.target
             all.append(WaitingEvent(target: name, time: now(), record: JSONValue.object([record]).encoded))
         }
@@ -112,7 +112,8 @@ package final class EventSource: Sendable {
 
     /// Source: Amazon S3 User Guide, "Event message structure".
     private func record(
-        _ event: NotificationRules.Event, of target: ObjectTarget, _ subject: Subject, at time: Timestamp, rule: [UInt8]
+        _ event: NotificationRules.Event, of target: ObjectTarget, _ subject: Subject, at time: Timestamp,
+        date: ObjectDate, rule: [UInt8]
     ) -> JSONMember {
         func text(_ bytes: some Sequence<UInt8>) -> JSONValue { .string(String(decoding: Array(bytes), as: UTF8.self)) }
         func object(_ members: JSONMember?...) -> JSONValue { .object(members.compactMap { $0 }) }
@@ -130,7 +131,7 @@ package final class EventSource: Sendable {
         let record = object(
             JSONMember("eventVersion", .string("2.1")), JSONMember("eventSource", .string("aws:s3")),
             JSONMember("awsRegion", .string("us-east-1")),
-            JSONMember("eventTime", text(Self.time(time.ticks))), JSONMember("eventName", .string(event.rawValue)),
+            JSONMember("eventTime", text(Self.time(date.ticks))), JSONMember("eventName", .string(event.rawValue)),
             JSONMember("userIdentity", object(JSONMember("principalId", text(origin.principal)))),
             JSONMember("requestParameters", object(JSONMember("sourceIPAddress", .string(origin.address)))),
             JSONMember(
@@ -184,7 +185,8 @@ extension ObjectTarget {
     ) {
         guard let events else { return then(nil) }
         let time = time ?? loop.timestamps.next()
-        let all = events.events(event, of: self, subject, at: time, targets: loop.settings?.notifications) {
+        let date = loop.date(of: time)
+        let all = events.events(event, of: self, subject, at: time, date: date, targets: loop.settings?.notifications) {
             loop.timestamps.next()
         }
         func write(_ rest: ArraySlice<WaitingEvent>) {

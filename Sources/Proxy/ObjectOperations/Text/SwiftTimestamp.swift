@@ -29,14 +29,9 @@ package enum SwiftTimestamp {
         return text
     }
 
-    /// `Last-Modified`: RFC 9110 5.6.7 (IMF-fixdate) of the second at or after the timestamp.
-    package static func lastModified(_ ticks: UInt64) -> [UInt8] {
-        HTTPDate.text(Int(ceilingSeconds(ticks)))
-    }
-
-    /// The second that `Last-Modified` shows: rounded up, so that it is never before the write.
-    package static func ceilingSeconds(_ ticks: UInt64) -> Int64 {
-        seconds(ticks) + (ticks % ticksPerSecond == 0 ? 0 : 1)
+    /// A container's `Last-Modified`, which OpenStack Swift's tests expect rounded up. Objects have `ObjectDate`.
+    package static func containerModified(_ ticks: UInt64) -> [UInt8] {
+        HTTPDate.text(Int(seconds(ticks)) + (ticks % ticksPerSecond == 0 ? 0 : 1))
     }
 
     private static func seconds(_ ticks: UInt64) -> Int64 {
@@ -59,9 +54,9 @@ package enum SwiftTimestamp {
 }
 
 extension SwiftTimestamp {
-    /// `2009-10-12T17:50:30.000Z`, as S3's documents have it: the second that `Last-Modified` shows.
+    /// `2009-10-12T17:50:30.000Z`, as S3's documents have it: rounded down to the second.
     package static func s3(_ ticks: UInt64) -> [UInt8] {
-        Array(iso(UInt64(clamping: ceilingSeconds(ticks)) * ticksPerSecond).dropLast(3)) + [UInt8(ascii: "Z")]
+        Array(iso(ticks - ticks % ticksPerSecond).dropLast(3)) + [UInt8(ascii: "Z")]
     }
 
     package static func s3(seconds: Int64) -> [UInt8] { s3(UInt64(clamping: seconds) * ticksPerSecond) }

@@ -43,7 +43,7 @@ enum S3Buckets {
                 let created = (try? ContainerRowValue(decoding: row.value))?.put ?? row.timestamp
                 xml.add("Bucket") { xml in
                     xml.add("Name", row.name)
-                    xml.add("CreationDate", SwiftTimestamp.s3(created.ticks))
+                    xml.add("CreationDate", permit.request.date(of: created).s3)
                     if !region.isEmpty { xml.add("BucketRegion", region) }
                 }
             }

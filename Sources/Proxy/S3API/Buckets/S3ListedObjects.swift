@@ -7,6 +7,7 @@ import StorageWire
 ///
 /// Neighbors mostly have the same stored content type, so it keeps what it read from the last one.
 struct S3ListedObjects {
+    let now: Timestamp
     private let cluster: Cluster
     private var contentType: [UInt8]?
     private var modified: Timestamp?
@@ -15,12 +16,15 @@ struct S3ListedObjects {
     private var checksum: (algorithm: [UInt8], kind: ChecksumKind)?
     private var storageClass: [UInt8] = []
 
-    init(_ cluster: Cluster) { self.cluster = cluster }
+    init(_ request: ProxyRequest) {
+        cluster = request.cluster
+        now = request.now
+    }
 
     mutating func add(_ row: TableRow, to xml: inout XMLWriter) {
         let value = (try? ObjectRowValue(decoding: row.value)) ?? ObjectRowValue(etag: [], contentType: [])
         if value.contentType != contentType { read(value.contentType) }
-        xml.add("LastModified", epochSeconds: SwiftTimestamp.ceilingSeconds((modified ?? row.timestamp).ticks))
+        xml.add("LastModified", epochSeconds: ObjectDate(modified ?? row.timestamp, now: now).seconds)
         xml.add("ETag", quoted: etag ?? ByteText.hex(value.etag))
         if let checksum {
             xml.add("ChecksumAlgorithm", checksum.algorithm)

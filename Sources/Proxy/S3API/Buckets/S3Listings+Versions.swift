@@ -97,7 +97,7 @@ private struct VersionWriter {
     init(_ permit: BucketPermit, _ encoding: S3NameEncoding) {
         owner = permit.account
         self.encoding = encoding
-        objects = S3ListedObjects(permit.request.cluster)
+        objects = S3ListedObjects(permit.request)
     }
 
     mutating func add(_ item: VersionListing.Item, to xml: inout XMLWriter) {
@@ -111,7 +111,7 @@ private struct VersionWriter {
                 xml.add("VersionId", name(of: id, key))
                 xml.add("IsLatest", isLatest)
                 if isDeleteMarker {
-                    xml.add("LastModified", SwiftTimestamp.s3((id?.timestamp ?? row.timestamp).ticks))
+                    xml.add("LastModified", ObjectDate(id?.timestamp ?? row.timestamp, now: objects.now).s3)
                 } else {
                     objects.add(row, to: &xml)
                     details.add(row, to: &xml)

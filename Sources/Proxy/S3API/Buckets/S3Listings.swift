@@ -66,7 +66,7 @@ enum S3Listings {
         var count = 0
         var last: [UInt8] = []
         var prefixes: [[UInt8]] = []
-        var objects = S3ListedObjects(permit.request.cluster)
+        var objects = S3ListedObjects(permit.request)
         try page.forEach { entry in
             count += 1
             guard count <= query.limit else { return }

@@ -71,7 +71,7 @@ enum S3Parts {
         for (number, row) in shown {
             xml.add("Part") { xml in
                 xml.add("PartNumber", number)
-                xml.add("LastModified", SwiftTimestamp.s3(row.timestamp.ticks))
+                xml.add("LastModified", request.date(of: row.timestamp).s3)
                 xml.add("ETag", Preconditions.quoted(row.etag))
                 xml.add("Size", row.bytes)
                 if let checksum = row.checksum { xml.add(checksum) }

@@ -119,7 +119,7 @@ enum S3Uploads {
                 xml.add("UploadId", id)
                 xml.addInitiatorAndOwner(type?.uploader ?? permit.account)
                 xml.add("StorageClass", permit.request.cluster.storageClass(of: type))
-                xml.add("Initiated", SwiftTimestamp.s3(row.timestamp.ticks))
+                xml.add("Initiated", permit.request.date(of: row.timestamp).s3)
             }
         }
     }

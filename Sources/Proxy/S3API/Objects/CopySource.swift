@@ -89,7 +89,7 @@ extension CopySource {
             guard name.hasPrefixIgnoringCase(prefix) else { return }
             fields.append(MetadataItem(name: Array(name.dropFirst(prefix.utf8CodeUnitCount)), value: Array(value)))
         }
-        let verdict = Preconditions(fields).evaluateInOrder(etag: object.view.etag, timestamp: object.modified.ticks)
+        let verdict = Preconditions(fields).evaluateInOrder(etag: object.view.etag, modified: object.date)
         guard verdict == .proceed else { throw S3Error(.preconditionFailed) }
     }
 }

@@ -187,7 +187,7 @@ private final class CopyReply {
 
     func response(_ stored: StoredObject) -> ProxyResponse {
         var xml = XMLWriter(isPart ? "CopyPartResult" : "CopyObjectResult")
-        xml.add("LastModified", SwiftTimestamp.s3(stored.timestamp.ticks))
+        xml.add("LastModified", request.date(of: stored.timestamp).s3)
         xml.add("ETag", Preconditions.quoted(ByteText.hex(stored.etag)))
         if let checksum = copy?.checksum {
             xml.add(checksum)

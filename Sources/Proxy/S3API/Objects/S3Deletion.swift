@@ -17,7 +17,7 @@ struct S3Deletion {
     private var loop: ProxyLoop { permit.loop }
     private var target: ObjectTarget { permit.target.forDeletion }
     private var check: ReservedDeletion.Condition? {
-        condition.isEmpty ? nil : { [condition] in condition.allows($0, $1) }
+        condition.isEmpty ? nil : { [condition, now = request.now] in condition.allows($0, $1, now: now) }
     }
 
     func run() async throws -> Deleted {
@@ -64,7 +64,7 @@ struct S3Deletion {
     /// The object is copied to the archive first, which takes longer than it could be reserved.
     private func removeArchiving() async throws -> Deleted {
         guard let found = try await loop.find(target) else { return try await applyConditionToAbsence() }
-        guard condition.allows(found.head, found.reply) else { throw S3Error(.preconditionFailed) }
+        guard condition.allows(found.head, found.reply, now: request.now) else { throw S3Error(.preconditionFailed) }
         try confirm(await request.wait { ObjectRemoval.run(loop, target, completion: $0) })
         return Deleted(version: permit.version?.text)
     }

@@ -22,12 +22,13 @@ enum S3ObjectHeaders {
             object.view.contentType.withUnsafeBytes { headers.append("Content-Type", bytes: $0) }
         }
         if !object.view.etag.isEmpty { headers.append("ETag", bytes: Preconditions.quoted(object.view.etag)) }
-        headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(modified.ticks))
+        headers.append("Last-Modified", bytes: object.date.header)
         headers.append("Accept-Ranges", "bytes")
         addItems(of: object, parameters, to: &headers)
         if object.options.keepsPointer {
             let keepsManifest = S3StoredVersion.keepsManifest(of: object.head, lock: permit.bucket.lock, permit.loop)
-            S3StoredVersion.describe(object.head, object.reply, keepsManifest: keepsManifest, in: &headers)
+            S3StoredVersion.describe(
+                object.head, object.reply, keepsManifest: keepsManifest, now: request.now, in: &headers)
         }
         let type = StoredType(object.head.contentType)
         if type.policy != nil || type.storageClass != nil {
@@ -54,7 +55,7 @@ enum S3ObjectHeaders {
                 headers.append(name, bytes: value)
             }
         }
-        headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(object.modified.ticks))
+        headers.append("Last-Modified", bytes: object.date.header)
         return headers
     }
 

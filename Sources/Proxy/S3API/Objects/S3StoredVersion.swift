@@ -29,12 +29,13 @@ enum S3StoredVersion {
     }
 
     static func describe(
-        _ object: ObjectHead, _ reply: ObjectReply, keepsManifest: Bool, in headers: inout ResponseHeaders
+        _ object: ObjectHead, _ reply: ObjectReply, keepsManifest: Bool, now: Timestamp,
+        in headers: inout ResponseHeaders
     ) {
         // A Swift POST changes `LastModified`. A `null` version is written again when it is replaced, but keeps its id.
         let null = VersionName.decode(object.object).flatMap { $0.id.isNull ? $0.id : nil }
         let written = min(object.modified(reply.timestamp), null?.timestamp ?? reply.dataTimestamp)
-        headers.append("x-ringfort-written", SwiftTimestamp.ceilingSeconds(written.ticks))
+        headers.append("x-ringfort-written", ObjectDate(written, now: now).seconds)
         if let expiry = object.keyExpiry { headers.append("x-ringfort-expiry", Int64(clamping: expiry)) }
         if let mark = object.item(S3Item.importMark) { headers.append("x-ringfort-import", bytes: mark) }
         if let link = object.link {

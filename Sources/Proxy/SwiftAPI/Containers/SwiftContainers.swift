@@ -24,7 +24,7 @@ enum SwiftContainers {
         let page = try await permit.list(query.list(permit.table), conditions: conditions)
         let state = try await permit.recount(page.state)
         guard state.isLive, let head = state.head else { throw OperationError(.notFound) }
-        let body = try render(page, of: head, as: query.format)
+        let body = try render(page, of: head, as: query.format, now: request.now)
         return query.response(headers(of: head, state, permit), body: body, isEmpty: page.count == 0)
     }
 
@@ -77,7 +77,7 @@ enum SwiftContainers {
         let progress = [TableHead.syncPointName, S3Item.inventoryDays]
         let changes = head.metadata.lazy.filter { !progress.contains($0.name) }.map(\.timestamp)
         let modified = max(head.put, changes.max() ?? .never)
-        headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(modified.ticks))
+        headers.append("Last-Modified", bytes: SwiftTimestamp.containerModified(modified.ticks))
         headers.append("X-Storage-Policy", permit.request.cluster.policyName(head.policy))
         headers.append("Accept-Ranges", "bytes")
         for item in permit.request.linkKeys.visibleItems(of: head)
@@ -85,7 +85,9 @@ enum SwiftContainers {
         return headers
     }
 
-    private static func render(_ page: ListingPage, of head: TableHead, as format: ListingFormat) throws -> ByteBuffer {
+    private static func render(_ page: ListingPage, of head: TableHead, as format: ListingFormat, now: Timestamp) throws
+        -> ByteBuffer
+    {
         var renderer = ListingRenderer(.container, named: head.container, format: format)
         var body = ByteBuffer()
         body.reserveCapacity(64 + page.count * 192)
@@ -99,7 +101,8 @@ enum SwiftContainers {
                 renderer.object(
                     name: row.name, hash: type.version?.etag ?? ByteText.hex(value?.etag ?? []),
                     bytes: UInt64(clamping: type.size(of: row.bytes)), contentType: type.visible,
-                    lastModified: row.timestamp.ticks, also: type.listed(row.name, in: head), into: &body)
+                    lastModified: ObjectDate(row.timestamp, now: now).ticks, also: type.listed(row.name, in: head),
+                    into: &body)
             }
         }
         renderer.end(into: &body)

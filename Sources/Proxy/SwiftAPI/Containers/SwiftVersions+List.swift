@@ -32,7 +32,7 @@ extension SwiftVersions {
 
         var headers = SwiftContainers.headers(of: head, page.state, permit)
         headers.append("Content-Type", ListingFormat.json.contentType)
-        return ProxyResponse(.ok, headers, body: render(listing.items, of: head))
+        return ProxyResponse(.ok, headers, body: render(listing.items, of: head, now: permit.request.now))
     }
 
     private static func parseListing(_ request: ProxyRequest) throws -> (ListingQuery, VersionListing.Marker?) {
@@ -61,7 +61,7 @@ extension SwiftVersions {
         return .version(query.marker, id)
     }
 
-    private static func render(_ items: [VersionListing.Item], of head: TableHead) -> ByteBuffer {
+    private static func render(_ items: [VersionListing.Item], of head: TableHead, now: Timestamp) -> ByteBuffer {
         var renderer = ListingRenderer(.container, named: head.container, format: .json)
         var body = ByteBuffer()
         body.reserveCapacity(64 + items.count * 256)
@@ -79,7 +79,8 @@ extension SwiftVersions {
                 renderer.object(
                     name: name, hash: ByteText.hex(value?.etag ?? []),
                     bytes: UInt64(clamping: type.whole?.size ?? row.bytes), contentType: type.visible,
-                    lastModified: row.timestamp.ticks, also: fields + type.listed(name, in: head), into: &body)
+                    lastModified: ObjectDate(row.timestamp, now: now).ticks, also: fields + type.listed(name, in: head),
+                    into: &body)
             }
         }
         renderer.end(into: &body)

@@ -51,7 +51,7 @@ enum SwiftManifests {
             var report = BulkReport(.upload, status: 201)
             report.lines = [
                 ("Etag", String(decoding: etag, as: UTF8.self)),
-                ("Last Modified", String(decoding: SwiftTimestamp.lastModified(timestamp.ticks), as: UTF8.self)),
+                ("Last Modified", String(decoding: write.permit.request.date(of: timestamp).header, as: UTF8.self)),
             ]
             return report
         } catch let invalid as InvalidSegments {

@@ -60,7 +60,7 @@ enum SwiftObjectCopy {
         try await source.resolve()
         try await source.unlock()
         let conditions = Preconditions(request.head).ofCopySource
-        guard conditions.evaluate(etag: source.view.etag, timestamp: source.modified.ticks) == .proceed
+        guard conditions.evaluate(etag: source.view.etag, modified: source.date) == .proceed
         else { throw OperationError(.preconditionFailed) }
         let copy = ObjectCopy(source, to: permit)
         copy.condition = .absence(permit, ifAskedBy: request.head)
@@ -136,7 +136,7 @@ enum SwiftObjectCopy {
         headers.append(
             "X-Copied-From", bytes: PercentEncoding.encoded(name.container + [UInt8(ascii: "/")] + name.object))
         headers.append("X-Copied-From-Account", bytes: PercentEncoding.encoded(name.account))
-        headers.append("X-Copied-From-Last-Modified", bytes: SwiftTimestamp.lastModified(source.modified.ticks))
+        headers.append("X-Copied-From-Last-Modified", bytes: source.date.header)
         for item in metadata.items where !S3Item.isOne(item.name) { headers.append(item) }
         if let deleteAt = metadata.deleteAt { headers.append("X-Delete-At", Int64(clamping: deleteAt)) }
         return ProxyResponse(.created, headers)

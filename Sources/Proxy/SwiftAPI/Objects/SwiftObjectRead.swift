@@ -51,7 +51,7 @@ enum SwiftObjectRead {
         } else if !view.etag.isEmpty {
             headers.append("Etag", bytes: view.etag)
         }
-        headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(modified.ticks))
+        headers.append("Last-Modified", bytes: request.date(of: modified).header)
         headers.append("X-Timestamp", bytes: SwiftTimestamp.header(modified.ticks))
         headers.append("Accept-Ranges", "bytes")
         if object.deleteAt > 0 { headers.append("X-Delete-At", object.deleteAt) }

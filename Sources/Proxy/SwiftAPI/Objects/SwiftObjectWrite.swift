@@ -36,7 +36,7 @@ enum SwiftObjectWrite {
     static func headers(etag: [UInt8], _ timestamp: Timestamp, _ request: ProxyRequest) -> ResponseHeaders {
         var headers = request.htmlHeaders()
         headers.append("Etag", bytes: etag)
-        headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(timestamp.ticks))
+        headers.append("Last-Modified", bytes: request.date(of: timestamp).header)
         headers.append("X-Timestamp", bytes: SwiftTimestamp.header(timestamp.ticks))
         return headers
     }

@@ -106,7 +106,8 @@ private struct SitePages {
             case .subdirectory(let name): listing.add(folder: name)
             case .row(let row):
                 let type = StoredType((try? ObjectRowValue(decoding: row.value))?.contentType ?? [])
-                listing.add(object: row.name, bytes: type.size(of: row.bytes), modified: row.timestamp.ticks)
+                let modified = request.date(of: row.timestamp)
+                listing.add(object: row.name, bytes: type.size(of: row.bytes), modified: modified)
             }
         }
         listing.end()

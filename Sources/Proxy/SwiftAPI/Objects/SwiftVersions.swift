@@ -53,7 +53,7 @@ enum SwiftVersions {
         request.versionID = id.text
         var headers = request.htmlHeaders()
         headers.append("Etag", bytes: ByteText.hex(object.etag))
-        headers.append("Last-Modified", bytes: SwiftTimestamp.lastModified(reply.timestamp.ticks))
+        headers.append("Last-Modified", bytes: request.date(of: reply.timestamp).header)
         return ProxyResponse(.created, headers)
     }
 

@@ -39,12 +39,12 @@ package struct LiveEvent: Codable, Equatable, Sendable {
         package var principal, address, requestID, userAgent: String
     }
 
-    init(_ name: Name, account: [UInt8], bucket: [UInt8], key: [UInt8] = [], at time: Timestamp) {
+    init(_ name: Name, account: [UInt8], bucket: [UInt8], key: [UInt8] = [], at time: Timestamp, date: ObjectDate) {
         self.name = name
         self.account = String(decoding: account, as: UTF8.self)
         self.bucket = String(decoding: bucket, as: UTF8.self)
         self.key = String(decoding: key, as: UTF8.self)
-        self.time = String(decoding: EventSource.time(time.ticks), as: UTF8.self)
+        self.time = String(decoding: EventSource.time(date.ticks), as: UTF8.self)
         let number = String(time.rawValue, radix: 16, uppercase: true)
         sequencer = String(repeating: "0", count: 16 - number.utf8.count) + number
     }

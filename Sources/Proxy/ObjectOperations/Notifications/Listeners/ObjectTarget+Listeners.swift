@@ -41,8 +41,9 @@ extension ObjectTarget {
         guard agent != nil, object.first != 0, let hub = loop.listeners,
             hub.wants(name, account: account, bucket: container, key: object)
         else { return }
+        let time = time ?? loop.timestamps.next()
         var event = LiveEvent(
-            name, account: account, bucket: container, key: object, at: time ?? loop.timestamps.next())
+            name, account: account, bucket: container, key: object, at: time, date: loop.date(of: time))
         event.size = subject.size.map { Int(clamping: $0) }
         event.etag = subject.etag.map { String(decoding: $0, as: UTF8.self) }
         event.version = subject.version.map { String(decoding: $0.s3Text, as: UTF8.self) }
