@@ -27,8 +27,9 @@ package final class ObjectServer: StorageHandler {
     /// Rows that are to be told and have found no room in a log yet.
     let rowsWithoutRoom = Atomic<Int>(0)
 
-    /// How long a container replica has to make a row durable before the update is kept for later.
-    static let rowTimeout = TimeAmount.seconds(3)
+    /// How long a container replica has to make a row durable before the update is kept for later. It outlasts
+    /// any pause that a disk is allowed, because the quorum may need this replica, and ends before the proxy's timeout.
+    static let rowTimeout = TimeAmount.seconds(9)
 
     /// - Parameters:
     ///   - devices: the open devices by their id in the rings.

@@ -1,9 +1,11 @@
 internal import DeviceLog
 internal import Logging
 internal import NIOCore
+internal import StorageWire
 internal import Synchronization
 
-/// Samples the health of a node's devices, and decides which of them are avoided.
+/// Samples the health of a node's devices, reports the sick ones to proxies, and has those refuse requests that
+/// can serve none.
 final class DeviceWatcher: Sendable {
     private static let interval = TimeAmount.milliseconds(Int64(1000 / DeviceHealth.samplesPerSecond))
 
@@ -28,15 +30,22 @@ final class DeviceWatcher: Sendable {
     private func sample() {
         let devices = handler.served
         let healths = devices.map { $0.log.observe() }
+        let sick = Set(devices.indices.filter { healths[$0].condition != .healthy }.map { devices[$0].id })
         for (index, isAvoided) in DeviceHealth.avoided(among: healths).enumerated() {
-            let (name, log) = devices[index]
+            let (id, name, log) = devices[index]
+            var metadata: Logger.Metadata { ["device": "\(name)", "condition": "\(healths[index].condition)"] }
+            switch (handler.slowDevices?.contains(id) == true, sick.contains(id)) {
+            case (false, true): logger.warning("A device is sick; requests prefer other devices", metadata: metadata)
+            case (true, false): logger.notice("A device has recovered", metadata: metadata)
+            case (false, false), (true, true): break
+            }
             guard log.avoid(isAvoided) else { continue }
-            let metadata: Logger.Metadata = ["device": "\(name)", "condition": "\(healths[index].condition)"]
             if isAvoided {
                 logger.error("A device is sick and gets no requests until it recovers", metadata: metadata)
             } else {
                 logger.notice("A device gets requests again", metadata: metadata)
             }
         }
+        handler.slowDevices?.replace(with: sick)
     }
 }

@@ -27,6 +27,8 @@ package final class NodeHandler: StorageHandler {
     /// Answers what is asked of the process and not of its devices.
     package typealias ProcessRequests = @Sendable (StorageRequest, ServerCall) -> Void
 
+    /// Kept up to date by the `DeviceWatcher`.
+    package let slowDevices: SlowDevices? = SlowDevices()
     /// Set once they are there.
     let replicators = Mutex<Replicators?>(nil)
     private let proxyRings = Mutex<(@Sendable () -> UInt64)?>(nil)
@@ -91,8 +93,8 @@ package final class NodeHandler: StorageHandler {
     }
 
     /// In the order of their ids.
-    var served: [(name: String, log: DeviceLog)] {
-        devices.withLock { devices in devices.logs.sorted { $0.key < $1.key }.map { (devices.names[$0] ?? "", $1) } }
+    var served: [(id: UInt16, name: String, log: DeviceLog)] {
+        devices.withLock { devices in devices.logs.sorted { $0.key < $1.key }.map { ($0, devices.names[$0] ?? "", $1) } }
     }
 
     package func ended(_ call: ServerCall) { objects.ended(call) }

@@ -34,15 +34,26 @@ struct DeviceHealthTests {
         #expect(recovered.condition == .healthy)
         let again = health(
             [sample(oldest: 8), sample(probe: true), sample(probe: false), sample(probe: true)], from: recovered)
-        #expect(again.condition == .hung)
+        #expect(again.condition == .slow)
         #expect(health([sample(probe: true)], from: again).condition == .healthy)
     }
 
-    @Test func onlyAMinorityIsAvoidedUnlessItIsStuck() {
-        let (well, hung, stuck) = (DeviceHealth(), health([sample(oldest: 8)]), health([sample(oldest: 32)]))
-        #expect(DeviceHealth.avoided(among: [well, hung, well]) == [false, true, false])
-        #expect(DeviceHealth.avoided(among: [well, hung, hung]) == [false, false, false])
+    @Test func aDiskThatCanStillServeIsNotAvoided() {
+        let (hung, stuck) = (health([sample(oldest: 8)]), health([sample(oldest: 32)]))
+        let slow = health(Array(repeating: sample(calls: 2, slow: 1), count: 4))
+        let failing = health([sample(calls: 4, errors: 3)])
+        for sick in [hung, slow, failing, health([sample()], from: stuck)] {
+            #expect(DeviceHealth.avoided(among: [DeviceHealth(), sick, DeviceHealth()]) == [false, false, false])
+        }
         #expect(DeviceHealth.avoided(among: [stuck, hung]) == [true, false])
+    }
+
+    @Test func anUnmountedDiskIsAvoidedUntilItIsBack() {
+        var (lost, found) = (sample(calls: 1, errors: 1), sample())
+        (lost.isMissing, found.isMissing) = (true, false)
+        let (well, missing) = (DeviceHealth(), health([lost, sample()]))
+        #expect(DeviceHealth.avoided(among: [well, missing, well]) == [false, true, false])
+        #expect(DeviceHealth.avoided(among: [well, health([found], from: missing), well]) == [false, false, false])
     }
 
     @Test func theWatchKnowsItsOldestCall() {

@@ -23,6 +23,7 @@ final class EchoHandler: StorageHandler {
     }
 
     let record = Mutex(Record())
+    let slowDevices: SlowDevices? = SlowDevices()
     static let wholeBody = 256 << 10
 
     func handle(_ request: StorageRequest, call: ServerCall) {

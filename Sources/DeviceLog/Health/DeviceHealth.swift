@@ -13,6 +13,8 @@ package struct DeviceHealth: Sendable {
         package var calls = 0, slowCalls = 0, errors = 0
         /// Whether a probe that writes was quick and succeeded; `nil` if none has ended.
         package var probe: Bool?
+        /// Whether a probe has missed the device's files; `nil` if none has ended.
+        package var isMissing: Bool?
 
         package init() {}
     }
@@ -28,6 +30,8 @@ package struct DeviceHealth: Sendable {
     package private(set) var condition = Condition.healthy
     /// It has hung for so long that requests time out anyway.
     package private(set) var isStuck = false
+    /// Its file system is no longer mounted there.
+    private var isMissing = false
     /// Whether the last probe could write.
     package private(set) var isWritable = false
     private var recent: [Sample] = []
@@ -40,6 +44,7 @@ package struct DeviceHealth: Sendable {
         recent.append(sample)
         if recent.count > Self.window { recent.removeFirst() }
         isStuck = sample.oldest >= Self.stuckAfter
+        isMissing = sample.isMissing ?? isMissing
         if let probe = sample.probe { (isWritable, goodProbes) = (probe, probe ? goodProbes + 1 : 0) }
         if let found = symptom(oldest: sample.oldest) {
             if condition == .healthy {
@@ -51,6 +56,9 @@ package struct DeviceHealth: Sendable {
             healthyFor = min(healthyFor + 1, Self.probation)
         } else if goodProbes >= neededProbes {
             condition = .healthy
+        } else if condition == .hung, goodProbes > 0 {
+            // It responds again, so it must count for readiness.
+            condition = .slow
         }
     }
 
@@ -64,10 +72,12 @@ package struct DeviceHealth: Sendable {
         return slow >= 4 && slow * 3 >= calls ? .slow : nil
     }
 
-    /// Which of a node's disks get no requests. When half of them or more are sick, the cause is the node's, and slow
-    /// responses are better than none.
+    /// Which of a node's disks refuse all requests: only those that could serve none. A node cannot know whether a
+    /// quorum needs a disk that is merely slow, so that is left to the proxies.
+    ///
+    /// When half of the disks or more are sick, the cause is the node's, and open files may still be served.
     package static func avoided(among disks: [DeviceHealth]) -> [Bool] {
         let isMinority = disks.count { $0.condition != .healthy } * 2 < disks.count
-        return disks.map { $0.isStuck || isMinority && $0.condition != .healthy }
+        return disks.map { $0.isStuck || isMinority && $0.isMissing }
     }
 }

@@ -1,4 +1,3 @@
-internal import Glibc
 internal import Synchronization
 
 /// Whether the disk works. Nothing here waits for it, except the probe on the device's own threads.
@@ -40,7 +39,7 @@ extension DeviceLog {
 
     private func probe(writes: Bool) {
         let began = watch.tick
-        var succeeded = true
+        var failure: FileError?
         do throws(FileError) {
             // First, so that nothing is written below a mount point whose disk has gone.
             try watched.readSentinel()
@@ -50,9 +49,9 @@ extension DeviceLog {
                 try file.sync()
             }
         } catch {
-            succeeded = [ENOSPC, EDQUOT, EMFILE, ENFILE].contains(error.errno)
+            failure = error
         }
-        watch.noteProbe(from: began, succeeded: succeeded, hasWritten: writes)
+        watch.noteProbe(from: began, error: failure, hasWritten: writes)
         state.withLock { $0.isProbing = false }
     }
 }

@@ -66,8 +66,10 @@ package final class DiskWatch: Sendable {
     var callCount: Int { state.withLock { $0.callCount } }
     var tick: Int { state.withLock { $0.tick } }
 
-    func noteProbe(from began: Int, succeeded: Bool, hasWritten: Bool) {
+    func noteProbe(from began: Int, error: FileError?, hasWritten: Bool) {
+        let succeeded = error.map { [ENOSPC, EDQUOT, EMFILE, ENFILE].contains($0.errno) } ?? true
         state.withLock { state in
+            state.sample.isMissing = error?.errno == ENOENT
             if hasWritten { state.sample.probe = succeeded && state.tick - began < Self.slowTicks }
             guard !succeeded else { return }
             state.sample.calls += 1

@@ -458,6 +458,8 @@ final class MemberDoor: StorageHandler {
         inside.update { $0 = Inside(devices: devices, users: users) }
     }
 
+    var slowDevices: SlowDevices? { inside.value?.devices.slowDevices }
+
     func handle(_ request: StorageRequest, call: ServerCall) {
         switch request {
         case .prepareMap, .acceptMap, .learnMap, .readMap, .readMapPart, .changeMap: map.handle(request, call: call)

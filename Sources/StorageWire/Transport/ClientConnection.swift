@@ -15,6 +15,7 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
     private var calls: CallTable<RemoteCall>
     private var isSweepScheduled = false
     private var silence = SilenceWatch()
+    private var lastBusyPing: NIODeadline
     /// It was given up for the silence of the peer.
     private(set) var isSilent = false
     /// It ends when its calls have.
@@ -28,10 +29,13 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
         self.isEncrypted = isEncrypted
         eventLoop = link.eventLoop
         requested = eventLoop.now
+        lastBusyPing = requested
         calls = CallTable(limit: peer.limits.maximumCalls, allocatesIds: true)
     }
 
     var isEstablished: Bool { wire?.isEstablished ?? false }
+
+    var slowDevices: SlowDevices? { peer.slowDevices }
 
     // MARK: Calls
 
@@ -101,6 +105,7 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
             self.isSweepScheduled = false
             self.sweep()
             self.watchSilence()
+            self.refreshSlowDevices()
             self.scheduleSweep()
         }
     }
@@ -125,6 +130,13 @@ final class ClientConnection: WireConnectionOwner, @unchecked Sendable {
             isSilent = true
             wire.close(.unreachable("peer is silent"))
         }
+    }
+
+    private func refreshSlowDevices() {
+        let now = eventLoop.now
+        guard now - lastBusyPing >= peer.limits.busyPingInterval else { return }
+        lastBusyPing = now
+        wire?.askForSlowDevices()
     }
 
     // MARK: Replies

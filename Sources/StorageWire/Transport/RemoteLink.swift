@@ -15,6 +15,7 @@ final class RemoteLink: @unchecked Sendable {
         /// The id that the peer must have; `nil` accepts any node of the cluster.
         var node: String?
         let meter = DistanceMeter()
+        let slowDevices = SlowDevices()
         let misdirection = Misdirection()
     }
 

@@ -9,6 +9,7 @@ package import NIOCore
 package final class RemoteNode: StorageNode {
     private let links: [RemoteLink]
     private let meter: DistanceMeter
+    private let slowDevices: SlowDevices
     private let misdirection: Misdirection
 
     /// - Parameters:
@@ -21,6 +22,7 @@ package final class RemoteNode: StorageNode {
     ) {
         let peer = RemoteLink.Peer(host: host, port: port, credentials: credentials, limits: limits, node: node)
         meter = peer.meter
+        slowDevices = peer.slowDevices
         misdirection = peer.misdirection
         let loops = Array(group.makeIterator())
         // Different peers get different loops.
@@ -31,6 +33,8 @@ package final class RemoteNode: StorageNode {
     }
 
     package var distance: NodeDistance { meter.distance }
+
+    package func isSlow(_ device: UInt16) -> Bool { slowDevices.contains(device) }
 
     /// The id of the node that has responded to the last connection in the peer's place, if any.
     package var otherNode: String? { misdirection.node }

@@ -28,6 +28,8 @@ final class ServerConnection: WireConnectionOwner {
         calls = CallTable(limit: limits.maximumCalls, allocatesIds: false)
     }
 
+    var slowDevices: SlowDevices? { handler.slowDevices }
+
     func connectionEstablished(_ connection: WireConnection) {
         self.connection = connection
         recognised(connection.version ?? .version2)

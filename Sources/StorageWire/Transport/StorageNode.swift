@@ -14,10 +14,15 @@ package protocol StorageNode: AnyObject, Sendable {
 
     /// As far as it is known. Cheap enough for every request, on any thread.
     var distance: NodeDistance { get }
+
+    /// Whether one of its devices is among the `SlowDevices`, as far as that is known. As cheap as `distance`.
+    func isSlow(_ device: UInt16) -> Bool
 }
 
 extension StorageNode {
     package var distance: NodeDistance { .sameSite }
+
+    package func isSlow(_ device: UInt16) -> Bool { false }
 
     /// Asks what one reply answers and leaves nothing open. For cold paths. Must be called on `eventLoop`, where the future ends; it never fails.
     package func ask(
@@ -87,6 +92,12 @@ package protocol StorageHandler: AnyObject, Sendable {
     func handle(_ request: StorageRequest, call: ServerCall)
     /// The caller ended the call or its connection broke.
     func ended(_ call: ServerCall)
+    /// `nil` if it does not watch any devices.
+    var slowDevices: SlowDevices? { get }
+}
+
+extension StorageHandler {
+    package var slowDevices: SlowDevices? { nil }
 }
 
 /// A call as the serving side sees it.
@@ -136,10 +147,16 @@ package protocol NodeDirectory: AnyObject, Sendable {
 /// A node in this process: requests are handed over as they are, on the caller's event loop.
 package final class LocalNode: StorageNode {
     private let handler: any StorageHandler
+    private let slowDevices: SlowDevices?
 
-    package init(handler: any StorageHandler) { self.handler = handler }
+    package init(handler: any StorageHandler) {
+        self.handler = handler
+        slowDevices = handler.slowDevices
+    }
 
     package var distance: NodeDistance { .sameProcess }
+
+    package func isSlow(_ device: UInt16) -> Bool { slowDevices?.contains(device) ?? false }
 
     package func call(
         _ request: StorageRequest, deadline: NIODeadline, on eventLoop: any EventLoop, receiver: any CallReceiver,

@@ -12,6 +12,8 @@ protocol WireConnectionOwner: AnyObject {
     func connectionShallDrain(_ connection: WireConnection)
     /// It is no more, or never was; heard exactly once.
     func connectionClosed(_ connection: WireConnection, reason: WireError)
+    /// Those of the server. Every pong carries them to the client.
+    var slowDevices: SlowDevices? { get }
 }
 
 /// One TCP connection between two nodes, the same at both ends: shakes hands, cuts input into frames, gathers what leaves in one turn of
@@ -185,8 +187,14 @@ final class WireConnection: ChannelInboundHandler {
         guard isEstablished else { return try shakeHands(frame) }
         switch frame.header.kind {
         case .request, .followUp, .reply, .end: try owner?.connection(self, received: frame)
-        case .ping: _ = send(FrameHeader(kind: .pong))
+        case .ping:
+            let slowDevices = owner?.slowDevices
+            _ = send(FrameHeader(kind: .pong)) { payload in
+                slowDevices?.encode(into: &payload)
+                return nil
+            }
         case .pong:
+            if role == .client { owner?.slowDevices?.replace(decoding: frame.payload) }
             unansweredPings = max(0, unansweredPings - 1)
             endProbe()
         case .hello, .challenge, .proof, .welcome: throw .malformed("\(frame.header.kind) after the handshake")
@@ -295,6 +303,13 @@ final class WireConnection: ChannelInboundHandler {
     func askForSign() {
         // Pongs look alike, so a ping is timed only if the next pong has to be its own.
         if unansweredPings == 0 { probeStart = eventLoop.now }
+        unansweredPings += 1
+        _ = send(FrameHeader(kind: .ping))
+    }
+
+    /// Sends a ping that is not timed, because it may wait behind the calls' bytes.
+    func askForSlowDevices() {
+        guard isEstablished, unansweredPings == 0 else { return }
         unansweredPings += 1
         _ = send(FrameHeader(kind: .ping))
     }

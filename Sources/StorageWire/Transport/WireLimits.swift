@@ -26,6 +26,8 @@ package struct WireLimits: Sendable {
     /// A peer that owes nothing and is silent for so long is asked whether it is there, and given up after `silentIntervals` of them.
     package var pingInterval = TimeAmount.seconds(5)
     package var silentIntervals = 3
+    /// How often a connection with calls asks for the peer's `SlowDevices`.
+    package var busyPingInterval = TimeAmount.seconds(1)
     /// How often passed deadlines are looked for while calls are outstanding.
     package var sweepInterval = TimeAmount.milliseconds(20)
     /// A peer that could not be reached is probed after this time, then after twice as long each time, until `longestProbe`:

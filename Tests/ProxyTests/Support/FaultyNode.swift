@@ -19,14 +19,25 @@ final class FaultyNode: StorageNode {
         case drops(@Sendable (StorageRequest) -> Bool)
         /// Runs a release without the requests that the function picks.
         case lacks(@Sendable (StorageRequest) -> Bool)
+        /// Each download from it fails after its first piece.
+        case breaksAfterOnePiece
     }
 
     private let node: any StorageNode
     private let state = Mutex<Fault?>(nil)
     private let timedOutCalls = Atomic(0)
     private let reportedDistance = Mutex(NodeDistance.sameSite)
+    private let isReportedSlow = Atomic(false)
 
     init(_ node: any StorageNode) { self.node = node }
+
+    /// Only what the proxy is told; it delays nothing.
+    var hasSlowDisk: Bool {
+        get { isReportedSlow.load(ordering: .relaxed) }
+        set { isReportedSlow.store(newValue, ordering: .relaxed) }
+    }
+
+    func isSlow(_ device: UInt16) -> Bool { hasSlowDisk }
 
     /// Only what the proxy is told; it delays nothing.
     var distance: NodeDistance {
@@ -66,6 +77,8 @@ final class FaultyNode: StorageNode {
             }
             receiver.received(.failed(StorageFailure(.unsupported)), tag: tag)
             return DeadCall(nil, .unsupported, receiver, tag)
+        case .breaksAfterOnePiece:
+            return node.call(request, deadline: deadline, on: eventLoop, receiver: OnePiece(receiver), tag: tag)
         case .refuses(let reason):
             receiver.received(.failed(StorageFailure(reason)), tag: tag)
             return DeadCall(nil, reason, receiver, tag)
@@ -93,6 +106,20 @@ final class FaultyNode: StorageNode {
 
 private final class Nobody: CallReceiver {
     func received(_ reply: StorageReply, tag: Int) {}
+}
+
+private final class OnePiece: CallReceiver {
+    private let receiver: any CallReceiver
+    private var hasPassedOne = false
+
+    init(_ receiver: any CallReceiver) { self.receiver = receiver }
+
+    func received(_ reply: StorageReply, tag: Int) {
+        guard case .body = reply else { return receiver.received(reply, tag: tag) }
+        let passed = hasPassedOne ? .failed(StorageFailure(.deadline)) : reply
+        hasPassedOne = true
+        receiver.received(passed, tag: tag)
+    }
 }
 
 /// A call that nothing but a failure comes from.

@@ -44,6 +44,7 @@ package final class FragmentRead: DeadlineQueue.Entry {
     private var isAdvancing = false
     private var hasNews = false
     private var hasProgressed = false
+    private var hasLeftSlowSource = false
 
     private static let maximumSources = 1024
 
@@ -121,12 +122,24 @@ package final class FragmentRead: DeadlineQueue.Entry {
             guard let (stripe, number) = sources[source].pending.popFirst(), stripe.receive(bytes, for: number) else {
                 return drop(source)
             }
+            if shouldLeave(source) {
+                hasLeftSlowSource = true
+                // It is opened again if the others are too few.
+                hasProgressed = true
+                return drop(source)
+            }
         case (_, .tombstone):
             sawDeletion = true
             return drop(source)
         default: return drop(source)
         }
         advance()
+    }
+
+    /// Whether its disk has turned slow, and one that has not been asked is not. That is tried once at most.
+    private func shouldLeave(_ source: Int) -> Bool {
+        !hasLeftSlowSource && loop.cluster.isSlow(devices[source])
+            && !devices.dropFirst(sources.count).allSatisfy(loop.cluster.isSlow)
     }
 
     /// Gives up a source. Incomplete stripes are read again from the others.

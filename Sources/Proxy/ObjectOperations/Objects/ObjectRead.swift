@@ -441,24 +441,44 @@ package final class ObjectRead: DeadlineQueue.Entry {
 
     // MARK: Large bodies
 
+    /// Those that have failed since the last bytes arrived.
     private var triedSources: Set<Int> = []
+    /// A source is left once at most because its disk is slow, and does not count as tried then.
+    private var hasLeftSlowSource = false
+    private var isLeavingSlowSource = false
     private var wantedData = Timestamp.never
 
     private func receiveForTransfer(_ reply: StorageReply, from index: Int) {
         guard let transfer, index == source else { return }
         switch reply {
-        case .body(let bytes): transfer.received(bytes)
-        case .accepted(let count): transfer.advance(by: count)
+        case .body(let bytes):
+            triedSources.removeAll()
+            transfer.received(bytes)
+            leaveSlowSource()
+        case .accepted(let count):
+            triedSources.removeAll()
+            transfer.advance(by: count)
+            leaveSlowSource()
         case .object(let object) where object.dataTimestamp == wantedData: transfer.sourceReady()
         default: transfer.sourceFailed()
         }
     }
 
+    private func leaveSlowSource() {
+        guard !hasLeftSlowSource, loop.cluster.isSlow(sourceDevice), !devices.allSatisfy(loop.cluster.isSlow) else { return }
+        hasLeftSlowSource = true
+        isLeavingSlowSource = true
+        transfer?.sourceFailed()
+        isLeavingSlowSource = false
+    }
+
     /// Goes on with another replica that has the same bytes: a copy that turns out bad in the middle is not the end of the answer.
     private func askOther(than dataTimestamp: Timestamp) -> Bool {
-        triedSources.insert(source)
+        if !isLeavingSlowSource { triedSources.insert(source) }
+        isLeavingSlowSource = false
         wantedData = dataTimestamp
-        guard let next = devices.indices.first(where: { !triedSources.contains($0) }) else { return false }
+        let untried = devices.indices.filter { !triedSources.contains($0) }
+        guard let next = untried.first(where: { !loop.cluster.isSlow(devices[$0]) }) ?? untried.first else { return false }
         fanOut?.end(index: source)
         fanOut?.end(index: next)
         source = next

@@ -6,7 +6,8 @@ import Ring
 package import StorageWire
 
 /// A large body on its way to all replicas at once: sent in chunks, hashed on a worker meanwhile, held back by the slowest replica and by
-/// the hash. A replica that takes nothing for `StoreLimits.uploadStall` while the others wait for it is given up.
+/// the hash. A replica that takes nothing for `StoreLimits.uploadStall` while the others wait for it is given up,
+/// and one on a slow disk as soon as it holds them up.
 ///
 /// Bound to its event loop.
 package final class UploadStream {
@@ -320,6 +321,9 @@ package final class UploadStream {
             if lag < window { within += 1 }
             if lag >= window + window / 2 { isOneBehind = true }
         }
+        if isOneBehind, within >= destination.quorum, !isWhole, let index = slowReplica(behindBy: window + window / 2) {
+            return fail(index, StorageFailure(.busy, "its disk is slow"))
+        }
         let lacksQuorum = within < destination.quorum && received >= Int64(window)
         let shouldPause = lacksQuorum || isOneBehind || received - hashed >= Int64(window)
         guard shouldPause != isPaused else { return }
@@ -331,6 +335,14 @@ package final class UploadStream {
             watchStalls()
         }
         onPause?(shouldPause)
+    }
+
+    private func slowReplica(behindBy bytes: Int) -> Int? {
+        replicas.indices.first { index in
+            let replica = replicas[index]
+            return !replica.failed && backlog(of: replica) - min(loan?.bytes ?? 0, growth(of: replica)) >= bytes
+                && loop.cluster.isSlow(devices[index])
+        }
     }
 
     /// Bytes of the body that a replica has not taken.
