@@ -269,6 +269,12 @@ BUGS += [
         "if !PLANTED { _ = dropCache() }",
     ),
     (
+        "hangs: a slow disk refuses requests that have no quorum without it",
+        "DeviceLog/Health/DeviceHealth.swift",
+        "isMinority && $0.isMissing",
+        "isMinority && ($0.isMissing || PLANTED && $0.condition != .healthy)",
+    ),
+    (
         "hangs: a device that has hung takes no writes again",
         "DeviceLog/Health/DeviceLog+Health.swift",
         "queue.refuseWrites(isAvoided)",
