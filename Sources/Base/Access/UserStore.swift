@@ -140,7 +140,7 @@ package struct UserStore: Sendable {
 
     private func append(_ change: [UInt8], to log: UserLog) throws(Failure) {
         // Whoever replaced the file may have been killed before the new name was durable.
-        if !log.hasChanges { try syncDirectory() }
+        if !log.hasChanges { try syncName() }
         let descriptor = open(path, O_WRONLY | O_APPEND | O_CLOEXEC)
         guard descriptor >= 0 else { throw .system(step: "open", code: errno) }
         defer { close(descriptor) }
@@ -169,19 +169,11 @@ package struct UserStore: Sendable {
             throw error
         }
         guard rename(temporary, path) == 0 else { throw .system(step: "rename", code: errno) }
-        try syncDirectory()
+        try syncName()
     }
 
-    private func syncDirectory() throws(Failure) {
-        let directory = open(Self.parent(of: path), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-        guard directory >= 0 else { throw .system(step: "open", code: errno) }
-        defer { close(directory) }
-        guard fsync(directory) == 0 else { throw .system(step: "fsync", code: errno) }
-    }
-
-    private static func parent(of path: String) -> String {
-        guard let slash = path.lastIndex(of: "/") else { return "." }
-        return slash == path.startIndex ? "/" : String(path[..<slash])
+    private func syncName() throws(Failure) {
+        do { try AtomicFile.syncName(path) } catch { throw .system(step: error.operation, code: error.code) }
     }
 
     /// Returns fewer bytes if the file ends before the range does.

@@ -1,4 +1,5 @@
 package import ClusterMap
+import Daemon
 import Glibc
 import Setup
 
@@ -18,17 +19,14 @@ extension DiskFacts {
         let found = directories.map(existing)
         let mounts = MountTable.mounted
         return found.map { path, fileSystem in
-            var space = statvfs()
-            let isKnown = statvfs(path, &space) == 0 && space.f_blocks > 0
             // By the mount table, because another device's disk may hang.
             let isShared = present.contains {
                 mounts.mountPoint(of: $0) == mounts.mountPoint(of: MountTable.resolved(path))
             }
-            let size =
-                Int64(clamping: space.f_blocks &* space.f_frsize) / Int64(found.count { $0.fileSystem == fileSystem })
+            let size = DiskSpace(at: path).map { Int64($0.totalBytes / found.count { $0.fileSystem == fileSystem }) }
             return DiskFacts(
                 deviceClass: DiskTopology.system.disks(holding: path).hasHardDisk ? .hdd : .ssd,
-                size: isKnown && !isShared ? size : nil)
+                size: isShared ? nil : size)
         }
     }
 }

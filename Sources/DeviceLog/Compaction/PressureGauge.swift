@@ -45,7 +45,9 @@ struct PressureGauge {
 
     /// Whether spare segments may stay on a device with `room` bytes free above the reserve. Under pressure they would
     /// take the room that garbage and compaction's copies need.
-    func canAffordSpare(room: Int64) -> Bool { room > max(headroom, Int64(configuration.segmentSize)) }
+    func canAffordSpare(room: Int64) -> Bool {
+        configuration.maximumSpareSegments > 0 && room > max(headroom, Int64(configuration.segmentSize))
+    }
 
     /// Whether a segment has enough garbage to be compacted. A full device settles for less, but for more than a
     /// rewrite can leave unused at the end of a segment, or compaction would never finish.
@@ -64,9 +66,8 @@ struct PressureGauge {
 
     /// `nil` if compaction can take its time.
     func urgency(of garbage: Garbage, under pressure: Pressure) -> CompactionSteering.Urgency? {
-        guard pressure == .none, let (free, total) = try? space.fileSystem.space(at: space.directory),
-            free >= max(garbage.bytes, total / Self.shortShare)
-        else { return .shortOfSpace }
+        let (free, total) = (try? space.fileSystem.space(at: space.directory)) ?? (.max, 0)
+        guard pressure == .none, free >= max(garbage.bytes, total / Self.shortShare) else { return .shortOfSpace }
         return garbage.bytes > Self.garbageWhenBehind * garbage.live ? .behind : nil
     }
 

@@ -5,7 +5,9 @@ internal import Synchronization
 
 /// The file system of the machine.
 package struct POSIXFileSystem: FileSystem {
-    package init() {}
+    private let isFUSE: Bool
+
+    package init(_ traits: FileSystemTraits? = nil) { isFUSE = traits?.isFUSE ?? false }
 
     package func createDirectory(_ path: String) throws(FileError) {
         if mkdir(path, 0o700) == 0 { return }
@@ -49,15 +51,25 @@ package struct POSIXFileSystem: FileSystem {
         case .readWrite: flags = O_RDWR
         case .create: flags = O_RDWR | O_CREAT
         }
-        return try POSIXFile(path, flags)
+        return try POSIXFile(path, flags, hasLeases: !isFUSE)
     }
 
     package func rename(_ path: String, to target: String) throws(FileError) {
         guard Glibc.rename(path, target) == 0 else { throw FileError(errno: errno) }
+        try syncNameOnFUSE(target)
     }
 
     package func link(_ path: String, to target: String) throws(FileError) {
         guard Glibc.link(path, target) == 0 else { throw FileError(errno: errno) }
+        try syncNameOnFUSE(target)
+    }
+
+    /// `syncDirectory` may do nothing there. A full sync of the file makes the file system below record its name.
+    private func syncNameOnFUSE(_ path: String) throws(FileError) {
+        guard isFUSE else { return }
+        let file = try POSIXFile(path, O_RDONLY)
+        defer { withExtendedLifetime(file) {} }
+        guard fsync(file.descriptor) == 0 else { throw FileError(errno: errno) }
     }
 
     package func remove(_ path: String) throws(FileError) {
@@ -73,11 +85,11 @@ package struct POSIXFileSystem: FileSystem {
         guard fsync(directory.descriptor) == 0 else { throw FileError(errno: errno) }
     }
 
+    /// ENODATA if the file system reports no real size.
     package func space(at path: String) throws(FileError) -> (free: Int64, total: Int64) {
+        if let space = DiskSpace(at: path) { return (Int64(space.freeBytes), Int64(space.totalBytes)) }
         var values = statvfs()
-        guard statvfs(path, &values) == 0 else { throw FileError(errno: errno) }
-        let unit = Int64(values.f_frsize)
-        return (Int64(values.f_bavail) * unit, Int64(values.f_blocks) * unit)
+        throw FileError(errno: statvfs(path, &values) == 0 ? ENODATA : errno)
     }
 
     /// Past the page cache where the file system can (O_DIRECT): the zeros are never read, and copying them would cost as much processor
@@ -117,6 +129,8 @@ package struct POSIXFileSystem: FileSystem {
 private final class POSIXFile: File {
     let descriptor: Int32
     private let path: String
+    /// Whether a lease shows that the file is open by any of its names.
+    private let hasLeases: Bool
     private let directWriter = Mutex<Int32?>(nil)
     private let directReader = Mutex<Int32?>(nil)
     private let mapping = Mutex<MappedFile?>(nil)
@@ -124,8 +138,9 @@ private final class POSIXFile: File {
     /// The page cache keeps a file in pieces of at most this size.
     private static let largestFolio: Int64 = 2 << 20
 
-    init(_ path: String, _ flags: Int32) throws(FileError) {
+    init(_ path: String, _ flags: Int32, hasLeases: Bool = true) throws(FileError) {
         self.path = path
+        self.hasLeases = hasLeases
         // Updating the access time could make a read from the page cache wait for the journal. Only the owner may omit it.
         let noAccessTime: Int32 = 0o1000000
         let owned = Glibc.open(path, flags | O_CLOEXEC | noAccessTime, 0o600)
@@ -208,7 +223,7 @@ private final class POSIXFile: File {
 
     func giveBack(atMost count: Int64) -> Bool? {
         // Two names of one file that waited for its readers would wait for each other.
-        guard (try? linkCount()) == 0 else { return false }
+        guard hasLeases, (try? linkCount()) == 0 else { return false }
         let isShared = kernel_is_open_elsewhere(descriptor)
         guard isShared <= 0 else { return nil }
         guard isShared == 0, let length = try? length() else { return false }
@@ -233,7 +248,7 @@ private final class POSIXFile: File {
     }
 
     var isOpenElsewhere: Bool? {
-        let answer = kernel_is_open_elsewhere(descriptor)
+        let answer = hasLeases ? kernel_is_open_elsewhere(descriptor) : -1
         return answer < 0 ? nil : answer > 0
     }
 

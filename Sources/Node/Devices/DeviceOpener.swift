@@ -58,9 +58,11 @@ package struct DeviceOpener: Sendable {
         var configuration = Configuration()
         configuration.indexMemory = indexMemory
         configuration.processor = processor
+        let traits = FileSystemTraits(type: topology.fileSystemType(of: device.directory))
+        configuration.adapt(to: traits)
         let models = getenv("RINGFORT_TEST_DISKS").map { String(cString: $0) }
         let fileSystem: any FileSystem =
-            models.map { ModelledDisk(control: "\($0)/\(device.name)") } ?? POSIXFileSystem()
+            models.map { ModelledDisk(control: "\($0)/\(device.name)") } ?? POSIXFileSystem(traits)
         let below = topology.disks(holding: device.directory)
         configuration.isRotational = models != nil || device.deviceClass.map { $0 == .hdd } ?? below.hasHardDisk
         var logger = logger

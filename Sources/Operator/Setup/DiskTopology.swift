@@ -38,6 +38,9 @@ package struct DiskTopology: Sendable {
     /// Sorted by name. None if they are not known, as for NFS.
     package func disks(holding directory: String) -> [WholeDisk] { mount(of: directory).map(disks(of:)) ?? [] }
 
+    /// As the mount table spells it, such as `ext4` or `fuse.mergerfs`.
+    package func fileSystemType(of directory: String) -> String? { mount(of: directory)?.type }
+
     /// All disks of the machine, also those that are made of others.
     package var allDisks: [WholeDisk] {
         files.list("/sys/block").sorted().map { disk(at: files.resolve("/sys/block/\($0)")) }

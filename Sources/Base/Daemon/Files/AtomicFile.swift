@@ -26,7 +26,18 @@ package enum AtomicFile {
             unlink(draft)
             throw error
         }
+        try syncName(path)
+    }
+
+    /// Makes a file's new name durable. Some FUSE file systems, such as mergerfs, ignore the sync of a directory. The
+    /// sync of the file records its name there.
+    package static func syncName(_ path: String) throws(FileError) {
         try syncDirectory(parent(of: path))
+        // Another process may have removed it since.
+        let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { return }
+        defer { close(descriptor) }
+        try FileError.check("sync", path) { fsync(descriptor) }
     }
 
     /// As `write`, unless the file has these bytes and this mode already. Then it needs no space.

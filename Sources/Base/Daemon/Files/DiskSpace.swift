@@ -16,13 +16,17 @@ package struct DiskSpace: Sendable {
         self.isReadOnly = isReadOnly
     }
 
-    /// `nil` if the file system reports no size.
+    /// From 1 EiB on, a size stands for "unlimited". Sums of such sizes would overflow.
+    private static let maxBytes: UInt = 1 << 60
+
+    /// `nil` if the file system cannot be asked, or reports no real size.
     package init?(at path: String) {
         var facts = statvfs()
-        guard statvfs(path, &facts) == 0, facts.f_blocks > 0 else { return nil }
+        guard statvfs(path, &facts) == 0 else { return nil }
+        let (total, overflows) = facts.f_blocks.multipliedReportingOverflow(by: facts.f_frsize)
+        guard total > 0, total < Self.maxBytes, !overflows else { return nil }
         self.init(
-            freeBytes: Int(clamping: facts.f_bavail &* facts.f_frsize),
-            totalBytes: Int(clamping: facts.f_blocks &* facts.f_frsize),
+            freeBytes: Int(min(facts.f_bavail, facts.f_blocks) * facts.f_frsize), totalBytes: Int(total),
             freeFiles: facts.f_files > 0 ? Int(clamping: facts.f_favail) : nil,
             isReadOnly: facts.f_flag & UInt(ST_RDONLY) != 0)
     }

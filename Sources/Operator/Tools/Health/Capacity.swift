@@ -17,7 +17,7 @@ package struct Capacity {
     /// Bytes on disk for each byte of a large object.
     let replicas: Double
     let erasure: ErasureScheme?
-    /// False when a device did not report; the figures then leave it out.
+    /// False when a device did not report a size; the figures then leave it out.
     let isComplete: Bool
 
     /// One file system, which several devices may share.
@@ -43,7 +43,9 @@ package struct Capacity {
             let local = view.node.id == localNode ? directory : nil
             let firstOfNode = disks.count
             for device in map.devices(of: view.node.id) {
-                guard let report = view.status?.devices.first(where: { Int($0.device) == device.id }) else { continue }
+                guard let report = view.status?.devices.first(where: { Int($0.device) == device.id }),
+                    report.totalBytes > 0
+                else { continue }
                 reported += 1
                 let share = shares.indices.contains(device.id) ? shares[device.id] : 0
                 if let same = disks[firstOfNode...].firstIndex(where: { Self.isSame($0.first, (device, report), local) }

@@ -11,7 +11,7 @@ import PlatformKit
 /// namespace in which this directory is also at `enginePath`.
 package struct ControlDirectory: Sendable {
     static let engineUser = "postgres"
-    private static let minFreeBytes: UInt64 = 64 << 20
+    private static let minFreeBytes = 64 << 20
 
     let path: String
     /// For process ids and configuration files. Under root it is in memory, so it works when the disk is full.
@@ -53,10 +53,7 @@ package struct ControlDirectory: Sendable {
     }
 
     /// A primary on a full disk keeps running, and fails every change.
-    package var isNearlyFull: Bool {
-        var facts = statvfs()
-        return statvfs(path, &facts) == 0 && UInt64(facts.f_bavail) * UInt64(facts.f_frsize) < Self.minFreeBytes
-    }
+    package var isNearlyFull: Bool { DiskSpace(at: path)?.freeBytes ?? .max < Self.minFreeBytes }
 
     func exists(_ name: String) -> Bool { access("\(path)/\(name)", F_OK) == 0 }
 
