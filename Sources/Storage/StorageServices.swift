@@ -175,16 +175,17 @@ package final class StorageServices: Sendable {
             on: eventLoop, interval: times.interval,
             isSettled: { [handler] in handler.isSettled },
             pass: { [replicator, tableReplicator] in replicator.runPass().and(tableReplicator.runPass()).map { _ in } })
+        notifications = Self.notifications(of: containers, rings, times, surroundings)
         expirer = Expirer(
             server: objects, eventLoop: repairs.next(), logger: logger, interval: times.interval,
             now: { clock.earliestSeconds }, rings: { rings.now.objectRings },
             rowTarget: { rings.now.rowTarget(of: $0, policy: $1, onDevice: $2) },
-            replicas: { rings.now.replicas(of: $0, policy: $1, container: $2) })
+            replicas: { rings.now.replicas(of: $0, policy: $1, container: $2) },
+            announce: { [notifications] in notifications.announceExpiry(of: $0, written: $1) })
         reaper = Self.reaper(of: containers, rings, times, surroundings)
         sync = Self.sync(of: containers, rings, times, surroundings)
         sweeper = Self.sweeper(of: containers, rings, times, surroundings)
         lifecycle = Self.lifecycle(of: containers, rings, times, surroundings)
-        notifications = Self.notifications(of: containers, rings, times, surroundings)
         inventory = Self.inventory(of: containers, rings, times, surroundings)
         bucketReplication = Self.bucketReplication(of: containers, rings, times, surroundings)
         sharder = Self.sharder(of: containers, sharderRings, times, surroundings)

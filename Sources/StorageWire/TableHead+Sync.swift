@@ -40,14 +40,9 @@ extension TableHead {
         value(of: "X-Container-Sync-To") != nil && value(of: "X-Container-Sync-Key") != nil
     }
 
-    /// So many seconds its deleted rows wait for a destination that is away, at most; same as OpenStack Swift's `reclaim_age`.
-    package static let longestSyncWait: Int64 = 7 * 86_400
-
-    /// Up to when deletions may be forgotten that are not needed for anything else; `nil` for any time.
-    package func unsentDeletions(at now: Timestamp) -> Timestamp? {
-        guard isSynced || sharding?.isSynced == true else { return nil }
-        let oldest = Timestamp(ticks: UInt64(clamping: now.seconds - Self.longestSyncWait) * 100_000)
-        return max(syncPoint?.time ?? .never, oldest)
+    /// The time from which deleted rows must be kept, because container sync has yet to send them; `nil` if none must.
+    package var unsentDeletions: Timestamp? {
+        isSynced || sharding?.isSynced == true ? syncPoint?.time ?? .never : nil
     }
 
     /// Whether an encoded head may be that of a container that is synced.

@@ -56,6 +56,20 @@ struct ExpirerTests {
         try await cluster.close()
     }
 
+    @Test func anObjectStaysUntilItsEventIsStored() async throws {
+        let cluster = try ReplicaCluster(devices: 4, partPower: 4)
+        let primaries = cluster.primaries(Self.key)
+        try await put(at: 10, deleteAt: 1000, on: primaries, cluster)
+        let expirer = cluster.expirer(primaries[0], at: 1030, eventFailure: StorageFailure(.unreachable))
+        expirer.start()
+        try await expirer.runPass().get()
+        expirer.stop()
+        #expect(try kinds(cluster) == [.live, .live, .live])
+        try await runPasses(at: 1030, cluster)
+        #expect(try kinds(cluster) == [.tombstone, .tombstone, .tombstone])
+        try await cluster.close()
+    }
+
     @Test func theOthersBeginOnlyWhenTheFirstIsAwayForLong() async throws {
         let cluster = try ReplicaCluster(devices: 4, partPower: 4)
         let primaries = cluster.primaries(Self.key)

@@ -120,16 +120,17 @@ final class ReplicaCluster: Sendable {
     }
 
     /// An expirer of a device's node, with passes of 30 seconds, that believes it is this second.
-    func expirer(_ device: UInt16, at seconds: Int64) -> Expirer {
-        Expirer(
-            server: servers[device]!, eventLoop: group.next(), logger: Self.logger, now: { seconds },
+    func expirer(_ device: UInt16, at seconds: Int64, eventFailure: StorageFailure? = nil) -> Expirer {
+        let eventLoop = group.next()
+        return Expirer(
+            server: servers[device]!, eventLoop: eventLoop, logger: Self.logger, now: { seconds },
             rings: { [nodes] in nodes.ring.withLock { $0.map { [0: $0] } ?? [:] } },
             rowTarget: { RowTarget(device: $2, container: PathHash(high: 0, low: 0)) },
             replicas: { [nodes] hash, _, _ in
                 nodes.ring.withLock { $0!.primaries(of: hash).deviceIDs }.map {
                     ObjectReplica(device: $0, container: $0)
                 }
-            })
+            }, announce: { _, _ in eventLoop.makeSucceededFuture(eventFailure) })
     }
 
     func updater(_ device: UInt16) -> Updater {

@@ -124,17 +124,16 @@ struct HeadTests {
         var head = TableHead(
             account: [1], container: [2], policy: 0, created: .never, put: Timestamp(rawValue: 1), metadata: [])
         let now = Timestamp(ticks: 1_800_000_000 * 100_000)
-        #expect(!TableHead.mayBeSynced(head.encoded()) && head.unsentDeletions(at: now) == nil)
+        #expect(!TableHead.mayBeSynced(head.encoded()) && head.unsentDeletions == nil)
         for name in ["X-Container-Sync-To", "X-Container-Sync-Key"] {
             #expect(!head.isSynced)
             head.merge(TableHead.Item(name: Array(name.utf8), value: [1], timestamp: now))
         }
         #expect(TableHead.mayBeSynced(head.encoded()) && head.isSynced && head.syncPoint == nil)
-        let oldest = Timestamp(ticks: UInt64(now.seconds - TableHead.longestSyncWait) * 100_000)
-        #expect(head.unsentDeletions(at: now) == oldest)
-        let point = TableHead.SyncPoint(time: Timestamp(rawValue: now.rawValue - 5), lastLook: 7, destination: .max)
+        #expect(head.unsentDeletions == .never)
+        let point = TableHead.SyncPoint(time: Timestamp(rawValue: now.rawValue / 2), lastLook: 7, destination: .max)
         try head.merge(point.header, at: now)
         let decoded = try TableHead(decoding: head.encoded())
-        #expect(decoded.syncPoint == point && decoded.unsentDeletions(at: now) == point.time)
+        #expect(decoded.syncPoint == point && decoded.unsentDeletions == point.time)
     }
 }

@@ -109,7 +109,8 @@ enum TableTransition {
                 put: .never)
         }
         let rows = head.shardTotals?.rows ?? rows
-        if !head.isLive(rows: rows) {
+        // A shard takes its container's sync point also when it has only deleted rows.
+        if !head.isLive(rows: rows), update.creates || head.sharding?.isShard != true {
             guard update.creates else { return .refused(.absent) }
             guard !head.isRefused(rows: rows, at: update.timestamp) else { return .refused(.tombstone(head.deleted)) }
             guard head.deleted < update.timestamp else { return .refused(.superseded(head.deleted)) }

@@ -75,8 +75,7 @@ final class RowReclaim: @unchecked Sendable {
     }
 
     private func reclaim(_ run: Run, from first: PathHash) -> EventLoopFuture<Void> {
-        let now = now()
-        return run.log.workers.run(on: eventLoop) { try run.log.tables(run, from: first, limit: Self.page, now: now) }
+        run.log.workers.run(on: eventLoop) { try run.log.tables(run, from: first, limit: Self.page) }
             .flatMap { [self] page in
                 BoundedTasks.run(page.tables.count, width: 1, on: eventLoop) { [self] in
                     var own = run
@@ -141,7 +140,7 @@ extension DeviceLog {
     /// The tables with deleted rows of which the device is the first primary, each with the time after which its deletions are still to be told to another store, and
     /// where to go on; nil: that was all. Blocks.
     fileprivate func tables(
-        _ run: RowReclaim.Run, from first: PathHash, limit: Int, now: Timestamp
+        _ run: RowReclaim.Run, from first: PathHash, limit: Int
     ) throws -> (tables: [(hash: PathHash, before: Timestamp?)], next: PathHash?) {
         var found: [(hash: PathHash, before: Timestamp?)] = []
         let kind = TableAddress(device: run.device, kind: run.kind, hash: first).key.kind
@@ -159,7 +158,7 @@ extension DeviceLog {
             if let info = try tableInfo(TableKey(kind: kind, hash: hash)).info,
                 ShardState.isIn(info) || TableHead.mayBeSynced(info), let head = try? TableHead(decoding: info)
             {
-                before = head.unsentDeletions(at: now)
+                before = head.unsentDeletions
                 // A copy from the tables that it has replaced may still be on its way.
                 if let activated = head.sharding?.activated, activated >= run.before { continue }
             }

@@ -3,7 +3,7 @@ import DeviceLog
 package import Logging
 package import NIOCore
 package import Ring
-import StorageWire
+package import StorageWire
 import Synchronization
 
 /// Removes objects whose time has come (`X-Delete-At`) from all their replicas and from the listing.
@@ -13,7 +13,11 @@ import Synchronization
 package final class Expirer: @unchecked Sendable {
     // Unchecked: everything happens on `eventLoop`.
 
+    /// Stores the event for an object that is about to be deleted, given its head and the time of its last change.
+    package typealias Announce = @Sendable (ObjectHead, Timestamp) -> EventLoopFuture<StorageFailure?>
+
     private let server: ObjectServer
+    private let announce: Announce
     private let eventLoop: any EventLoop
     private let logger: Logger
     private let interval: TimeAmount
@@ -59,8 +63,9 @@ package final class Expirer: @unchecked Sendable {
         server: ObjectServer, eventLoop: any EventLoop, logger: Logger, interval: TimeAmount = .seconds(30),
         now: @escaping @Sendable () -> Int64, rings: @escaping @Sendable () -> [UInt8: Ring],
         rowTarget: @escaping ObjectServer.RowTargets,
-        replicas: @escaping ObjectServer.Replicas
+        replicas: @escaping ObjectServer.Replicas, announce: @escaping Announce
     ) {
+        self.announce = announce
         self.server = server
         self.eventLoop = eventLoop
         self.logger = logger
@@ -109,7 +114,7 @@ package final class Expirer: @unchecked Sendable {
                 found.expired.count, width: Self.width, on: eventLoop,
                 pause: { [self] in control.timeToNextStep() ?? log.scheduler.delay(.repair) }
             ) { [self] index in
-                remove(found.expired[index], on: device, log)
+                announceAndRemove(found.expired[index], on: device, log)
             }.flatMap { [self] in
                 found.isWhole
                     ? eventLoop.makeSucceededVoidFuture()
@@ -153,6 +158,14 @@ package final class Expirer: @unchecked Sendable {
     }
 
     // MARK: One object
+
+    private func announceAndRemove(_ expired: Expired, on device: UInt16, _ log: DeviceLog) -> EventLoopFuture<Void> {
+        announce(expired.head, expired.timestamp).hop(to: eventLoop).flatMap { [self] failure in
+            guard let failure else { return remove(expired, on: device, log) }
+            control.note(error: "cannot store the event of an expired object: \(failure.reason) \(failure.detail)")
+            return eventLoop.makeSucceededVoidFuture()
+        }
+    }
 
     private func remove(_ expired: Expired, on device: UInt16, _ log: DeviceLog) -> EventLoopFuture<Void> {
         let key = expired.entry.key

@@ -224,6 +224,12 @@ class NotificationTests(S3TestCase):
         self.assertTold(("LifecycleExpiration:Delete", "old"))
         self.assertEqual(self.hook.records[0]["userIdentity"]["principalId"], "s3.amazonaws.com")
 
+    def test_expiry_through_x_delete_at(self):
+        self.subscribe("s3:LifecycleExpiration:*", "s3:ObjectRemoved:*")
+        self.assertEqual(self.client("PUT", f"{self.container}/brief", b"x", {"X-Delete-After": "1"}).status, 201)
+        self.assertTold(("LifecycleExpiration:Delete", "brief"))
+        eventually(lambda: "Contents" not in self.bucket.list_objects_v2(), "the object is unlisted")
+
     def test_what_is_refused(self):
         refuse = lambda code, *events, **options: self.assertRefused(code, lambda: self.subscribe(*events, **options))
         refuse("InvalidArgument", "s3:ObjectCreated:*", target="unknown")

@@ -6,6 +6,7 @@ import os
 
 from harness.ringfort import ringfort
 from harness.s3 import Bucket, S3TestCase, connect
+from harness.uploads import Upload
 from harness.waiting import eventually
 
 
@@ -148,6 +149,27 @@ class ReplicationTests(S3TestCase):
         self.bucket.put_bucket_replication(ReplicationConfiguration=self.rule())
         self.put("a-secret-too")
         eventually(lambda: "a-secret-too" in self.keys(), "the rule acts as its new author")
+
+    def test_a_copy_gets_the_default_encryption(self):
+        default = {"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}
+        self.copies.put_bucket_encryption(ServerSideEncryptionConfiguration={"Rules": [default]})
+        self.replicate()
+        bodies = {"a-small": b"small", "a-large": os.urandom(3 << 20), "a-parts": os.urandom((5 << 20) + 9)}
+        for key in ("a-small", "a-large"):
+            self.put(key, bodies[key])
+        upload = Upload(self.bucket, "a-parts")
+        upload.send(1, bodies["a-parts"][:-9])
+        upload.send(2, bodies["a-parts"][-9:])
+        upload.complete()
+        self.assertCopied(*bodies)
+        eventually(lambda: self.keys() == sorted(bodies), "the copies are current")
+        for key, body in bodies.items():
+            copy = self.copies.get_object(Key=key)
+            self.assertEqual((copy["ServerSideEncryption"], copy["Body"].read()), ("AES256", body))
+        # Only the source's three replicas have the plaintext.
+        files = [path for path in self.store.data.glob("devices/*/blobs/**/*") if path.is_file()]
+        for key in ("a-large", "a-parts"):
+            self.assertEqual(sum(bodies[key][:32] in path.read_bytes() for path in files), 3)
 
     def test_locks_of_the_copy_are_its_own(self):
         self.copies.delete_bucket()

@@ -1,5 +1,6 @@
 import Daemon
 import NIOCore
+import S3Protocol
 import StorageWire
 import Testing
 
@@ -72,6 +73,33 @@ struct BucketTransferTests {
             }
         }
         #expect(written.isStored)
+    }
+
+    @Test func aBucketStaysWhileOthersWriteToIt() async throws {
+        let cluster = try await TestCluster(formats: .release1)
+        await fill(cluster, "X-Container-Meta-Color", "red")
+        let rules = """
+            <ReplicationConfiguration><Role>r</Role><Rule><Status>Enabled</Status><Prefix></Prefix>\
+            <Destination><Bucket>arn:aws:s3:::c</Bucket></Destination></Rule></ReplicationConfiguration>
+            """
+        let logging = LoggingConfiguration(bucket: bytes("c"), account: bytes("a"), prefix: [])
+        for (name, item, value) in [("d", S3Item.replication, bytes(rules)), ("e", S3Item.logging, logging.stored)] {
+            let outcome: TestCluster.Written = await cluster.run { loop, done in
+                let table = cluster.container(name)
+                TableRead.run(loop, table) { found in
+                    guard let state = try? found.get() else { return done(.missing) }
+                    ContainerChanges.put(
+                        loop, table, policy: 0, metadata: [.init(name: item, value: value)], state: state
+                    ) {
+                        done(TestCluster.written($0))
+                    }
+                }
+            }
+            #expect(outcome.isStored)
+        }
+        let obstacles = await transfer(cluster, "a", "b")?.obstacles
+        #expect(obstacles?.sorted() == ["It gets the access logs of e.", "It gets the replicas of d."])
+        try await cluster.stop()
     }
 
     @Test func anUnfinishedTransferIsListed() async throws {

@@ -54,6 +54,17 @@ import Testing
         #expect(again == ["a"])
     }
 
+    @Test func anOldDeletionHoldsTheSyncPointBackButAnOldObjectDoesNot() {
+        let month: UInt64 = 30 * 86_400
+        var walk = SyncWalk(since: .never, began: time(0))
+        walk.note(failed: row("encrypted", 2 * month))
+        #expect(walk.hasFailures && walk.end == time(600))
+        var deletion = row("deleted", month)
+        deletion.deleted = true
+        walk.note(failed: deletion)
+        #expect(walk.end.rawValue == time(month).rawValue - 1)
+    }
+
     /// A walk that begins, and the memory after it.
     private func begin(
         _ memory: inout SyncMemory, _ standing: SyncMemory.Standing, _ point: TableHead.SyncPoint?

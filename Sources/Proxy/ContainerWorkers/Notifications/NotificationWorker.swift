@@ -7,7 +7,8 @@ import Synchronization
 
 /// Brings events of buckets to their targets that did not arrive when they happened: the target was away, or the proxy was killed.
 ///
-/// Every node looks for such events on its devices; the first primary of a bucket does the work. What a target has not taken for three days is given up.
+/// Every node looks for such events on its devices; the first primary of a bucket does the work. An event waits
+/// until its target accepts it. Only the events of a target that the operator has removed are dropped, after three days.
 package final class NotificationWorker: @unchecked Sendable {
     // Unchecked: everything but the settings happens on the event loop of `walk`.
 
@@ -19,13 +20,18 @@ package final class NotificationWorker: @unchecked Sendable {
     private let settings = Mutex<ProxySettings?>(nil)
     /// Tells the copies of this worker from those of others.
     private let process = (0..<16).map { _ in UInt8.random(in: .min ... .max) }
+    private let expiryEvents: ExpiryEvents
+    private var nextFullPass = NIODeadline.distantPast
+    private var isFullPass = false
     /// Counts what has arrived.
     package let control = WorkerControl(name: "notifications", unit: .objects)
 
     private static let width = 8
     private static let page = 256
-    /// In seconds.
-    private static let longestWait: Int64 = 3 * 86_400
+    /// Events count as old after this time.
+    private static let recentSeconds: Int64 = 3 * 86_400
+    /// Between two passes that retry all old events. The others skip them after a page of which none was accepted.
+    private static let fullPassInterval = TimeAmount.hours(1)
 
     /// - Parameters:
     ///   - interval: from the end of a pass to the next one.
@@ -40,11 +46,12 @@ package final class NotificationWorker: @unchecked Sendable {
             control, width: Self.width, eventLoop: eventLoop, workers: workers, interval: interval,
             timestamps: timestamps, source: source)
         walk.loop.objectKeys = keys
+        expiryEvents = ExpiryEvents(walk.loop, cluster: source.cluster)
     }
 
     package func start() {
         walk.eventLoop.execute { [self] in
-            walk.start { [self] bucket, state in
+            walk.start(if: { [self] in beginPass() }) { [self] bucket, state in
                 let promise = walk.eventLoop.makePromise(of: Void.self)
                 guard let head = state.head else { return walk.eventLoop.makeSucceededVoidFuture() }
                 deliver(of: bucket, ContainerFacts(of: bucket.hash, head: head), after: WaitingEvent.names) {
@@ -66,6 +73,29 @@ package final class NotificationWorker: @unchecked Sendable {
         walk.use(subjects)
     }
 
+    /// See `ExpiryEvents.announce`. From any thread.
+    package func announceExpiry(of object: ObjectHead, written: Timestamp) -> EventLoopFuture<StorageFailure?> {
+        walk.eventLoop.flatSubmit { [self] in
+            let promise = walk.eventLoop.makePromise(of: StorageFailure?.self)
+            expiryEvents.announce(object, written: written) { promise.succeed($0) }
+            return promise.futureResult
+        }
+    }
+
+    private func beginPass() -> Bool {
+        isFullPass = walk.eventLoop.now >= nextFullPass
+        if isFullPass { nextFullPass = walk.eventLoop.now + Self.fullPassInterval }
+        return true
+    }
+
+    /// What became of a page of events for one target.
+    private enum Delivery {
+        /// At least one has been accepted or dropped.
+        case progressed
+        case stalled
+        case unreachable
+    }
+
     private func deliver(
         of bucket: TableTarget, _ facts: ContainerFacts, after marker: [UInt8], then: @escaping () -> Void
     ) {
@@ -77,11 +107,15 @@ package final class NotificationWorker: @unchecked Sendable {
             }
             control.note(activity: "telling of \(bucket.path)")
             let events = page.rows.map(\.name).filter { WaitingEvent.decode($0)?.target == target }
-            deliver(events, to: target, bucket, facts) { [self] isTaken in
-                // Events for others follow even where this one takes nothing, and all that are too old go.
+            deliver(events, to: target, bucket, facts) { [self] delivery in
                 let last = events.last ?? []
-                let isOld = WaitingEvent.decode(last).map { isTooOld($0.time) } ?? false
-                let next = isTaken || isOld ? last : WaitingEvent.end(of: target)
+                let isOld = WaitingEvent.decode(last).map { $0.time < firstRecentTime } ?? false
+                let next =
+                    switch delivery {
+                    case .unreachable: WaitingEvent.end(of: target)
+                    case .stalled where isOld && !isFullPass: WaitingEvent.name(for: target, at: firstRecentTime)
+                    case .stalled, .progressed: last
+                    }
                 loop.afterOthers { [self] in deliver(of: bucket, facts, after: next, then: then) }
             }
         }
@@ -91,16 +125,20 @@ package final class NotificationWorker: @unchecked Sendable {
         loop.timestamps.trustedSeconds - time.seconds
     }
 
-    private func isTooOld(_ time: Timestamp) -> Bool { age(time) > Self.longestWait }
+    private var firstRecentTime: Timestamp {
+        let seconds = UInt64(clamping: loop.timestamps.trustedSeconds - Self.recentSeconds)
+        return Timestamp(ticks: seconds * SwiftTimestamp.ticksPerSecond)
+    }
 
-    /// - Parameter then: whether the target takes what it gets.
     private func deliver(
         _ names: [[UInt8]], to name: [UInt8], _ bucket: TableTarget, _ facts: ContainerFacts,
-        then: @escaping (Bool) -> Void
+        then: @escaping (Delivery) -> Void
     ) {
         let target = settings.withLock { $0?.notifications?[name] }
         let isCopy = name == ReplicaCopy.target
-        var problem = target == nil && !isCopy ? "there is no such target in notifications.targets" : nil
+        let isUnknown = target == nil && !isCopy
+        var hasProgressed = false
+        var problem = isUnknown ? "there is no such target in notifications.targets" : nil
         var refusal: String?
         BoundedTasks.run(
             names.count, width: Self.width, on: walk.eventLoop, pause: control.timeToNextStep
@@ -116,13 +154,9 @@ package final class NotificationWorker: @unchecked Sendable {
                 if let failure { walk.note(failure, bucket) }
                 promise.succeed()
             }
-            func drop() {
-                control.note(error: "\(bucket.path): dropped an event that could not be delivered for three days")
+            if isUnknown, time < firstRecentTime {
+                hasProgressed = true
                 WaitingEvent.remove(loop, place, then: end)
-            }
-            // An old copy gets another attempt, because one that a policy denies waits until that changes.
-            if isTooOld(time), !isCopy {
-                drop()
             } else if problem == nil {
                 WaitingEvent.read(loop, place) { [self] result in
                     switch result {
@@ -133,8 +167,8 @@ package final class NotificationWorker: @unchecked Sendable {
                             switch outcome {
                             case .taken:
                                 _ = control.step(1)
+                                hasProgressed = true
                                 WaitingEvent.remove(loop, place, then: end)
-                            case .refused where isCopy && isTooOld(time), .away where isCopy && isTooOld(time): drop()
                             case .refused(let reason):
                                 refusal = reason
                                 end(nil)
@@ -166,7 +200,8 @@ package final class NotificationWorker: @unchecked Sendable {
                         ? "\(bucket.path): objects wait to be copied to another bucket: \(problem)"
                         : "\(bucket.path): events wait for \(String(decoding: name, as: UTF8.self)): \(problem)")
             }
-            then(problem == nil)
+            if problem == nil { return then(hasProgressed ? .progressed : .stalled) }
+            then(isUnknown && hasProgressed ? .progressed : .unreachable)
         }
     }
 }

@@ -20,6 +20,8 @@ final class ShardKeeper {
     private var copied: (version: UInt64, through: [UInt8]) = (0, [])
     private var lastSurvey: (rows: [UInt64: Int64], time: NIODeadline) = ([:], .distantPast)
 
+    private static let maxSyncPointLagSeconds: Int64 = 3_600
+
     private var loop: ProxyLoop { worker.walk.loop }
     private var container: TableTarget { TableTarget(cluster: loop.cluster, account: account, container: name) }
     private var directory: ShardDirectory { ShardDirectory(loop, container) }
@@ -97,8 +99,28 @@ final class ShardKeeper {
                     state.isSynced = true
                     return state
                 }
-                directory.merge(marks + news(survey), then: next { then(survey) })
+                let merged = next { [self] in shareSyncPoint(of: head, survey) { then(survey) } }
+                directory.merge(marks + news(survey), then: merged)
             })
+    }
+
+    /// Tells the shards which deleted rows container sync no longer needs. After a failure, the next pass does it.
+    private func shareSyncPoint(of head: TableHead, _ survey: ShardSurvey, then: @escaping () -> Void) {
+        let sent = head.isSynced ? head.syncPoint?.time ?? .never : Timestamp(rawValue: .max)
+        let outdated = survey.states.filter { table, state in
+            guard table != ShardLayout.root, let known = state.head?.unsentDeletions else { return false }
+            return known > sent || sent.seconds - known.seconds > Self.maxSyncPointLagSeconds
+        }.keys.sorted()
+        guard !outdated.isEmpty else { return then() }
+        let point = TableHead.SyncPoint(time: sent, lastLook: 0, destination: 0)
+        loop.runAll(outdated.count) { [self] index, done in
+            TableChanges.update(
+                loop, container.table(outdated[index], in: loop.cluster), creates: false, policy: UpdateTable.anyPolicy,
+                metadata: [point.header]
+            ) { _ in done(nil) }
+        } then: { _ in
+            then()
+        }
     }
 
     /// What the container's head lacks.

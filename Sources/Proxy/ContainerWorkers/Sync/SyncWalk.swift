@@ -16,9 +16,12 @@ struct SyncWalk: Sendable {
     /// Those that the next one will meet again.
     private(set) var sent: Set<Int> = []
     private var oldestFailure: Timestamp?
+    private(set) var hasFailures = false
 
     /// How late a row may come.
     static let margin: Int64 = 600
+    /// For how long each walk retries an object.
+    static let retrySeconds: Int64 = 7 * 86_400
     /// Rows that are remembered. The others are asked for again, which costs a HEAD each.
     static let maximumSent = 2_000
 
@@ -49,9 +52,12 @@ struct SyncWalk: Sendable {
         sent.insert(Self.key(row))
     }
 
-    mutating func note(failed row: TableRow) { oldestFailure = min(oldestFailure ?? row.timestamp, row.timestamp) }
-
-    var hasFailures: Bool { oldestFailure != nil }
+    /// The daily walk retries an old object. If it held the sync point back, no deleted row would ever be purged.
+    mutating func note(failed row: TableRow) {
+        hasFailures = true
+        guard row.deleted || began.seconds - row.timestamp.seconds < Self.retrySeconds else { return }
+        oldestFailure = min(oldestFailure ?? row.timestamp, row.timestamp)
+    }
 
     /// Up to when everything was sent, once all rows were met.
     var end: Timestamp {

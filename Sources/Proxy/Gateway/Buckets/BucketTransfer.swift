@@ -240,6 +240,7 @@ package final class BucketTransfer {
         }
         try await moveName()
         if mark == .arriving(source.account) { try await set([TransferMark.removal], of: target) }
+        try await WaitingEvent.moveOut(of: source, loop)
         try await delete(source, old)
         await pause()
         report.isFrozen = false

@@ -60,9 +60,8 @@ struct TransferPlan {
     }
 
     /// Whether a row's object goes along. Queued events and the state of replication do not.
-    mutating func takes(rowNamed name: [UInt8]) -> Bool {
-        if name.starts(with: WaitingEvent.names) { losses.insert("events that have not been delivered") }
-        return !name.starts(with: [0, 0])
+    func takes(rowNamed name: [UInt8]) -> Bool {
+        !name.starts(with: [0, 0])
             || [UploadName.uploads, UploadName.parts, UploadName.completed].contains { name.starts(with: $0) }
     }
 

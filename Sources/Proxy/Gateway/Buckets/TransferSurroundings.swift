@@ -1,3 +1,4 @@
+import S3Protocol
 import StorageWire
 
 /// Finds what prevents a `BucketTransfer` outside the bucket: the new owner's quota, and the old owner's other buckets.
@@ -47,6 +48,12 @@ struct TransferSurroundings {
         guard state.isLive, let head = state.head else { return nil }
         if case .archived(let archive, _) = Versioning(head), archive == source.container {
             return "It holds the old versions of \(name)."
+        }
+        if head.replication?.rules.contains(where: { $0.remote == nil && $0.bucket == source.container }) == true {
+            return "It gets the replicas of \(name)."
+        }
+        if let logging = head.logging, logging.account == source.account, logging.bucket == source.container {
+            return "It gets the access logs of \(name)."
         }
         var dependent: [UInt8]?
         try await forEachPage(of: table) { rows in

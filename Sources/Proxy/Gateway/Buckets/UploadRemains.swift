@@ -33,6 +33,7 @@ struct UploadRemains {
     func remove() async throws -> Progress {
         var deletedAny = false
         try await expectNoObjects()
+        try await WaitingEvent.moveOut(of: permit.table, loop)
         while true {
             let page = try await list(
                 ListTable(table: address, limit: ListTable.maximumLimit, endMarker: UploadName.end))

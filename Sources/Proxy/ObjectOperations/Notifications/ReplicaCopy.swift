@@ -247,14 +247,16 @@ final class ReplicaCopy {
         guard !destination.isFull(UInt64(clamping: type.size(of: object.size))) else {
             return completion(.away("a quota is exceeded there"))
         }
-        guard destination.facts.encryption == nil || object.bodyLock != nil || object.size == 0 else {
-            return completion(.refused("the other bucket encrypts its objects, and this one does not"))
+        let encryption = object.bodyLock == nil && object.size > 0 ? destination.facts.encryption : nil
+        guard encryption == nil || !object.isStaticManifest || object.upload != nil else {
+            return completion(.refused("the other bucket encrypts its objects, and a manifest's segments may be plain"))
         }
         guard !destination.facts.head.blocks(object.bodyLock?.method) else {
             return completion(.refused("the other bucket takes no objects with keys of clients"))
         }
         let target = destination.target
-        let place = target.version(version)
+        var place = target.version(version)
+        place.transferEncryption = encryption
         var copy = object.with(S3Item.replication, Array("REPLICA".utf8))
         (copy.account, copy.container, copy.object) = (place.account, place.container, place.object)
         if copy.retention == nil, let rule = destination.facts.lock?.retention {
@@ -266,7 +268,10 @@ final class ReplicaCopy {
         copy.contentType = type.bytes
         // Segments that are objects of their own are in the same account, and stay where they are.
         guard object.upload != nil else {
-            return ObjectTransfer.run(loop, source.version(version), to: { _, _ in place }, amend: { $0 = copy }) {
+            let amend = { [copy] (head: inout ObjectHead) in
+                head = encryption == nil ? copy : copy.with(S3Item.encryption, head.item(S3Item.encryption))
+            }
+            return ObjectTransfer.run(loop, source.version(version), to: { [place] _, _ in place }, amend: amend) {
                 [self] outcome in
                 switch outcome {
                 case .missing: completion(.taken)
@@ -275,6 +280,19 @@ final class ReplicaCopy {
                 }
             }
         }
+        guard let encryption else { return copyParts(of: version, reply, as: copy, at: place, target) }
+        // Each part gets a key of its own. That of the manifest encrypts nothing, and tells readers the method.
+        loop.findKey(for: encryption, in: source.account, by: nil) { [self, copy, place] key in
+            guard let lock = try? BodyLock.strengthen(nil, to: encryption, key.get(), loop.objectKeys).lock else {
+                return completion(.away("the encryption key of the other bucket cannot be used"))
+            }
+            copyParts(of: version, reply, as: copy.with(S3Item.encryption, lock.stored), at: place, target)
+        }
+    }
+
+    private func copyParts(
+        of version: VersionID, _ reply: ObjectReply, as copy: ObjectHead, at place: ObjectTarget, _ target: ObjectTarget
+    ) {
         // Unless another attempt has just done it.
         PartsCopy.makeObject(
             loop, source.version(version), changed: reply.timestamp, as: copy, at: place, attempt: attempt,

@@ -16,9 +16,11 @@ struct WaitingEvent {
     private static let item = Array("s3-event".utf8)
     private static let digits = 20
 
-    private var name: [UInt8] {
+    private var name: [UInt8] { Self.name(for: target, at: time) }
+
+    static func name(for target: [UInt8], at time: Timestamp) -> [UInt8] {
         let number = Array(String(time.rawValue).utf8)
-        return Self.names(for: target) + Array(repeating: UInt8(ascii: "0"), count: Self.digits - number.count) + number
+        return names(for: target) + Array(repeating: UInt8(ascii: "0"), count: digits - number.count) + number
     }
 
     private static func names(for target: [UInt8]) -> [UInt8] { names + target + [0] }
@@ -63,6 +65,51 @@ struct WaitingEvent {
     static func remove(_ loop: ProxyLoop, _ place: ObjectTarget, then: @escaping (StorageFailure?) -> Void) {
         ObjectChanges.delete(loop, place) { outcome in
             if case .unavailable(let failure) = outcome { then(failure) } else { then(nil) }
+        }
+    }
+}
+
+extension WaitingEvent {
+    /// The store's own container for the events that have outlived their buckets.
+    private static let container = "events"
+    private static let pageSize = 1_000
+
+    /// Moves the undelivered events out of a bucket that is about to be deleted. `NotificationWorker` finds them as in
+    /// any other container. Pending copies to other buckets stay, because they end with their source.
+    static func moveOut(of bucket: TableTarget, _ loop: ProxyLoop) async throws(StorageFailure) {
+        var next: [UInt8]? = []
+        while let marker = next {
+            let query = ListTable(table: bucket.address(0), limit: pageSize, marker: marker, prefix: names)
+            let page = try await loop.executor.wait { TablePage.read(loop, bucket, query, completion: $0) }.get()
+            next = page.next
+            let events = page.rows.compactMap { decode($0.name) }.filter { $0.target != ReplicaCopy.target }
+            guard !events.isEmpty, let head = page.state.head else { continue }
+            guard let source = ContainerFacts(of: bucket.hash, head: head).target(names, in: loop.cluster) else {
+                throw .unknownPolicy
+            }
+            let objects = OwnObjects(loop, container: container, policy: 0)
+            let destination = try await loop.executor.wait { objects.find(container, then: $0) }.get()
+            try await loop.executor.wait { then in
+                loop.runAll(events.count, { move(events[$0], from: source, to: destination, loop, then: $1) }, then: then)
+            }.get()
+        }
+    }
+
+    private static func move(
+        _ event: (target: [UInt8], time: Timestamp), from source: ObjectTarget, to destination: ObjectTarget,
+        _ loop: ProxyLoop, then: @escaping (StorageFailure?) -> Void
+    ) {
+        let place = source.beside(name(for: event.target, at: event.time)).forDeletion
+        read(loop, place) { result in
+            switch result {
+            case .failure(let failure): then(failure)
+            case .success(nil): then(nil)
+            case .success(let record?):
+                let moved = WaitingEvent(target: event.target, time: event.time, record: record)
+                moved.write(loop, beside: destination.forDeletion) { failure in
+                    if let failure { then(failure) } else { remove(loop, place, then: then) }
+                }
+            }
         }
     }
 }

@@ -1,0 +1,176 @@
+import Daemon
+import NIOCore
+import NIOPosix
+import S3Protocol
+import StorageWire
+import Synchronization
+import Testing
+
+@testable import Proxy
+
+@Suite(.serialized) struct NotificationWorkerTests {
+    private static let month = 30 * 86_400
+
+    @Test(arguments: [400, 500])
+    func anEventWaitsUntilItsTargetAcceptsIt(status: Int) async throws {
+        let cluster = try await TestCluster(formats: .current)
+        let hook = try await Hook(status: status, on: cluster.eventLoop)
+        #expect(await cluster.create().isStored)
+        await cluster.addEvents(for: "hook")
+        try await cluster.notify(after: Self.month, hook.settings)
+        #expect(await cluster.waitingEvents() == 1)
+        hook.status.store(200, ordering: .relaxed)
+        try await cluster.notify(after: Self.month, hook.settings)
+        #expect(await cluster.waitingEvents() == 0)
+        #expect(hook.requests == 2)
+        try await cluster.stop()
+    }
+
+    @Test func refusedOldEventsAreNotAllRetriedInEachPass() async throws {
+        let cluster = try await TestCluster(formats: .current)
+        let hook = try await Hook(status: 400, on: cluster.eventLoop)
+        #expect(await cluster.create().isStored)
+        await cluster.addEvents(for: "hook", count: 260)
+        try await cluster.notify(after: Self.month, hook.settings, passes: 2)
+        #expect(hook.requests == 260 + 256)
+        try await cluster.stop()
+    }
+
+    @Test func theEventsOfARemovedTargetAreDroppedAfterThreeDays() async throws {
+        let cluster = try await TestCluster(formats: .current)
+        #expect(await cluster.create().isStored)
+        await cluster.addEvents(for: "gone")
+        try await cluster.notify(after: 2 * 86_400, nil)
+        #expect(await cluster.waitingEvents() == 1)
+        try await cluster.notify(after: 4 * 86_400, nil)
+        #expect(await cluster.waitingEvents() == 0)
+        try await cluster.stop()
+    }
+
+    @Test func aCopyWaitsForItsDestinationWithoutALimit() async throws {
+        let cluster = try await TestCluster(formats: .current)
+        let rules = """
+            <ReplicationConfiguration><Role>r</Role><Rule><Status>Enabled</Status><Prefix></Prefix>\
+            <Destination><Bucket>arn:aws:s3:::missing</Bucket></Destination></Rule></ReplicationConfiguration>
+            """
+        #expect(await cluster.create(metadata: [.init(name: S3Item.replication, value: rules.bytes)]).isStored)
+        let order = #"{"key": "o", "version": "", "bucket": "missing"}"#
+        await cluster.addEvents(for: ReplicaCopy.target.text, record: order)
+        let error = try await cluster.notify(after: Self.month, nil)
+        #expect(error.contains("the other bucket is not there"))
+        #expect(await cluster.waitingEvents() == 1)
+        try await cluster.stop()
+    }
+
+    @Test func eventsOutliveTheirBucket() async throws {
+        try await TestProxy.run { proxy in
+            let cluster = proxy.cluster
+            let hook = try await Hook(status: 200, on: cluster.eventLoop)
+            #expect(try await proxy.send(Door.s3("PUT /main").request(by: .owner)).status == 200)
+            let object = ObjectTarget(
+                cluster: cluster.cluster, policy: 0, account: TestProxy.account, container: "main".bytes, object: [1])
+            await cluster.addEvents(for: "hook", count: 3, beside: object)
+            #expect(try await proxy.send(Door.s3("DELETE /main").request(by: .owner)).status == 204)
+            try await cluster.notify(after: 60, hook.settings, passes: 2, in: cluster.ownEvents)
+            #expect(hook.requests == 3)
+        }
+    }
+
+    @Test func eventsOutliveATransfer() async throws {
+        let cluster = try await TestCluster(formats: .current)
+        let hook = try await Hook(status: 200, on: cluster.eventLoop)
+        #expect(await cluster.create().isStored)
+        await cluster.addEvents(for: "hook")
+        let isLossless: Bool? = await cluster.run { loop, done in
+            let transfer = BucketTransfer(loop, bucket: "c".bytes, from: "a".bytes, to: "b".bytes)
+            transfer.cacheTime = .milliseconds(1)
+            transfer.start(.run).assumeIsolated().whenComplete { done(try? $0.get().losses.isEmpty) }
+        }
+        #expect(isLossless == true)
+        try await cluster.notify(after: 60, hook.settings, in: cluster.ownEvents)
+        #expect(hook.requests == 1)
+        try await cluster.stop()
+    }
+}
+
+extension TestCluster {
+    fileprivate var ownEvents: TableTarget {
+        TableTarget(cluster: cluster, account: LeftSegments.account, container: "events".bytes)
+    }
+
+    /// Stores events that no proxy tries to deliver.
+    fileprivate func addEvents(
+        for name: String, count: Int = 1, record: String = "{}", beside object: ObjectTarget? = nil
+    ) async {
+        for _ in 0..<count {
+            let failure: StorageFailure? = await run { loop, done in
+                WaitingEvent(target: name.bytes, time: loop.timestamps.next(), record: record.bytes)
+                    .write(loop, beside: object ?? self.target("o"), then: done)
+            }
+            #expect(failure == nil)
+        }
+    }
+
+    fileprivate func waitingEvents() async -> Int? { await list { $0.prefix = WaitingEvent.names }?.count }
+
+    /// Runs a new worker on one container, so many seconds from now. Returns its last error.
+    @discardableResult
+    fileprivate func notify(
+        after seconds: Int, _ settings: ProxySettings?, passes: Int = 1, in table: TableTarget? = nil
+    ) async throws -> String {
+        let workers = WorkerPool(threads: 1)
+        try workers.start()
+        defer { workers.close() }
+        let worker = NotificationWorker(
+            eventLoop: eventLoop, workers: workers, interval: .hours(1),
+            timestamps: TimestampSource(tieBreak: 96) { Clock.ticks(skew: seconds * 100_000) },
+            source: source(of: table ?? container()))
+        worker.use(settings)
+        worker.start()
+        for _ in 0..<passes { try await worker.runPass().get() }
+        worker.stop()
+        return worker.control.status.lastError
+    }
+
+    /// Leads a worker to one container.
+    func source(of table: TableTarget) -> TableSource {
+        let (cluster, eventLoop, device) = (cluster, eventLoop, table.primaries[0])
+        let head = TableHead(
+            account: table.account, container: table.container, policy: 0, created: .never, put: .never)
+        return TableSource(
+            devices: { [device] }, page: { _, _ in eventLoop.makeSucceededFuture(([head], nil)) },
+            cluster: { cluster }, limits: Self.limits)
+    }
+}
+
+/// A webhook that counts the records `{}`.
+private final class Hook: ChannelInboundHandler, Sendable {
+    typealias InboundIn = ByteBuffer
+
+    let status: Atomic<Int>
+    private let count = Atomic(0)
+    private let port = Atomic(0)
+
+    init(status: Int, on eventLoop: any EventLoop) async throws {
+        self.status = Atomic(status)
+        let server = try await ServerBootstrap(group: eventLoop)
+            .childChannelInitializer { $0.pipeline.addHandler(self) }.bind(host: "127.0.0.1", port: 0).get()
+        port.store(try #require(server.localAddress?.port), ordering: .relaxed)
+    }
+
+    var requests: Int { count.load(ordering: .relaxed) }
+
+    var settings: ProxySettings? {
+        get throws {
+            try ProxySettings(
+                ["notifications.targets": "hook=http://127.0.0.1:\(port.load(ordering: .relaxed))/"], proxies: 1)
+        }
+    }
+
+    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+        guard String(buffer: unwrapInboundIn(data)).hasSuffix("}") else { return }
+        count.add(1, ordering: .relaxed)
+        let response = "HTTP/1.1 \(status.load(ordering: .relaxed)) Status\r\nContent-Length: 0\r\n\r\n"
+        context.writeAndFlush(NIOAny(ByteBuffer(string: response)), promise: nil)
+    }
+}
