@@ -414,8 +414,23 @@ class CompletionTests(RequestTestCase):
         self.assertRefused("InvalidPart", self.bucket.complete_multipart_upload, MultipartUpload=parts, **upload.named)
 
     def test_a_checksum_that_the_upload_does_not_have(self):
-        self.upload().complete(ChecksumSHA1=encode(bytes(20)))
-        self.assertEqual(self.get("o"), b"x")
+        self.assertRefused("BadDigest", self.upload().complete, ChecksumSHA1=encode(bytes(20)))
+        parts = [bytes(range(256)) * (20 << 10), b"end"]
+        whole = encode(hashlib.sha1(b"".join(parts)).digest())
+        composite = encode(hashlib.sha1(b"".join(hashlib.sha1(part).digest() for part in parts)).digest())
+        for checksum, encryption in (whole, {}), (f"{composite}-2", {"ServerSideEncryption": "AES256"}):
+            upload = Upload(self.bucket, "o", **encryption)
+            for number, part in enumerate(parts, 1):
+                upload.send(number, part)
+            self.assertRefused("BadDigest", upload.complete, ChecksumSHA1=f"{composite}-3")
+            upload.complete(ChecksumSHA1=checksum)
+            self.assertEqual(self.get("o"), b"".join(parts))
+        keys = customer(bytes(range(32)))
+        upload = Upload(self.bucket, "o", **keys)
+        listed = [(1, self.bucket.upload_part(PartNumber=1, Body=b"x", **upload.named, **keys)["ETag"])]
+        checksum = encode(hashlib.sha1(b"x").digest())
+        self.assertRefused("InvalidRequest", lambda: upload.complete(listed, ChecksumSHA1=checksum))
+        upload.complete(listed, ChecksumSHA1=checksum, **keys)
         self.assertRefused("BadDigest", self.upload().complete, ChecksumCRC32="AAAAAA==-1")
         named = self.upload(ChecksumAlgorithm="CRC32")
         self.assertRefused("BadDigest", named.complete, ChecksumSHA1=encode(bytes(20)))

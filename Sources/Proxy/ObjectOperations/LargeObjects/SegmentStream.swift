@@ -105,12 +105,12 @@ package final class SegmentStream: BodyStream {
     /// All that a stored manifest stands for, for whoever may see everything.
     package convenience init(
         _ loop: ProxyLoop, manifest: [UInt8], of account: [UInt8], places: @escaping (ObjectName) -> ObjectTarget?,
-        onChunk: @escaping (ByteBuffer) -> Void, onEnd: @escaping (Bool) -> Void
+        key: CustomerKey? = nil, onChunk: @escaping (ByteBuffer) -> Void, onEnd: @escaping (Bool) -> Void
     ) {
         self.init(
             loop, StaticSegments(manifest), range: 0..<Int64.max, of: account,
             find: { name, then in then(places(name).map { .success($0) } ?? .failure(OperationError(.unavailable))) },
-            onChunk: onChunk, onEnd: onEnd)
+            key: key, onChunk: onChunk, onEnd: onEnd)
     }
 
     /// `ready` hears whether the first segment is there.

@@ -74,38 +74,12 @@ struct RequestedParts {
         }
     }
 
-    /// Compares the size and the checksum of the whole object with the request's headers, and returns the checksum.
-    static func verify(_ rows: [TableRow], of upload: ObjectHead, against head: RequestHead) throws(S3Error)
-        -> ObjectChecksum?
-    {
+    /// Compares the size of the whole object with the request's header.
+    static func verifySize(of rows: [TableRow], against head: RequestHead) throws(S3Error) {
         let size = UInt64(clamping: rows.reduce(0) { $0 + $1.bytes })
         if let expected = head.value(of: "x-amz-mp-object-size"), expected.decimal != size {
             throw S3Error(
                 .invalidRequest, "The provided 'x-amz-mp-object-size' header does not match what was computed.")
         }
-        let checksum = ObjectChecksum(of: rows, upload.item(S3Item.checksum).flatMap { ChecksumKind(stored: $0) })
-        guard let expected = expectedChecksum(in: head) else { return checksum }
-        let computed = checksum.flatMap { $0.algorithm == expected.algorithm ? $0 : nil }
-        // Amazon ignores the header for an upload that names no algorithm. It is checked here where it can be.
-        let isComposite = expected.text.contains(UInt8(ascii: "-"))
-        guard upload.checksumKind != nil || computed?.isFullObject == !isComposite else { return checksum }
-        // The number of parts after a composite checksum is optional.
-        let text = computed.map { isComposite ? $0.text : Array($0.text.prefix { $0 != UInt8(ascii: "-") }) }
-        guard text == expected.text else {
-            throw S3Error(
-                .badDigest, "The \(expected.algorithm.rawValue) you specified did not match the calculated checksum.")
-        }
-        return checksum
-    }
-
-    private static func expectedChecksum(in head: RequestHead) -> (algorithm: ChecksumAlgorithm, text: [UInt8])? {
-        var found: (algorithm: ChecksumAlgorithm, text: [UInt8])?
-        head.forEachField { name, value in
-            guard name.hasPrefixIgnoringCase("x-amz-checksum-"),
-                let algorithm = ChecksumAlgorithm(header: name.map(ASCII.lower))
-            else { return }
-            found = (algorithm, Array(value))
-        }
-        return found
     }
 }

@@ -46,7 +46,11 @@ private final class Assembly {
             return nil
         }
         try upload.checkRequiredEncryption()
-        let checksum = try RequestedParts.verify(rows, of: upload.head, against: request.head)
+        try RequestedParts.verifySize(of: rows, against: request.head)
+        try await CompletionChecksum(request.head)?.verify(rows, kind: upload.head.checksumKind) { part, onChunk in
+            try await read(part, of: upload, onChunk)
+        }
+        let checksum = ObjectChecksum(of: rows, upload.head.checksumKind)
         if let check = target.quotaCheck?.value {
             try await request.wait { check.admitCompletion(in: permit.bucket, then: $0) }.check()
             try request.checkConnected()
@@ -92,6 +96,21 @@ private final class Assembly {
         let requested = try Encryption(request.head)
         guard requested != nil || upload.head.checksumKind != nil else { return }
         if case .customer(let key)? = try upload.partEncryption(requested: requested) { customerKey = key }
+    }
+
+    private func read(_ part: TableRow, of upload: OpenUpload, _ onChunk: @escaping (ByteBuffer) -> Void) async throws {
+        if case .customer? = upload.head.bodyLock?.method, customerKey == nil { throw S3Error(.needsKey) }
+        guard part.bytes > 0 else { return }
+        guard let (manifest, _) = StaticManifest.encode([manifestEntry(part)]) else { throw S3Error(.entityTooLarge) }
+        var stream: SegmentStream?
+        defer { stream.take()?.cancel() }
+        let isWhole: Bool = try await request.waitWhileConnected { then in
+            stream = SegmentStream(
+                loop, manifest: manifest, of: target.account, places: { [target] in target.beside($0.object) },
+                key: customerKey, onChunk: onChunk, onEnd: then)
+            stream?.open { isThere in if isThere { stream?.resume() } else { then(false) } }
+        }
+        guard isWhole else { throw StorageFailure(.busy, "a part cannot be read: \(stream?.problem ?? "unknown")") }
     }
 
     /// Marks the upload as being completed, which keeps it from being aborted. `nil` if it has gone meanwhile.
