@@ -29,6 +29,7 @@ class Mirror(http.server.BaseHTTPRequestHandler):
     disk = b""
     # Counts those who have got half of `/slow`, and wait for the rest; `None`: it is there at once.
     waiting = None
+    requested = set()
 
     def do_GET(self):
         if self.path == "/slow" and (waiting := self.waiting):
@@ -40,6 +41,8 @@ class Mirror(http.server.BaseHTTPRequestHandler):
             with contextlib.suppress(OSError):
                 self.rfile.read(1)
             return None
+        if self.path.startswith("/no-length"):
+            return self.send_without_length()
         if self.path == "/old":
             self.send_response(302)
             self.send_header("Location", "/disk?new=yes")
@@ -50,6 +53,22 @@ class Mirror(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         if isThere:
             self.wfile.write(self.disk[: len(self.disk) // (1 if self.path != "/half" else 2)])
+
+    def send_without_length(self):
+        """The first response of a path breaks off. Only `/no-length-ranges` sends ranges."""
+        start = int(self.headers.get("Range", "bytes=0-").removeprefix("bytes=").rstrip("-"))
+        if start == len(self.disk):
+            return self.send_error(416)
+        self.send_response(206 if start else 200)
+        if self.path.endswith("-ranges"):
+            self.send_header("ETag", '"1"')
+        if start:
+            self.send_header("Content-Range", f"bytes {start}-{len(self.disk) - 1}/{len(self.disk)}")
+        self.end_headers()
+        is_first = self.path not in self.requested
+        self.requested.add(self.path)
+        self.wfile.write(self.disk[: len(self.disk) // 2] if is_first else self.disk[start:])
+        return None
 
     def log_message(self, *_):
         pass
@@ -252,6 +271,11 @@ class ImageTests(unittest.TestCase):
         self.assertEqual(self.cloud.image.download_image(image).content, Mirror.disk)
         self.assertIn(task.id, self.openstack("image", "task", "list"))
         self.assertIn("success", self.openstack("image", "task", "show", task.id))
+        for path in "/no-length", "/no-length-ranges":
+            resumed = self.cloud.image.create_image(path, disk_format="raw", container_format="bare")
+            self.cloud.image.import_image(resumed, method="web-download", uri=address + path)
+            self.wait(self.cloud, resumed, "active")
+            self.assertEqual(self.cloud.image.download_image(resumed).content, Mirror.disk)
         # Another region with the same tokens: this one, here.
         self.cloud.image.create_image("copied", disk_format="iso", container_format="bare")
         self.openstack(

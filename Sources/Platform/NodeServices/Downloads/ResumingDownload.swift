@@ -14,6 +14,9 @@ final class ResumingDownload {
     private var offset: Int64 = 0
     /// Of the bytes so far. A server that sends everything again must send the same ones.
     private var digest = Hasher()
+    private let confirmsEnd: Bool
+    /// How often the body has seemed to end.
+    private var ends = 0
     private var failures = 0
     private var offsetAtFailure: Int64 = 0
 
@@ -25,7 +28,10 @@ final class ResumingDownload {
     private static let minProgress: Int64 = 1 << 20
 
     /// Returns when the head of a response is there, whatever its status.
-    init(_ request: HTTPClientRequest, client: HTTPClient) throws {
+    ///
+    /// - Parameter confirmsEnd: whether to ask again for the rest of a body whose end looks like a broken connection.
+    init(_ request: HTTPClientRequest, client: HTTPClient, confirmsEnd: Bool = false) throws {
+        self.confirmsEnd = confirmsEnd
         self.client = client
         self.request = request
         var attempts = 1
@@ -46,7 +52,7 @@ final class ResumingDownload {
         var isBroken = false
         while true {
             do {
-                guard let piece = try isBroken ? reopen() : stream.next() else { return nil }
+                guard let piece = try isBroken ? reopen() : stream.next() ?? confirmEnd() else { return nil }
                 offset += Int64(piece.count)
                 piece.withUnsafeBytes { digest.combine(bytes: $0) }
                 return piece
@@ -62,6 +68,19 @@ final class ResumingDownload {
                 isBroken = true
             }
         }
+    }
+
+    /// Returns the next piece if the body has not ended after all.
+    ///
+    /// In plain HTTP, a body with neither a length nor chunks ends when its connection does (RFC 9112 6.3).
+    private func confirmEnd() throws -> [UInt8]? {
+        let isDelimited = ["Content-Length", "Transfer-Encoding"].contains { stream.head.header($0) != nil }
+        guard confirmsEnd, !request.url.isTLS, !isDelimited else { return nil }
+        ends += 1
+        guard ends <= Self.maxFailures else {
+            throw HTTPClientError(.invalidRequest, "the download broke off too often")
+        }
+        return try reopen()
     }
 
     /// Returns the first piece after `offset`.
@@ -90,6 +109,7 @@ final class ResumingDownload {
             }
             guard again.finalize() == digest.finalize() else { throw changed }
             return try remainder.isEmpty ? stream.next() : Array(remainder)
+        case 416 where length == nil: return nil
         default:
             throw HTTPClientError(
                 Self.passingStatuses.contains(head.status) ? .interrupted : .invalidRequest,

@@ -33,7 +33,9 @@ package final class ServicePages: WebPages, ImageDownloads {
         _ request: ImageDownload,
         _ take: (_ length: Int64?, _ next: @escaping () throws -> ByteBuffer?) throws -> Result
     ) throws -> Result {
-        guard request.isFromCatalog else { return try downloadForUser(request.address, token: request.token, take) }
+        guard request.isFromCatalog else {
+            return try downloadForUser(request.address, token: request.token, confirmsEnd: request.confirmsEnd, take)
+        }
         var outgoing = try Self.downloadRequest(request.address)
         outgoing.deadline = request.timeout.map { .now + $0 }
         let url = outgoing.url
@@ -51,7 +53,7 @@ package final class ServicePages: WebPages, ImageDownloads {
     }
 
     private func downloadForUser<Result>(
-        _ address: String, token: String?,
+        _ address: String, token: String?, confirmsEnd: Bool = false,
         _ take: (_ length: Int64?, _ next: @escaping () throws -> ByteBuffer?) throws -> Result
     ) throws -> Result {
         var request = try Self.downloadRequest(address)
@@ -59,7 +61,9 @@ package final class ServicePages: WebPages, ImageDownloads {
         request.allowsAddress = { [allowed = allowedNetworks()] in AddressRange.isPublic($0, orIn: allowed) }
         let url = request.url
         let start = ContinuousClock.now
-        let stream = try reportingImportFailure(of: url, since: start) { try ResumingDownload(request, client: client) }
+        let stream = try reportingImportFailure(of: url, since: start) {
+            try ResumingDownload(request, client: client, confirmsEnd: confirmsEnd)
+        }
         guard stream.status == 200 else {
             throw Self.importFailure("\(url.authority) responded with status \(stream.status)")
         }

@@ -22,6 +22,8 @@ package struct ImageDownload: Sendable {
     package var token: String?
     /// True if the catalog or the operator chose the URL, and not a user. It may then be in any network.
     package var isFromCatalog = false
+    /// True if no checksum will show that the download is complete.
+    package var confirmsEnd = false
     /// For the whole download.
     package var timeout: Duration?
 }

@@ -84,7 +84,8 @@ struct ImportWorkflow: Sendable {
         switch plan.origin {
         case .store: throw Fault(500, "There is nothing to fetch.")
         case .web(let address, let checksum):
-            return ImageOrigin(download: ImageDownload(address: address), checksum: checksum)
+            let download = ImageDownload(address: address, confirmsEnd: checksum == nil)
+            return ImageOrigin(download: download, checksum: checksum)
         case .catalog(let address, let checksum):
             return ImageOrigin(download: ImageDownload(address: address, isFromCatalog: true), checksum: checksum)
         case .region(let region, let interface, let image):
