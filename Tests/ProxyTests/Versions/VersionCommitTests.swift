@@ -64,6 +64,22 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test(arguments: [false, true])
+    func aVersionFromAClockThatWasAheadDoesNotBecomeCurrentAgain(isDeletedFirst: Bool) async throws {
+        let cluster = try await Self.cluster(skews: [0, 20 * 3_600 * 100_000])
+        #expect(await cluster.putVersion([1], proxy: 1) != nil)
+        if isDeletedFirst {
+            await cluster.run { (loop, done: @escaping (()) -> Void) in
+                ObjectRemoval.run(loop, cluster.key) { _ in done(()) }
+            }
+        }
+        let wanted = try #require(await cluster.putVersion([2]))
+        let mistake = try #require(await cluster.putVersion([3]))
+        #expect(await cluster.removeVersion(mistake) == .removed)
+        #expect(await cluster.currentVersion() == wanted)
+        try await cluster.stop()
+    }
+
     /// Replication would complete the deletion, and hide the write.
     @Test func aMarkerAboveALaterWriteIsNotTakenForInterrupted() async throws {
         let cluster = try await Self.cluster(skews: [0, 30 * 100_000])
