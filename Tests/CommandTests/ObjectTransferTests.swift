@@ -55,6 +55,19 @@ import Testing
         #expect(!paths.excludes(ObjectKey("a/")))
     }
 
+    @Test func namesThatAFileSystemMayTakeForOneAreFoldedAlike() {
+        let names = ["Caf\u{E9}/\u{3A3}.txt", "CAFE\u{301}./\u{3C2}.TXT. ", "caf\u{200D}\u{E9}/\u{3C3}.txt"]
+        #expect(Set(names.map { ObjectKey($0).folded }).count == 1)
+        #expect(Set(["a/b", "ab", "a/.b", "a.b"].map { ObjectKey($0).folded }).count == 4)
+    }
+
+    @Test func theStandardLimitIsHalfAndAtLeastAHundred() {
+        for (total, most) in [(100, 100), (150, 100), (301, 150)] {
+            let limit = DeletionLimit.standard(of: total)
+            #expect(limit.allows(most, of: total) && !limit.allows(most + 1, of: total))
+        }
+    }
+
     @Test func deletionLimitsAreCountsOrShares() throws {
         #expect(try DeletionLimit(parsing: "2").allows(2, of: 2))
         #expect(try !DeletionLimit(parsing: "0").allows(1, of: 1000))

@@ -25,6 +25,7 @@ enum BucketCommand {
         func run(_ client: S3Client) throws {
             let bucket = Bucket(name, client)
             let quota = try settings.quotaAccess(to: bucket)
+            try settings.rules.confirmLock(of: bucket, present: nil, settings.confirmation)
             try bucket.create(withLock: settings.rules.lock != nil)
             do { try settings.apply(to: bucket, quota) } catch {
                 throw CommandError("the bucket \(bucket.name) was created, but not configured: \(error)")
@@ -37,9 +38,11 @@ enum BucketCommand {
         static let configuration = CommandConfiguration(commandName: "delete", abstract: "Delete an empty bucket.")
 
         @Argument(help: "The bucket's name.", completion: .buckets, transform: bucket(named:)) var name: S3Location
+        @OptionGroup var confirmation: Confirmation
         @OptionGroup var access: EndpointOptions
 
         func run(_ client: S3Client) throws {
+            try confirmation.ask("Delete the bucket \(name.bucket), with its settings?")
             try Bucket(name, client).delete()
             access.show(.fields(["name": .string(name.bucket)]), or: "Deleted the bucket \(name.bucket).")
         }
@@ -59,7 +62,8 @@ enum BucketCommand {
             commandName: "set",
             abstract: "Change a bucket's versioning, access, lifecycle, lock, encryption or limits.",
             discussion: """
-                Settings that are not named stay as they are.
+                Settings that are not named stay as they are. An age replaces that of every lifecycle rule for the \
+                whole bucket, and is refused if a rule for a part of it would delete earlier.
 
                   ringfort bucket set photos --quota 10GiB --public on
                   ringfort bucket set logs --expire-after 90d --encryption on
@@ -77,7 +81,9 @@ enum BucketCommand {
 
         func run(_ client: S3Client) throws {
             let bucket = Bucket(name, client)
-            try settings.apply(to: bucket, settings.quotaAccess(to: bucket))
+            let quota = try settings.quotaAccess(to: bucket)
+            try settings.rules.confirmLock(of: bucket, present: BucketConfiguration(of: bucket), settings.confirmation)
+            try settings.apply(to: bucket, quota)
             try show(bucket, json: access.json)
         }
     }
@@ -126,6 +132,7 @@ enum BucketCommand {
         @Flag(help: "Delete the copies of what the source no longer has. What others have written here stays.")
         var delete = false
         @Option(help: MigrateCommand.maxDeleteHelp) var maxDelete: Int?
+        @OptionGroup var confirmation: Confirmation
         @OptionGroup var access: EndpointOptions
 
         func validate() throws {
@@ -141,6 +148,7 @@ enum BucketCommand {
             let progress = ImportProgress(isQuiet: false)
             let pass = try ImportPass(
                 fromBucket ?? name, at: source, into: name, at: client, options: options, progress: progress)
+            if delete { try confirmation.ask("Delete the copies in \(name.bucket) that the source no longer has?") }
             progress.begin("Copying \(name.bucket)")
             defer { progress.end() }
             let totals = try pass.run { progress.say($0.description) }

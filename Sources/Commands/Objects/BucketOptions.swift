@@ -48,6 +48,8 @@ struct BucketOptions: ParsableArguments {
     )
     var auditObjects: Switch?
 
+    @OptionGroup var confirmation: Confirmation
+
     var isEmpty: Bool { versioning == nil && publicReading == nil && rules.isEmpty && !needsSwift }
     private var needsSwift: Bool { quota != nil || maxObjects != nil || auditObjects != nil || !rates.isEmpty }
 
@@ -68,6 +70,7 @@ struct BucketOptions: ParsableArguments {
     }
 
     func apply(to bucket: Bucket, _ access: BucketQuota?) throws {
+        let lifecycle = try rules.plannedLifecycle(of: bucket, confirmation)
         if let quota { try access?.set(.bytes, to: quota.value) }
         if let maxObjects { try access?.set(.objects, to: maxObjects.value) }
         try access?.setRates(requests: rates.requestsPerSecond, bytes: rates.bytesPerSecond)
@@ -75,6 +78,12 @@ struct BucketOptions: ParsableArguments {
         if let versioning { try bucket.setVersioning(versioning == .on) }
         try rules.applyEncryptionAndPolicy(to: BucketConfiguration(of: bucket))
         if let publicReading { try bucket.setPublic(publicReading == .on) }
-        try rules.applyLockAndLifecycle(to: BucketConfiguration(of: bucket))
+        try rules.applyLockAndLifecycle(to: BucketConfiguration(of: bucket), lifecycle)
+        guard quota != nil || maxObjects != nil, let usage = try access?.usage() else { return }
+        for case (let wanted?, let inForce?) in [(quota, usage.maxBytes), (maxObjects, usage.maxObjects)]
+        where inForce < wanted.value ?? .max {
+            throw CommandError(
+                "the settings were saved, but the operator's lower quota of \(inForce) holds; see `ringfort quota set`")
+        }
     }
 }

@@ -8,6 +8,9 @@ struct BucketRuleOptions: ParsableArguments {
         case on, governance, compliance
     }
 
+    /// All new rules, and the names of other tools' rules that lose an age.
+    typealias LifecycleChange = (rules: LifecycleDocument, replaced: [String])
+
     /// A value, or `none`.
     struct Removable<Value: Sendable>: Sendable {
         let value: Value?
@@ -94,17 +97,53 @@ struct BucketRuleOptions: ParsableArguments {
         if let policy { try configuration.setPolicy(policy.value) }
     }
 
+    /// Asks before a lock that cannot be taken back.
+    ///
+    /// - Parameter present: `nil` for a new bucket, which can be deleted while it has no locked objects.
+    func confirmLock(of bucket: Bucket, present: BucketConfiguration?, _ confirmation: Confirmation) throws {
+        guard lock != nil, confirmation.isNeeded else { return }
+        if lock == .compliance, let days = retention?.value {
+            try confirmation.ask("Let nobody delete new versions in \(bucket.name) for \(days) day(s)?")
+        } else if let present, try present.lock() == nil {
+            try confirmation.ask("Turn on object lock and versioning for \(bucket.name)?")
+        }
+    }
+
+    /// The bucket's next lifecycle rules; `nil` if they stay. Throws if a rule would delete before an age that is given.
+    func plannedLifecycle(of bucket: Bucket, _ confirmation: Confirmation) throws -> LifecycleChange? {
+        guard lifecycle != nil || !ages.isEmpty else { return nil }
+        let configuration = BucketConfiguration(of: bucket)
+        // Replacing all rules takes no right to read them.
+        let present = lifecycle == nil ? try configuration.lifecycle() : nil
+        var rules = present ?? lifecycle?.value ?? LifecycleDocument()
+        let changed = ages.flatMap { rules.set($0.rule, days: $0.days) }
+        let earlier = lifecycle == nil ? ages.flatMap { rules.rules(deleting: $0.rule, before: $0.days) } : []
+        guard earlier.isEmpty else {
+            throw CommandError(
+                "nothing was changed, because these lifecycle rules would go on deleting earlier: "
+                    + "\(earlier.joined(separator: ", ")). `bucket show` prints them. Add --lifecycle none to remove "
+                    + "all rules, or --lifecycle FILE with those that you want to keep.")
+        }
+        if confirmation.isNeeded,
+            rules.deletesSooner(than: present ?? (try? configuration.lifecycle()) ?? LifecycleDocument()),
+            !bucket.isKnownToBeEmpty
+        {
+            try confirmation.ask("The new rules also delete what \(bucket.name) holds now, once it is due. Set them?")
+        }
+        return (rules, changed)
+    }
+
     /// These come last: a lock stays, and a rule starts to delete at once, for good until the lock turns versioning on.
-    func applyLockAndLifecycle(to configuration: BucketConfiguration) throws {
+    func applyLockAndLifecycle(to configuration: BucketConfiguration, _ change: LifecycleChange?) throws {
         // `--lock on` alone keeps the retention that the bucket has.
         if let lock, try retention != nil || configuration.lock() == nil {
             try configuration.setLock(
                 BucketConfiguration.Lock(mode: lock == .on ? nil : lock.rawValue, days: retention?.value))
         }
-        if lifecycle != nil || !ages.isEmpty {
-            var rules = try lifecycle.map { $0.value ?? LifecycleDocument() } ?? configuration.lifecycle()
-            for age in ages { rules.set(age.rule, days: age.days) }
-            try configuration.setLifecycle(rules)
+        guard let change else { return }
+        try configuration.setLifecycle(change.rules)
+        for name in Set(change.replaced).sorted() {
+            Terminal.say("Removed the old age from the lifecycle rule \(name).".escapedForTerminal)
         }
     }
 

@@ -38,9 +38,8 @@ struct CopyCommand: TransferCommand {
         var settings = transfer.settings
         settings.preservesAttributes = preserve
         try plan.run(client, source: sourceClient(besides: client), settings: settings, json: access.json) { context in
-            try CopyPlanner(to: target, at: version.time.at, filter: filter.paths, context).copy(
-                places.dropLast(), recursive: folders.recursive, keepingFolders: folders.keepFolders,
-                versionID: version.versionId)
+            try CopyPlanner(to: target, at: version.time.at, filter: filter.paths, context)
+                .copy(places.dropLast(), folders: folders.choice, versionID: version.versionId)
         }
     }
 }

@@ -28,6 +28,12 @@ struct MigrateCommand: EndpointCommand {
         help: ArgumentHelp("Leave out \(MigrateCommand.parts). Can be repeated.", valueName: "part"),
         transform: MigrateCommand.part)
     var skip: [Migration.Part] = []
+    @Option(
+        help: ArgumentHelp(
+            "Apply the source's settings to this bucket, although they also act on others' objects. Can be repeated.",
+            valueName: "name"),
+        transform: BucketCommand.bucket(named:))
+    var adopt: [S3Location] = []
     @Flag(name: [.customShort("n"), .long], help: "List the changes without making them.") var dryRun = false
     @Flag(help: "Go by the listings, and miss changes to the tags and locks of objects that are here.") var quick =
         false
@@ -43,6 +49,7 @@ struct MigrateCommand: EndpointCommand {
             valueName: "file"),
         completion: .file())
     var record: String?
+    @OptionGroup var confirmation: Confirmation
     @OptionGroup var access: EndpointOptions
 
     static var maxDeleteHelp: ArgumentHelp {
@@ -74,6 +81,7 @@ struct MigrateCommand: EndpointCommand {
         var options = Migration.Options()
         options.buckets = bucket
         options.skipped = Set(skip)
+        options.adopted = Set(adopt)
         options.recordPath = record
         options.objects.isDryRun = dryRun
         options.objects.checksAttributes = !quick
@@ -82,6 +90,13 @@ struct MigrateCommand: EndpointCommand {
         var migration = try Migration(
             from: S3Client(S3Endpoint(settings)), to: client, options: options, progress: ImportProgress(isQuiet: quiet)
         )
+        if !dryRun, !adopt.isEmpty {
+            let names = adopt.map(\.bucket).joined(separator: ", ")
+            try confirmation.ask("Let the source's lifecycle rules, policy and lock act on all objects in \(names)?")
+        }
+        if !dryRun, let maxDelete, maxDelete > 0 {
+            try confirmation.ask("Delete up to \(maxDelete) version(s) in each bucket that the source no longer has?")
+        }
         let report = try migration.run()
         if access.json {
             print(report.json.text)

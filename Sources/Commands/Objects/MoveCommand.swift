@@ -34,7 +34,7 @@ struct MoveCommand: TransferCommand {
         settings.preservesAttributes = true
         try plan.run(client, source: sourceClient(besides: client), settings: settings, json: access.json) { context in
             try CopyPlanner(to: target, at: nil, filter: filter.paths, context)
-                .move(places.dropLast(), recursive: folders.recursive, keepingFolders: folders.keepFolders)
+                .move(places.dropLast(), folders: folders.choice)
         }
     }
 }

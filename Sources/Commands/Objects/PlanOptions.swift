@@ -15,6 +15,13 @@ struct PlanOptions: ParsableArguments {
         }
     }
 
+    /// Asks before a plan deletes what no version keeps.
+    func confirmed(_ plan: Plan, at client: S3Client, _ confirmation: Confirmation, noun: String) throws -> Plan {
+        let count = confirmation.isNeeded && !dryRun ? plan.permanentRemovalCount(at: client) : 0
+        if count > 0 { try confirmation.ask("Delete \(count) \(noun)?") }
+        return plan
+    }
+
     /// Makes a plan, carries it out and prints the result.
     func run(
         _ client: S3Client, source: S3Client? = nil, settings: TransferSettings = TransferSettings(), json: Bool,

@@ -1,5 +1,4 @@
 import ArgumentParser
-import Launch
 import ObjectClient
 
 /// `ringfort rm`
@@ -16,18 +15,15 @@ struct RemoveCommand: EndpointCommand {
     var location: [S3Location]
     @Flag(name: .shortAndLong, help: "Delete everything in a folder or bucket.") var recursive = false
     @Flag(help: "Destroy all versions and delete markers. This cannot be undone.") var versions = false
-    @Flag(name: .shortAndLong, help: "Do not ask before --versions.") var yes = false
+    @OptionGroup var confirmation: Confirmation
     @OptionGroup var plan: PlanOptions
     @OptionGroup var access: EndpointOptions
 
     func run(_ client: S3Client) throws {
         try plan.run(client, json: access.json) { context in
             let removal = try Plan.remove(location, recursive: recursive, allVersions: versions, context)
-            if versions, !yes, !plan.dryRun, removal.removalCount > 0, Prompt.isInteractive {
-                try Prompt.confirm(
-                    "This cannot be undone. Destroy \(removal.removalCount) version(s) and delete marker(s)?")
-            }
-            return removal
+            let noun = versions ? "version(s) and delete marker(s)" : "object(s)"
+            return try plan.confirmed(removal, at: client, confirmation, noun: noun)
         }
     }
 }

@@ -21,12 +21,14 @@ struct SyncCommand: TransferCommand {
     @Flag(help: "After all copies have succeeded, delete what the source does not have.") var delete = false
     @Option(
         help: ArgumentHelp(
-            "Delete nothing, and fail, if more would go: a count, or a share such as 10%.", valueName: "limit"),
+            "Delete nothing, and fail, if more would go: a count, or a share such as 10%.",
+            discussion: "The default is half of the target, and at least 100.", valueName: "limit"),
         transform: DeletionLimit.init(parsing:))
     var maxDelete: DeletionLimit?
     @Flag(name: .shortAndLong, help: TransferOptions.preserveHelp) var preserve = false
     @Flag(help: "Do not read files whose size and time suggest no change. This can miss a replaced folder.")
     var trustTimes = false
+    @OptionGroup var confirmation: Confirmation
     @OptionGroup var filter: FilterOptions
     @OptionGroup var time: TimeOption
     @OptionGroup var plan: PlanOptions
@@ -46,8 +48,10 @@ struct SyncCommand: TransferCommand {
         var settings = transfer.settings
         settings.preservesAttributes = preserve
         try plan.run(client, source: sourceClient(besides: client), settings: settings, json: access.json) { context in
-            try CopyPlanner(to: target, at: time.at, filter: filter.paths, context).sync(
+            let changes = try CopyPlanner(to: target, at: time.at, filter: filter.paths, context).sync(
                 places[0], deleting: delete, limit: maxDelete, trustingTimes: trustTimes)
+            let noun = "\(target.location == nil ? "file(s)" : "object(s)") in \(target)"
+            return try plan.confirmed(changes, at: client, confirmation, noun: noun)
         }
     }
 }

@@ -34,11 +34,20 @@ extension TransferCommand {
 
 /// How `cp` and `mv` treat folders.
 struct FolderOptions: ParsableArguments {
-    @Flag(name: .shortAndLong, help: "Put the contents of folders into the target.") var recursive = false
+    @Flag(name: .shortAndLong, help: "Put the contents of a folder into the target.") var recursive = false
     @Flag(help: "With -r, put each folder into the target under its own name.") var keepFolders = false
+    @Flag(help: "With -r and several sources, put the contents of all folders into the target.")
+    var mergeFolders = false
+
+    /// `nil` without -r.
+    var choice: CopyPlanner.Folders? { !recursive ? nil : keepFolders ? .keep : mergeFolders ? .merge : .contentsOfOne }
 
     func validate() throws {
         guard recursive || !keepFolders else { throw ValidationError("--keep-folders needs -r.") }
+        guard recursive || !mergeFolders else { throw ValidationError("--merge-folders needs -r.") }
+        guard !keepFolders || !mergeFolders else {
+            throw ValidationError("Give either --keep-folders or --merge-folders.")
+        }
     }
 }
 

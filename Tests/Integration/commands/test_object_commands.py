@@ -5,7 +5,6 @@ import datetime
 import json
 import os
 import pathlib
-import subprocess
 import tempfile
 import time
 import unittest
@@ -13,7 +12,7 @@ import urllib.parse
 
 from harness import minio, s3
 from harness.object_commands import IN_PARTS, LARGE, PART, CommandTestCase
-from harness.ringfort import BINARY, call, ringfort
+from harness.ringfort import call, ringfort
 from harness.waiting import eventually
 from s3_api.test_s3_encryption import customer
 
@@ -323,15 +322,6 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         shown = self.json("bucket", "set", self.name, "--kms-key", "none")
         self.assertEqual(shown["encryption"], {"algorithm": "AES256"})
         self.assertNotIn("encryption", self.json("bucket", "set", self.name, "--encryption", "off"))
-
-    def test_destroying_versions_asks_at_a_terminal(self):
-        self.put({"a": b"x"})
-        keyboard, terminal = map(self.enterContext, (open(end, "r+b", buffering=0) for end in os.openpty()))
-        for reply, status, left in ((b"n\n", 1, ["a"]), (b"y\n", 0, [])):
-            keyboard.write(reply)
-            command = [BINARY.resolve(), "rm", "-r", "--versions", self.url]
-            done = subprocess.run(command, stdin=terminal, capture_output=True, timeout=120, **self.process_options)
-            self.assertEqual((done.returncode, list(self.objects())), (status, left))
 
     def test_an_acl_keeps_a_bucket_public(self):
         own = (self.name, "--data", self.store.data)

@@ -135,10 +135,14 @@ class OptionTests(CommandTestCase):
         self.refused("two sources", "cp", "a/same", "b/same", self.url)
         self.refused("must be a folder", "cp", "a/same", "b/same", f"{self.url}/key")
 
-    def test_several_folders_are_merged_with_a_warning_or_kept(self):
+    def test_several_folders_are_merged_or_kept_only_on_request(self):
         self.write({"a/same": b"1", "b/same": b"2", "c/other": b"3"})
-        self.refused("--keep-folders", "cp", "-r", "a", "b", self.url)
-        self.refused("Warning: the contents", "cp", "-r", "a", "c", self.url, "--dry-run", status=0)
+        self.refused("two sources", "cp", "-r", "--merge-folders", "a", "b", self.url)
+        self.refused("or --merge-folders", "cp", "-r", "a", "c", self.url)
+        self.refused("or --merge-folders", "mv", "-r", "a/same", "c/", self.url)
+        for sources in (("a", "c", "--merge-folders"), ("a/.", "c/.")):
+            planned = self.json("cp", "-r", *sources[:2], self.url, *sources[2:], "--dry-run")["copied"]
+            self.assertEqual([row["target"] for row in planned], [f"{self.url}/same", f"{self.url}/other"])
         done = self.command("cp", "-r", "--keep-folders", "a", "b/", "c", self.url, "--exclude", "/c", "--json")
         targets = [row["target"] for row in json.loads(done.stdout)["copied"]]
         self.assertEqual((targets, done.stderr), ([f"{self.url}/a/same", f"{self.url}/b/same"], b""))

@@ -50,6 +50,11 @@ package struct Bucket {
         }
     }
 
+    /// False also if its versions cannot be listed.
+    package var isKnownToBeEmpty: Bool {
+        (try? HistoryCursor(location, at: client, listsVersions: true)).map { $0.key == nil } ?? false
+    }
+
     /// An endpoint without versioning counts as `off`.
     package func versioning() throws -> Versioning {
         let document = try S3Failure.ignoring(501) {
@@ -106,7 +111,7 @@ package struct Bucket {
     private static func isPublic(_ statement: JSONValue) -> Bool {
         let principal = statement["Principal"]?["AWS"] ?? statement["Principal"]
         let isEveryone = principal?.string == "*" || principal?.array?.contains(.string("*")) == true
-        return statement["Effect"]?.string == "Allow" && isEveryone
+        return statement["Effect"]?.string == "Allow" && (isEveryone || statement["NotPrincipal"] != nil)
     }
 
     /// The policy's statements, and its other members.

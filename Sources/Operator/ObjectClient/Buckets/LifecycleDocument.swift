@@ -4,13 +4,13 @@ import S3Protocol
 
 /// A bucket's lifecycle rules: XML at the endpoint, and for users the JSON of the AWS CLI.
 package struct LifecycleDocument: Sendable {
-    /// A rule for the whole bucket that has an option of its own. The raw value is its id.
-    package enum Shortcut: String, Sendable {
+    /// A rule for the whole bucket that has an option of its own. The raw value is the id of a new one.
+    package enum Shortcut: String, CaseIterable, Sendable {
         case expireObjects = "RingfortExpireObjects"
         case expireVersions = "RingfortExpireVersions"
         case abortUploads = "RingfortAbortUploads"
 
-        fileprivate var action: (name: String, days: String) {
+        var action: (name: String, days: String) {
             switch self {
             case .expireObjects: ("Expiration", "Days")
             case .expireVersions: ("NoncurrentVersionExpiration", "NoncurrentDays")
@@ -42,18 +42,6 @@ package struct LifecycleDocument: Sendable {
 
     var document: XMLElement { XMLElement("LifecycleConfiguration", rules) }
     package var jsonRules: [JSONValue] { rules.map(Self.json) }
-
-    /// Replaces or, for `nil`, removes that rule. The others stay.
-    package mutating func set(_ shortcut: Shortcut, days: Int?) {
-        rules.removeAll { $0.string("ID") == shortcut.rawValue }
-        guard let days else { return }
-        let members = [
-            XMLElement("ID", text: shortcut.rawValue), XMLElement("Filter", [XMLElement("Prefix", text: "")]),
-            XMLElement("Status", text: "Enabled"),
-            XMLElement(shortcut.action.name, [XMLElement(shortcut.action.days, text: String(days))]),
-        ]
-        rules.append(XMLElement("Rule", members))
-    }
 
     private static func elements(_ name: String, _ value: JSONValue) throws -> [XMLElement] {
         if case .object(let members) = value {

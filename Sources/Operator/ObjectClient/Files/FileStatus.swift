@@ -7,7 +7,7 @@ struct FileStatus: Sendable {
     let modified: ObjectTime
     /// When it was last written or renamed. Unlike `modified`, programs cannot set it back.
     let changed: ObjectTime
-    let inode: UInt
+    let device, inode, linkCount: UInt
     let mode, owner, group: UInt32
     /// Whether it belongs to this user and has no second name.
     let isExclusive: Bool
@@ -17,7 +17,7 @@ struct FileStatus: Sendable {
         size = Int64(facts.st_size)
         modified = ObjectTime(seconds: Int64(facts.st_mtim.tv_sec))
         changed = ObjectTime(seconds: Int64(facts.st_ctim.tv_sec))
-        inode = facts.st_ino
+        (device, inode, linkCount) = (facts.st_dev, facts.st_ino, UInt(facts.st_nlink))
         (mode, owner, group) = (facts.st_mode, facts.st_uid, facts.st_gid)
         isExclusive = facts.st_uid == geteuid() && facts.st_nlink == 1
         modifiedNanoseconds = facts.st_mtim.tv_nsec

@@ -60,6 +60,12 @@ struct LocalPath: Sendable, CustomStringConvertible {
         try OpenFile(fileName, in: openParent(creating: false), flags: O_RDONLY | O_NOFOLLOW)
     }
 
+    /// For a file that did not exist when the plan was made.
+    func requireAbsent() throws {
+        guard (try? openParent(creating: false).status(of: fileName))?.isFile == true else { return }
+        throw CommandError("\(self) has just been written, by another program or for a key that leads to the same file")
+    }
+
     static func openFolder(_ path: String, creating: Bool, mode: mode_t = 0o777) throws -> OpenFile {
         do { return try OpenFile(path, flags: O_RDONLY | O_DIRECTORY) } catch let error as FileError {
             guard creating, error.code == ENOENT else { throw error }

@@ -44,6 +44,8 @@ package struct ImportTotals: Sendable {
     package var foreign = 0
     package var failed = 0
     package var bytes: Int64 = 0
+    /// Versions here whose writer could not be determined.
+    var unattributed = 0
     /// The keys that the source has listed.
     var keysThere = 0
 
@@ -62,6 +64,7 @@ package struct ImportTotals: Sendable {
         deleted += other.deleted
         leftover += other.leftover
         foreign += other.foreign
+        unattributed += other.unattributed
         failed += other.failed
         bytes += other.bytes
         keysThere += other.keysThere

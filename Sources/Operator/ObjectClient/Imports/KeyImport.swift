@@ -50,13 +50,16 @@ struct KeyImport {
     }
 
     private mutating func bringUpToDate() throws {
+        outcome.totals.unattributed = here.entries.count
         var match = try KeyMatch(there, here: here.entries, mark: mark)
+        outcome.totals.unattributed = match.extra.count
         for (index, version) in match.versions.enumerated() where pass.options.checksAttributes {
             if let copy = version.copy, copy.kind == .object, try !updateAttributes(of: copy, version) {
                 match.discardCopy(at: index)
             }
         }
         let own = try match.extra.filter { try isOwn($0) || isExpiration($0) }
+        outcome.totals.unattributed = 0
         let missing = match.versions.filter { $0.copy == nil }
         outcome.totals.present += match.versions.count - missing.count
         if !pass.keepsVersions, let version = missing.first, let standing = match.extra.first {

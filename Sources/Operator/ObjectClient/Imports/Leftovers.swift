@@ -6,9 +6,6 @@ struct Leftovers {
     var keysHere = 0
     var isSourceEmpty = true
 
-    /// Up to this many keys may go whatever their share of the bucket is.
-    private static let alwaysAllowed = 100
-
     var count: Int { keys.reduce(0) { $0 + $1.versions.count } }
 
     mutating func add(_ versions: [ObjectEntry], isGone: Bool) throws {
@@ -32,6 +29,7 @@ struct Leftovers {
         let times = keys.lazy.flatMap(\.versions).compactMap(\.modified)
         if let created, times.contains(where: { $0 < created }) { return "the source's bucket is newer than they are" }
         let gone = keys.filter(\.isGone).count
-        return gone > Self.alwaysAllowed && gone * 2 > keysHere ? "that is more than half of the bucket" : nil
+        let isAllowed = DeletionLimit.standard(of: keysHere).allows(gone, of: keysHere)
+        return isAllowed ? nil : "that is more than half of the bucket"
     }
 }

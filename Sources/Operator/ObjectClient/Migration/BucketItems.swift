@@ -169,8 +169,7 @@ struct BucketItems {
         adapted.children = document.all("Rule").compactMap { rule in
             var kept = rule
             kept.children.removeAll(where: isTransition)
-            let acts = kept.children.contains { !["ID", "Status", "Filter", "Prefix"].contains($0.name.text) }
-            return acts ? kept : nil
+            return kept.hasLifecycleAction ? kept : nil
         }
         return adapted
     }

@@ -16,11 +16,22 @@ struct ItemSync {
     }
 
     /// An item can need only those of an earlier call. Throws if the store here is unreachable.
-    mutating func run(_ items: [MigrationItem], onFinding: (ImportFinding) -> Void) throws {
+    ///
+    /// - Parameter objection: says why no item may be written. Those of an earlier run may still be deleted.
+    mutating func run(
+        _ items: [MigrationItem], objection: () throws -> String? = { nil }, onFinding: (ImportFinding) -> Void
+    )
+        throws
+    {
         var due: [(item: MigrationItem, exists: Bool)] = []
         for item in items where item.wanted != nil || record.entries[item.name] != nil {
             do {
-                if let exists = try plan(item, onFinding) { due.append((item, exists)) }
+                guard let exists = try plan(item, onFinding) else { continue }
+                if item.wanted != nil, let reason = try objection() {
+                    report(.conflict, item, reason, onFinding)
+                } else {
+                    due.append((item, exists))
+                }
             } catch  where !(error is HTTPClientError) {
                 report(.failed, item, "\(error)", onFinding)
             }

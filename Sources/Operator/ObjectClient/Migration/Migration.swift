@@ -18,6 +18,8 @@ package struct Migration {
         /// All of them if this is empty.
         package var buckets: [S3Location] = []
         package var skipped: Set<Part> = []
+        /// The buckets that get the source's settings even where those act on the objects of others.
+        package var adopted: Set<S3Location> = []
         package var recordPath: String?
 
         package init() {}
@@ -37,6 +39,8 @@ package struct Migration {
     private var suspended: Set<S3Location> = []
     /// How many keys the source has listed in each bucket.
     private var listedKeys: [String: Int] = [:]
+    /// How many versions others have written in each bucket, as of its last pass.
+    private var foreignVersions: [S3Location: Int] = [:]
     private var isComparing = false
 
     private var isDryRun: Bool { options.objects.isDryRun }
@@ -73,6 +77,9 @@ package struct Migration {
         defer { progress.end() }
         let buckets = try sourceBuckets(source)
         let settings = Part.allCases.filter { $0 != .encryption && $0 != .lifecycle }
+        if let stray = options.adopted.first(where: { !buckets.contains($0) }) {
+            throw CommandError("--adopt names \(stray.bucket), which is not among the buckets to move")
+        }
         report.buckets = buckets.count
         try forEach(buckets, "Copying") { migration, bucket in
             try migration.prepare(bucket)
@@ -90,6 +97,8 @@ package struct Migration {
         guard !isDryRun else { return report }
         try forEach(buckets.filter(suspended.contains), "Configuring") { migration, bucket in
             try Bucket(bucket, migration.client).setVersioning(false)
+            migration.record.entries[Self.versioningEntry(of: bucket)] = nil
+            try migration.record.save()
         }
         isComparing = true
         try forEach(buckets, "Comparing") { try $0.sync(Part.allCases, of: $1) }
@@ -140,6 +149,7 @@ package struct Migration {
             if isDryRun { note(ImportFinding(kind: .missing, name: "\(bucket)")) } else { try here.create() }
             if !isDryRun { bucketsHere.insert(bucket) }
             report.itemsWritten += 1
+            foreignVersions[bucket] = 0
             for part in Part.allCases { record.entries[BucketItems.name(part, of: bucket)] = nil }
             // A cluster that requires encryption gives each bucket a default.
             if !options.skipped.contains(.encryption), (try? items(of: bucket).item(.encryption))?.wanted != nil {
@@ -148,19 +158,72 @@ package struct Migration {
         }
         record.buckets[bucket.bucket] = isNew || record.buckets[bucket.bucket] == true
         try record.save()
-        if bucketsHere.contains(bucket) {
-            let (present, lacksLock) = (try here.versioning(), try items(of: bucket).lacksLock())
-            let lacksVersioning = present == .off && versioning != .off
-            if !isDryRun {
-                // Versions can be imported only while it is on.
-                if lacksVersioning || present == .suspended { try here.setVersioning(true) }
-                if versioning == .suspended || versioning == .off && present == .suspended { suspended.insert(bucket) }
-                if lacksLock { try items(of: bucket).setLock(rule: nil) }
-            } else if lacksVersioning || lacksLock {
-                note(ImportFinding(kind: .missing, name: "\(bucket) \(lacksLock ? "object lock" : "versioning")"))
+        if bucketsHere.contains(bucket) { try prepareVersions(of: bucket, sourceVersioning: versioning) }
+        try sync([.encryption], of: bucket)
+    }
+
+    /// Turns on versioning and object lock, and decides whether versioning is suspended afterwards.
+    private mutating func prepareVersions(of bucket: S3Location, sourceVersioning: Bucket.Versioning) throws {
+        let here = Bucket(bucket, client)
+        let (present, lacksLock) = (try here.versioning(), try items(of: bucket).lacksLock())
+        var wanted = sourceVersioning == .off ? present : sourceVersioning
+        let entry = Self.versioningEntry(of: bucket)
+        if present == .on, wanted == .suspended {
+            let isOwn = record.entries[entry] != nil || options.adopted.contains(bucket)
+            let cause = isOwn ? try objection(to: bucket) : Self.heldBack(bucket, "somebody else has turned it on here")
+            if let cause {
+                report.differences.add(ImportFinding(kind: .conflict, name: entry, reason: cause))
+                wanted = .on
             }
         }
-        try sync([.encryption], of: bucket)
+        if lacksLock || wanted != present {
+            let name = lacksLock ? "object lock" : "versioning"
+            if let cause = try objection(to: bucket) {
+                throw CommandError("nothing was copied, because that needs \(name). It is \(cause)")
+            }
+            note(ImportFinding(kind: lacksLock || present == .off ? .missing : .outdated, name: "\(bucket) \(name)"))
+        }
+        guard !isDryRun else { return }
+        // Versions can be imported only while it is on.
+        let turnsOn = present != .on && wanted != .off
+        if turnsOn || sourceVersioning == .on {
+            record.entries[entry] = .pending
+            try record.save()
+        }
+        if turnsOn { try here.setVersioning(true) }
+        if wanted == .suspended { suspended.insert(bucket) }
+        if lacksLock { try items(of: bucket).setLock(rule: nil) }
+    }
+
+    /// The record has it while versioning is on because of the migration.
+    private static func versioningEntry(of bucket: S3Location) -> String { "\(bucket) versioning" }
+
+    /// Why the bucket may get no setting: each would also act on the objects that others have written there.
+    private mutating func objection(to bucket: S3Location) throws -> String? {
+        guard !options.adopted.contains(bucket) else { return nil }
+        if foreignVersions[bucket] == nil {
+            var objects = options.objects
+            (objects.isDryRun, objects.checksAttributes) = (true, false)
+            _ = try walk(bucket, objects) { _, _ in }
+        }
+        guard let count = foreignVersions[bucket], count > 0 else { return nil }
+        return Self.heldBack(bucket, "the bucket has \(count) version(s) that this migration has not written")
+    }
+
+    private static func heldBack(_ bucket: S3Location, _ cause: String) -> String {
+        "held back, because \(cause). To apply the source's settings all the same, pass --adopt \(bucket.bucket)."
+    }
+
+    private mutating func walk(
+        _ bucket: S3Location, _ objects: ImportPass.Options, existsThere: Bool = true,
+        onFinding: (inout Migration, ImportFinding) -> Void
+    ) throws -> ImportTotals {
+        let pass = try ImportPass(
+            migrating: bucket, at: source, to: client, exists: (existsThere, bucketsHere.contains(bucket)),
+            options: objects, progress: progress)
+        let totals = try pass.run { onFinding(&self, $0) }
+        foreignVersions[bucket] = totals.foreign + totals.unattributed
+        return totals
     }
 
     private mutating func copyObjects(of bucket: S3Location, existsThere: Bool = true) throws {
@@ -171,15 +234,12 @@ package struct Migration {
             objects.checksAttributes = false
             objects.maxDeletions = .max
         }
-        let pass = try ImportPass(
-            migrating: bucket, at: source, to: client, exists: (existsThere, bucketsHere.contains(bucket)),
-            options: objects, progress: progress)
-        let totals = try pass.run { finding in
+        let totals = try walk(bucket, objects, existsThere: existsThere) { migration, finding in
             // The comparison does not look at tags and locks again.
-            if finding.kind == .conflict, writes, finding.reason != ImportFinding.byOthers {
-                report.differences.add(finding)
+            if finding.kind == .conflict, migration.writes, finding.reason != ImportFinding.byOthers {
+                migration.report.differences.add(finding)
             } else {
-                note(finding)
+                migration.note(finding)
             }
         }
         guard !isComparing else { return }
@@ -242,6 +302,7 @@ package struct Migration {
             report.itemsDeleted += 1
         }
         record.buckets[bucket.bucket] = nil
+        record.entries[Self.versioningEntry(of: bucket)] = nil
         for part in Part.allCases { record.entries[BucketItems.name(part, of: bucket)] = nil }
         try record.save()
     }
@@ -264,12 +325,14 @@ package struct Migration {
                 note(ImportFinding(kind: .failed, name: BucketItems.name(part, of: bucket), reason: reason))
             }
         }
-        try sync([found])
+        try sync([found], of: bucket)
     }
 
-    private mutating func sync(_ phases: [[MigrationItem]]) throws {
+    private mutating func sync(_ phases: [[MigrationItem]], of bucket: S3Location? = nil) throws {
         var sync = ItemSync(record, isDryRun: !writes)
-        for items in phases { try sync.run(items) { note($0) } }
+        for items in phases {
+            try sync.run(items, objection: { try bucket.flatMap { try objection(to: $0) } }, onFinding: { note($0) })
+        }
         guard !isComparing else { return }
         report.itemsWritten += sync.written
         report.itemsDeleted += sync.deleted

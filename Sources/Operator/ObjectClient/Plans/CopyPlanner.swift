@@ -4,6 +4,16 @@ import LocalNode
 
 /// Works out what `cp`, `mv` and `sync` have to do.
 package struct CopyPlanner {
+    /// What a recursive copy does with a source that is a folder.
+    package enum Folders: Sendable {
+        /// Puts it into the target under its own name.
+        case keep
+        /// Puts its contents into the target.
+        case merge
+        /// The same for a single source. It refuses a folder among several sources, which a wildcard may have given.
+        case contentsOfOne
+    }
+
     private let target: Place
     private let time: ObjectTime?
     private let filter: PathFilter
@@ -17,6 +27,8 @@ package struct CopyPlanner {
 
     private struct Listing {
         var rows: [Row]
+        /// The objects that the filter leaves out.
+        var excluded: [ObjectKey] = []
         var skipped: [LocalPath] = []
         var unreadable: [(path: LocalPath, reason: String)] = []
 
@@ -34,18 +46,17 @@ package struct CopyPlanner {
         self.context = context
     }
 
-    /// Copies files and objects and, if `recursive`, the contents of folders, or with `keepingFolders` the folders.
-    package func copy(_ sources: [Place], recursive: Bool, keepingFolders: Bool = false, versionID: String?) throws
-        -> Plan
-    {
+    /// Copies files and objects and, unless `folders` is `nil`, folders.
+    package func copy(_ sources: [Place], folders: Folders?, versionID: String?) throws -> Plan {
         var planner = self
-        try planner.addCopies(of: sources, recursive: recursive, keepingFolders: keepingFolders, versionID: versionID)
+        try planner.addCopies(of: sources, folders: folders, versionID: versionID)
+        try planner.resolveDownloads()
         return planner.plan
     }
 
     /// The same, and then removes the sources.
-    package func move(_ sources: [Place], recursive: Bool, keepingFolders: Bool) throws -> Plan {
-        var plan = try copy(sources, recursive: recursive, keepingFolders: keepingFolders, versionID: nil)
+    package func move(_ sources: [Place], folders: Folders?) throws -> Plan {
+        var plan = try copy(sources, folders: folders, versionID: nil)
         plan.isMove = true
         plan.removalsNeedCopies = false
         let named = Set(sources.compactMap(\.location))
@@ -83,33 +94,68 @@ package struct CopyPlanner {
     {
         // If both addresses lead to one folder, what is written between the listings must not seem to be extra.
         let early = context.hasTwoEndpoints ? try listTarget() : nil
-        guard let rows = try listSource(source) else {
-            throw CommandError("there is no folder \(source)")
-        }
+        guard let listing = try listSource(source) else { throw CommandError("there is no folder \(source)") }
+        let rows = listing.rows
         try requireApart(source, rows, present: early?.rows ?? [])
         let present = try early ?? listTarget()
         var extra = Dictionary(present.rows.map { ($0.name, $0.item) }) { first, _ in first }
-        let targets = rows.map { extra.removeValue(forKey: $0.name) }
+        let files = localTargets(rows.map(\.name))
+        plan.newFiles = files?.absent ?? []
+        let writable: [Row] = try rows.compactMap { row in
+            try targetName(of: row, among: files).map { ($0, row.item) }
+        }
+        let targets = writable.map { extra.removeValue(forKey: $0.name) }
         context.receipts = receipts(for: source)
         plan.receipts = context.receipts
-        try addChanged(rows, targets: targets, trustingTimes: trustingTimes)
+        try addChanged(writable, targets: targets, trustingTimes: trustingTimes)
         guard deleting else { return }
+        let excluded = extra.isEmpty ? nil : localTargets(listing.excluded)
         let leftovers = present.rows.filter { row in
+            if case .file(let file) = row.item, files?.contains(file) == true || excluded?.contains(file) == true {
+                return false
+            }
             // Local folders are not listed, so their markers only seem to be extra.
             let isMarker = row.name.isFolder && source.location == nil
             return extra[row.name] != nil && !isMarker && !Self.isAtOrBelow(unknown, row.name)
         }
         plan.removals = leftovers.map(\.item)
+        let total = present.rows.count
         if !rows.contains(where: { !$0.name.isFolder }), !leftovers.isEmpty {
             let reason = "\(source) is empty, so --delete would remove everything in \(target). Use rm -r for that."
             guard !plan.unreadable.isEmpty else { throw CommandError(reason) }
             plan.removalRefusal = Failure(name: "\(source)", reason: "nothing in it can be read, so nothing is removed")
-        } else if limit?.allows(leftovers.count, of: present.rows.count) == false {
-            let reason = "\(leftovers.count) of \(present.rows.count) to remove exceed --max-delete, so none is removed"
+        } else if !(limit ?? .standard(of: total)).allows(leftovers.count, of: total) {
+            let excess = limit == nil ? "are more than half" : "exceed --max-delete"
+            let advice = limit == nil ? ". If the source is right, pass --max-delete \(leftovers.count)." : ""
+            let reason = "\(leftovers.count) of \(total) to remove \(excess), so none is removed\(advice)"
             plan.removalRefusal = Failure(name: "\(target)", reason: reason)
         }
         plan.unreadable += present.failures
         if target.location == nil, plan.removalRefusal == nil { addReplacements(Set(leftovers.map(\.name))) }
+    }
+
+    /// `nil` unless the target is a local folder.
+    private func localTargets(_ names: [ObjectKey]) -> LocalTargets? {
+        guard case .local(let path) = target else { return nil }
+        return LocalTargets(names, in: ObjectKey(path).asFolder)
+    }
+
+    /// The name to write to. Returns `nil`, and records a failure, if another key leads to the same file.
+    private mutating func targetName(of row: Row, among files: LocalTargets?) throws -> ObjectKey? {
+        guard let reason = files?.conflicts[row.name] else { return files?.listedName(for: row.name) ?? row.name }
+        try plan.failures.appendWithinLimit(Failure(name: row.item.description, reason: reason))
+        return nil
+    }
+
+    private mutating func resolveDownloads() throws {
+        let copies = plan.copies
+        guard copies.count > 1, let files = localTargets(copies.compactMap { $0.downloadPath?.name }) else { return }
+        plan.newFiles = files.absent
+        plan.copies = try copies.compactMap { copy -> Copy? in
+            guard case .download(let object, let path) = copy else { return copy }
+            let name = try targetName(of: (path.name, .object(object)), among: files)
+            return name.map { .download(object, to: LocalPath(trusting: $0, in: path.root)) }
+        }
     }
 
     private mutating func addReplacements(_ leftovers: Set<ObjectKey>) {
@@ -126,37 +172,37 @@ package struct CopyPlanner {
         plan.copies = possible
     }
 
-    private mutating func addCopies(of sources: [Place], recursive: Bool, keepingFolders: Bool, versionID: String?)
-        throws
-    {
+    private mutating func addCopies(of sources: [Place], folders: Folders?, versionID: String?) throws {
         guard try sources.count == 1 || target.isFolder() else {
             throw CommandError("with several sources, the target must be a folder; end it with a slash")
         }
-        var merges = false
         for source in sources {
-            let prefix = keepingFolders ? source.folderName : ObjectKey("")
+            let prefix = folders == .keep ? source.folderName : ObjectKey("")
             let listed: [Row]?
             do {
-                listed = recursive ? try listSource(source, as: prefix) : nil
+                listed = folders == nil ? nil : try listSource(source, as: prefix)?.rows
             } catch let error as FileError where sources.count > 1 {
                 guard !filter.excludes(source.folderName) else { continue }
                 plan.unreadable.append(Failure(name: source.description, reason: "\(error)"))
                 continue
             }
             if let rows = listed {
+                guard folders != .contentsOfOne || sources.count == 1 || source.folderName.isEmpty else {
+                    throw CommandError(
+                        "\(source) is a folder among several sources. Add --keep-folders to keep its name in "
+                            + "\(target), or --merge-folders to put only its contents there.")
+                }
                 if time == nil { try requireApart(source, rows, prefix: sources.count == 1 ? prefix : ObjectKey("")) }
                 for row in rows { try add((prefix + row.name, row.item)) }
-                merges = sources.count > 1 && !keepingFolders
             } else {
                 try addSingle(source, versionID: versionID)
             }
         }
-        let advice = merges ? ". Add --keep-folders to keep each folder's name." : ""
+        let advice = folders == .merge ? ". Add --keep-folders to keep each folder's name." : ""
         var targets: Set<ObjectKey> = []
         for copy in plan.copies where sources.count > 1 && !targets.insert(ObjectKey(copy.targetName)).inserted {
             throw CommandError("two sources would both be copied to \(copy.targetName)\(advice)")
         }
-        if merges { plan.notes.append("Warning: the contents of the folders are merged into \(target)\(advice)") }
     }
 
     private mutating func addChanged(_ rows: [Row], targets: [Item?], trustingTimes: Bool) throws {
@@ -240,7 +286,11 @@ package struct CopyPlanner {
             guard !entries.isEmpty || folder.key.isEmpty else { return nil }
             let contents = entries.filter { $0.location != folder || $0.size > 0 }
             let rows: [Row] = contents.map { ($0.location.key.relative(to: folder.key), .object($0)) }
-            return Listing(rows: rows.filter { filter.selects($0.name) })
+            var listing = Listing(rows: [])
+            for row in rows {
+                if filter.selects(row.name) { listing.rows.append(row) } else { listing.excluded.append(row.name) }
+            }
+            return listing
         }
     }
 
@@ -249,14 +299,14 @@ package struct CopyPlanner {
     }
 
     /// - Parameter prefix: the folder's name in the target, which the filter sees.
-    private mutating func listSource(_ source: Place, as prefix: ObjectKey = ObjectKey("")) throws -> [Row]? {
+    private mutating func listSource(_ source: Place, as prefix: ObjectKey = ObjectKey("")) throws -> Listing? {
         var filter = self.filter
         filter.prefix = prefix
         guard let listing = try list(source, filter: filter, isSource: true) else { return nil }
         plan.skipped += listing.skipped
         plan.unreadable += listing.failures
         unknown.formUnion(listing.skipped.map(\.name) + listing.unreadable.map { $0.path.name })
-        return listing.rows
+        return listing
     }
 
     private func isExistingFolder(_ row: Row) -> Bool {

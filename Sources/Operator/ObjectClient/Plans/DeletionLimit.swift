@@ -6,6 +6,12 @@ package enum DeletionLimit: Equatable, Sendable {
     /// Of the files or objects in the target.
     case percent(Int)
 
+    /// Without the user's limit, up to this many may go whatever their share is.
+    private static let alwaysAllowed = 100
+
+    /// The limit of `sync` and `migrate` if the user gives none.
+    static func standard(of total: Int) -> DeletionLimit { .count(max(alwaysAllowed, total / 2)) }
+
     /// Parses `100` or `10%`.
     package init(parsing text: String) throws {
         if let count = Int(text), count >= 0 {

@@ -15,4 +15,14 @@ extension Plan {
         }
         return plan
     }
+
+    /// How many of the removals leave no version behind. Where the versioning cannot be read, it counts as off.
+    package func permanentRemovalCount(at client: S3Client) -> Int {
+        guard removalRefusal == nil else { return 0 }
+        let buckets = Set(removals.compactMap { $0.object?.location.root })
+        let versioned = buckets.filter { (try? Bucket($0, client).versioning()) == .on }
+        return removals.count { item in
+            item.object.map { $0.versionID != nil || !versioned.contains($0.location.root) } ?? true
+        }
+    }
 }

@@ -6,6 +6,8 @@ package struct Plan: Sendable {
     var removals: [Item] = []
     /// The copies, by index, that get their place only through the removals.
     var replacements: [Int: Replacement] = [:]
+    /// The names of the downloads that must not replace a file; see `LocalTargets.absent`.
+    var newFiles: Set<ObjectKey> = []
     /// Current versions that have to be readable after the copies.
     var dependents: [Restoration] = []
     /// What cannot be copied. It does not stop the other copies.
@@ -23,8 +25,6 @@ package struct Plan: Sendable {
     /// Whether each removal is the source of the copy with the same index; see `Move`.
     var isMove = false
     var receipts: SyncReceipts?
-
-    package var removalCount: Int { removals.count }
 
     /// For each listing that is held in memory.
     static let maxEntries = 5_000_000
@@ -93,6 +93,8 @@ enum Copy: Sendable {
         case .restore(let version): version.entry.location
         }
     }
+
+    var downloadPath: LocalPath? { if case .download(_, let path) = self { path } else { nil } }
 
     var targetName: String {
         switch self {

@@ -40,7 +40,7 @@ package final class PlanRun: Sendable {
         defer { for replacement in plan.replacements.values { replacement.discard() } }
         reportProblems()
         context.progress.begin(count: plan.copies.count, bytes: plan.copies.reduce(0) { $0 &+ $1.size })
-        try copy(plan.copies.indices.filter { plan.copies[$0].dependent == nil })
+        for round in rounds() { try copy(round) }
         try restoreDependents()
         if plan.isMove {
             try finishMoves()
@@ -49,6 +49,22 @@ package final class PlanRun: Sendable {
             finishReplacements()
         }
         return report.withLock { $0 }
+    }
+
+    /// Names that a file system may take for one go in separate rounds, so that each finds what the other has written.
+    private func rounds() -> [[Int]] {
+        var rounds: [[Int]] = [[]]
+        var counts: [String: Int] = [:]
+        for (index, copy) in plan.copies.enumerated() where copy.dependent == nil {
+            var round = 0
+            if let name = copy.downloadPath?.name.folded {
+                round = counts[name] ?? 0
+                counts[name] = round + 1
+            }
+            if round == rounds.count { rounds.append([]) }
+            rounds[round].append(index)
+        }
+        return rounds
     }
 
     private func copy(_ indexes: [Int]) throws {
@@ -75,6 +91,7 @@ package final class PlanRun: Sendable {
 
     private func transfer(_ index: Int) throws -> Int64 {
         if let replacement = plan.replacements[index] { return try replacement.download(context) }
+        if let path = plan.copies[index].downloadPath, plan.newFiles.contains(path.name) { try path.requireAbsent() }
         let move = plan.isMove ? try Move(plan.copies[index], context) : nil
         var copying = context
         copying.encryptionHeaders = try move?.encryptionHeaders(context) ?? []
@@ -83,8 +100,7 @@ package final class PlanRun: Sendable {
         return size
     }
 
-    /// Nothing is removed before all is verified: one source can be a segment of another, and on a file system that
-    /// ignores case, one copy can replace another.
+    /// Nothing is removed before all is verified: one source can be a segment of another.
     private func finishMoves() throws {
         let copied = moves.withLock { $0 }
         context.progress.begin(count: copied.count)

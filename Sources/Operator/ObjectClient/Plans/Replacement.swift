@@ -48,6 +48,7 @@ struct Replacement: Sendable {
         }
         let folder = try target.openParent(creating: true)
         guard !target.name.isFolder else { return }
+        try target.requireAbsent()
         let origin = try waiting.openParent(creating: false)
         try FileError.check("rename", target.description) {
             renameat(origin.descriptor, waiting.fileName, folder.descriptor, target.fileName)
