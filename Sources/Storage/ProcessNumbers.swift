@@ -35,7 +35,7 @@ package final class ProcessNumberLeases: Sendable {
     }
 
     /// - Parameter formats: those that the storage process writes.
-    package init(formats: FormatLevel = .current) { own = ProcessFormats(written: formats) }
+    package init(formats: FormatLevel) { own = ProcessFormats(written: formats) }
 
     /// Handles a claim, an announcement of formats or a request for them. Returns `nil` for any other message.
     package func reply(to message: ByteBuffer, now: NIODeadline) -> StorageReply? {

@@ -57,7 +57,7 @@ final class StorageAssembly: Sendable {
         self.logger = logger
         let (workers, clock) = (process.workers, process.clock)
         let own = NodeWorkers(registry, threads: workers)
-        let leases = ProcessNumberLeases()
+        let leases = ProcessNumberLeases(formats: rings.now.formats)
         services = StorageServices(
             logs: logs, names: Self.names(served), rings: rings, times: replication,
             surroundings: StorageServices.Surroundings(
