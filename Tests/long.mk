@@ -59,12 +59,15 @@ planted-cloud:
 	scripts/install-dependencies build
 	python3 -B Tests/Simulate/planted_cloud.py $(ARGS)
 
-# A cluster of another commit's program becomes one of today's, node by node, under load. `make upgrade PREVIOUS=COMMIT`; by default the first release.
-PREVIOUS ?= 948b7b5
+# A cluster of another commit's program becomes one of today's, node by node, under load. `make upgrade PREVIOUS=COMMIT`; by default 1.0.0.
+# Then two tests of what only the first release's program does.
+PREVIOUS ?= 27c2cfc9
 upgrade: release
 	scripts/install-dependencies test
 	previous=$$(scripts/build-previous $(PREVIOUS)) && cd Tests/Integration && \
-		RINGFORT_PREVIOUS=$$previous ../../.venv/bin/python -m unittest releases.test_upgrade s3_api.test_s3_documents.StoredDocumentTests \
+		RINGFORT_PREVIOUS=$$previous ../../.venv/bin/python -m unittest releases.test_upgrade
+	previous=$$(scripts/build-previous 948b7b5) && cd Tests/Integration && \
+		RINGFORT_PREVIOUS=$$previous ../../.venv/bin/python -m unittest s3_api.test_s3_documents.StoredDocumentTests \
 		access.test_iam_web_identity.UpgradeTests
 
 # Another commit's program and today's get the same requests. `make same-responses PREVIOUS=COMMIT`; by default HEAD's parent.

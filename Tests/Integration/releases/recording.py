@@ -1,4 +1,4 @@
-"""The recorded directories of the release 646bfce8, for its two recorders and their tests.
+"""The recorded directories of the releases 646bfce8 and 27c2cfc9, for their recorders and tests.
 
 They are recorded in the past, with libfaketime, so that a node sees the same on any date: a jump of its clock. Until a
 test confirms the jump, no lock ends and no key is destroyed. All keys and passwords belong to these throwaway stores.
@@ -20,7 +20,9 @@ from harness.s3 import Bucket
 from harness.waiting import eventually
 from releases.released_data import make_small_rings
 
-FOLDER = ROOT / "Tests/Fixtures/646bfce8"
+FOURTH, FIFTH = ROOT / "Tests/Fixtures/646bfce8", ROOT / "Tests/Fixtures/27c2cfc9"
+# These releases rounded such dates up to a whole second, and today's program rounds them down.
+DATES = {"LastModified", "Initiated", "CreateDate", "UpdateDate"}
 MAX_FILE_BYTES = 450_000
 CONFIGURATIONS = (
     "get_bucket_versioning", "get_object_lock_configuration", "get_bucket_lifecycle_configuration",
@@ -37,35 +39,42 @@ def recorder():
         yield stack.callback
 
 
-def save_directory(name, root):
+def save_directory(name, root, folder=FOURTH):
     text = directory_dump.dump(root)
     for path in root.rglob("*"):
         assert not path.is_file() or os.getcwdb() not in path.read_bytes(), f"{path} names a folder of this machine"
-    FOLDER.mkdir(exist_ok=True)
-    for path in FOLDER.glob(f"{name}-?.txt"):
+    folder.mkdir(exist_ok=True)
+    for path in folder.glob(f"{name}-?.txt"):
         path.unlink()
     for number in range(1, 10):
         end = text.rindex("\n", 0, MAX_FILE_BYTES) + 1
-        (FOLDER / f"{name}-{number}.txt").write_text(text[:end])
+        (folder / f"{name}-{number}.txt").write_text(text[:end])
         if not (text := text[end:]):
             return
     raise AssertionError(f"{name} is too large for a fixture")
 
 
-def restore_directory(name, root):
-    directory_dump.restore("".join(path.read_text() for path in sorted(FOLDER.glob(f"{name}-?.txt"))), root)
+def restore_directory(name, root, folder=FOURTH):
+    directory_dump.restore("".join(path.read_text() for path in sorted(folder.glob(f"{name}-?.txt"))), root)
 
 
-def save_responses(name, responses):
-    (FOLDER / f"{name}.json").write_text(json.dumps(responses, indent=1) + "\n")
+def save_responses(name, responses, folder=FOURTH):
+    folder.mkdir(exist_ok=True)
+    (folder / f"{name}.json").write_text(json.dumps(responses, indent=1) + "\n")
 
 
-def load_responses(name):
-    return json.loads((FOLDER / f"{name}.json").read_text())
+def load_responses(name, folder=FOURTH):
+    def round_down(fields):
+        dates = {key: datetime.datetime.fromisoformat(fields[key]) for key in DATES & fields.keys()}
+        return fields | {key: (date - datetime.timedelta(seconds=1)).isoformat() for key, date in dates.items()}
+
+    return json.loads((folder / f"{name}.json").read_text(), object_hook=round_down)
 
 
 class RecordedStore(Store):
     """A node whose data directory is the fixture `name`."""
+
+    folder = FOURTH
 
     def __init__(self, name, add_cleanup):
         super().__init__()
@@ -80,7 +89,7 @@ class RecordedStore(Store):
         return self.start()
 
     def restore(self):
-        restore_directory(self.fixture, self.data)
+        restore_directory(self.fixture, self.data, self.folder)
         return self
 
     def start(self):
@@ -98,7 +107,7 @@ class RecordedStore(Store):
 
     def save(self):
         assert self.stop() == 0
-        save_directory(self.fixture, self.data)
+        save_directory(self.fixture, self.data, self.folder)
 
     def run(self, *words, **options):
         return ringfort(*words, "--data", self.data, **options)

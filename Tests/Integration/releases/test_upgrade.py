@@ -16,6 +16,7 @@ import tempfile
 import time
 import unittest
 
+from harness.cluster import Cluster
 from harness.ringfort import BINARY, ROOT, Client, Process, free_port, ringfort, ringfort_json
 from harness.waiting import eventually
 from harness.torture_cluster import TortureCluster
@@ -112,7 +113,7 @@ class RollingUpgradeTests(unittest.TestCase):
 
         # Thinking better of it: what today's program wrote, the earlier one reads.
         self.replace(members[1], pathlib.Path(PREVIOUS))
-        self.assertIn("n2 runs 0.", ringfort("upgrade", "finish", "--data", members[0].data, check=False).stderr)
+        self.assertRegex(ringfort("upgrade", "finish", "--data", members[0].data, check=False).stderr, r"n2 runs \d")
         self.replace(members[1], BINARY)
         self.assertTrue(ringfort_json("upgrade", "status", "--data", members[0].data)["rollback_possible"])
         unfinished = {name: (members[2].data / name).read_bytes() for name in ("cluster.json", "cluster.map")}
@@ -134,7 +135,7 @@ class RollingUpgradeTests(unittest.TestCase):
         # As if the node had missed the finish.
         for name, contents in unfinished.items():
             (member.data / name).write_bytes(contents)
-        with self.assertRaisesRegex(AssertionError, "format-level"):
+        with self.assertRaisesRegex(AssertionError, "format-level|has finished its upgrade to"):
             member.again()
         member.binary = BINARY
         member.again()
@@ -190,6 +191,47 @@ class RollingUpgradeTests(unittest.TestCase):
     def copies_agree(self):
         sums, wrong = self.cluster.verify("AUTH_admin")
         return not wrong and sums["unread_listings"] == 0
+
+
+@unittest.skipUnless(PREVIOUS, "RINGFORT_PREVIOUS names no earlier program: `make upgrade` builds one")
+class RingFileUpgradeTests(unittest.TestCase):
+    def test_process_by_process_and_back(self):
+        cluster = Cluster(is_new=False)
+        self.addCleanup(cluster.remove)
+        for process in *cluster.storage, cluster.proxy:
+            process.binary = pathlib.Path(PREVIOUS)
+        cluster.start()
+        written = []
+
+        def replace(process, binary):
+            self.assertEqual(process.stop(), 0)
+            process.binary = binary
+            process.start()
+            client = cluster.client()
+            self.addCleanup(client.close)
+            self.assertIn(client("PUT", "/c", headers={"X-Versions-Enabled": "true"}).status, (201, 202))
+            written.append(f"{len(written):02}")
+            self.assertEqual(client("PUT", f"/c/{written[-1]}", written[-1].encode()).status, 201)
+            self.assertEqual([client("GET", f"/c/{name}").body.decode() for name in client.names("/c")], written)
+
+        def finish():
+            return ringfort("upgrade", "finish", "--data", cluster.shared, check=False)
+
+        for process in cluster.proxy, *cluster.storage[1:]:
+            replace(process, BINARY)
+        self.assertIn(f"storage 127.0.0.1:{cluster.ports[0]} runs 1.0", finish().stderr)
+        replace(cluster.storage[0], BINARY)
+        replace(cluster.proxy, pathlib.Path(PREVIOUS))
+        self.assertRegex(finish().stderr, r"proxy \d+ runs 1.0")
+        replace(cluster.proxy, BINARY)
+        eventually(lambda: finish().returncode == 0, "the stopped proxy no longer counts", pause=0.5)
+        with self.assertRaisesRegex(AssertionError, "a newer ringfort wrote it"):
+            replace(cluster.storage[0], pathlib.Path(PREVIOUS))
+        for process in *cluster.storage, cluster.proxy:
+            process.binary = BINARY
+        cluster.storage[0].start()
+        for process in *cluster.storage[1:], cluster.proxy:
+            replace(process, BINARY)
 
 
 class GoldenNodeTests(unittest.TestCase):
