@@ -58,6 +58,7 @@ simulate: ## Simulated clusters under faults: [SECONDS=60], or SEED=7 [TRACE=1]
 	@echo "commit $$(git describe --always --dirty)"
 	.build/release/ringfort-simulate $(if $(SEED),--seed $(SEED),--seconds $(SECONDS)) $(if $(TRACE),--trace) $(ARGS)
 	$(if $(SEED)$(ARGS),,.build/release/ringfort-simulate --membership --seconds $$(($(SECONDS) / 4 + 1)))
+	$(if $(SEED)$(ARGS),,.build/release/ringfort-simulate --operator --seconds $$(($(SECONDS) / 2 + 1)))
 	$(if $(SEED)$(ARGS),,.build/release/ringfort-simulate --buckets --seconds $$(($(SECONDS) / 4 + 1)))
 
 format: ## Format the code
