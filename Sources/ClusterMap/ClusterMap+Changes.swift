@@ -17,6 +17,7 @@ extension ClusterMap {
         next.recentChanges = Array((recentChanges + [id]).suffix(Limit.recentChanges))
         if !mustRebalance { next.listingReplicas.expectStep() }
         guard mustRebalance else { return .unmoved(next) }
+        let now = next.previous?.restingTime(in: next.builders) ?? now
         try next.applyClasses(now: now)
         let mayRest = next.previous != nil
         let resting = next.builders.map { mayRest ? $0.restingPartitions(now: now) : 0 }
@@ -52,7 +53,10 @@ extension ClusterMap {
         case .removeNode(let name, let force):
             try removeNode(name, force: force)
         case .forgetNodes(let names):
+            // Devices can be added only after this change, so the rings name the lost ones until there are enough.
+            let rings = builders
             for name in names { try removeNode(name, force: true) }
+            builders = rings
             version += Self.versionsGivenUp
         case .addDevice(let name, let device):
             let node = nodes[try indexOfNode(named: name)]
@@ -303,9 +307,7 @@ extension ClusterMap {
         ) throws(RingBuilderError) -> Int {
             if isSettled { builder.pretendMinPartHoursPassed() }
             let usable = map.usableDevices(deviceClass)
-            let lost = builder.devices.compactMap { $0?.id }.filter { !present.contains($0) && !builder.removedDevices.contains($0) }
-            guard lost.isEmpty || Double(usable.count) >= builder.replicas else { return 0 }
-            for id in lost { try builder.remove(id) }
+            guard try builder.removeDevices(except: present, ifEnough: Double(usable.count) >= builder.replicas) else { return 0 }
             let machines = Set(usable.map(\.node)).count
             // With a machine for each replica any of them may fail, whatever they weigh.
             if Double(machines) >= builder.replicas || keepsApart && machines > 1 { try builder.keepReplicasApart() }
@@ -378,7 +380,24 @@ extension ClusterMap {
     }
 }
 
+extension PerRing<Ring> {
+    /// With fewer than three replicas, partitions that have moved since these rings rest until the cluster has settled,
+    /// however long that takes: a new holder knows only one former holder. So the builders' clock stops meanwhile.
+    fileprivate func restingTime(in builders: PerRing<RingBuilder>) -> Int? {
+        guard hasFewReplicas else { return nil }
+        return builders.all.map { $0.secondsUntilMovable(now: 0) - $0.minPartHours * 3600 }.filter { $0 > 0 }.min()
+    }
+}
+
 extension RingBuilder {
+    /// Removes the devices that have left the cluster. Returns `false` if they have to stay, for lack of others.
+    mutating func removeDevices(except present: Set<Int>, ifEnough hasEnough: Bool) throws(RingBuilderError) -> Bool {
+        let lost = devices.compactMap { $0?.id }.filter { !present.contains($0) && !removedDevices.contains($0) }
+        guard lost.isEmpty || hasEnough else { return false }
+        for id in lost { try remove(id) }
+        return true
+    }
+
     /// Raises the overload until failure domains go before weights.
     mutating func keepReplicasApart(widest: FailureDomain = .region) throws(RingBuilderError) {
         let needed = try requiredOverload(widest: widest)

@@ -74,6 +74,12 @@ package struct ListingReplicas {
     /// - Parameter hasSettled: whether all nodes have just reported that their data follows the rings.
     /// - Returns: whether the listings' rings are to be rebalanced.
     mutating func step(hasSettled: Bool, objectsMove: Bool, now: Int) throws(RingBuilderError) -> Bool {
+        let (present, hasEnough) = (
+            Set(map.devices.map(\.id)), Double(map.usableDevices(deviceClass).count) >= original
+        )
+        guard try map.builders.account.removeDevices(except: present, ifEnough: hasEnough),
+            try map.builders.container.removeDevices(except: present, ifEnough: hasEnough)
+        else { return false }
         let before = count
         if isRaisingQuorum { try take(.undo, now: now) }
         let (planned, usable) = (self.planned, map.usableDevices(deviceClass).count)

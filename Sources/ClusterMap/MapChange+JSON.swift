@@ -75,6 +75,12 @@ extension MapChange {
         }
     }
 
+    /// The same for a change that may be made only to this version of the map.
+    package func json(checkedAt version: UInt64) -> JSONValue {
+        guard case .object(let members) = json else { return json }
+        return .object(members + [JSONMember("checked", .integer(Int(clamping: version)))])
+    }
+
     /// `nil` for anything that `json` did not write.
     package init?(json: JSONValue) {
         func text(_ name: String) -> String? { json[name]?.string }

@@ -81,6 +81,9 @@ package struct MapRefusal: Error, Equatable, Sendable, CustomStringConvertible {
     package let description: String
 
     package init(_ description: String) { self.description = description }
+
+    /// For a change that was checked against an earlier map.
+    package static let overtaken = MapRefusal("the cluster has changed since this was checked: try again")
 }
 
 /// The map that a change makes.

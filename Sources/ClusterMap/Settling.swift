@@ -79,6 +79,7 @@ package struct Settling: Sendable {
             guard statuses[other.node.id]?.ringsVersion == map.version, status.behindPartitions == 0 else {
                 return "\(name) is behind"
             }
+            guard status.state != "repairing" else { return "\(name) is repairing damage" }
         }
         return nil
     }

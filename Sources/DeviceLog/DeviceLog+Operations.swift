@@ -260,17 +260,5 @@ extension DeviceLog {
     }
 
     /// Whether tables may lack rows that a damaged log has lost without a trace.
-    package var mayLackRows: Bool { state.withLock { $0.mayLackRows } }
-
-    /// Says that all tables have been compared with their other replicas.
-    package func noteTablesCompared() { state.withLock { $0.mayLackRows = false } }
-
-    /// Says that a full comparison with the other replicas brought back what a damaged log had lost: from here on,
-    /// what is not there is absent again.
-    ///
-    /// Blocks, and does nothing where nothing was lost, or the tables have not been compared yet.
-    package func forgetLosses() {
-        guard catalog.memory.withLock({ $0.counters.unidentifiedLosses }) != 0, !mayLackRows else { return }
-        if case .stored = perform(.forgetLosses) { lacksObjects.store(false, ordering: .relaxed) }
-    }
+    package var mayLackRows: Bool { lostRecords.mayLackRows }
 }

@@ -38,8 +38,7 @@ package final class DeviceLog: Sendable {
     let maintenance = Signal()
     let compaction = Signal()
     let state: Mutex<State>
-    /// Records were lost whose names nobody knows, and the objects have not been compared with their other replicas since.
-    let lacksObjects: Atomic<Bool>
+    package let lostRecords: LostRecords
     /// Held by whoever writes to the index.
     let flushing = Mutex(())
 
@@ -65,8 +64,6 @@ package final class DeviceLog: Sendable {
         /// The end of the log as `confirmLastBatch` last saw it, and where it last had something written.
         var head = LogPosition.start
         var confirmedHead = LogPosition.start
-        /// Records were lost whose names nobody knows, and the tables have not been compared with their other replicas since.
-        var mayLackRows: Bool
         var audit: AuditCheckpoint?
         var health = DeviceHealth()
         var samplesSinceProbe = 0
@@ -164,12 +161,11 @@ package final class DeviceLog: Sendable {
             reader: reader, space: space, reservationFile: ReservationFile(directory, catalog, logger), logger: logger)
         workers = DeviceWorkers(configuration, stream.scheduler)
         packer = BodyPacker(configuration, stream, isAllowed: directory.holdsPackedBodies)
-        let hasLosses = found.catalog.memory.withLock { $0.counters.unidentifiedLosses } != 0
-        lacksObjects = Atomic(hasLosses)
+        lostRecords = LostRecords(catalog)
         state = Mutex(
             State(
                 lock: lock, unconfirmedAfterRestart: recovered.unconfirmed,
-                restartFloor: recovered.oldestUnconfirmed, flushed: recovered.flushed, mayLackRows: hasLosses,
+                restartFloor: recovered.oldestUnconfirmed, flushed: recovered.flushed,
                 audit: AuditCheckpoint(in: directory)))
     }
 
@@ -259,8 +255,7 @@ package final class DeviceLog: Sendable {
 
     /// Nothing is there, unless records were lost whose keys are unknown.
     private func absent() throws(DeviceLogError) -> ObjectState {
-        let losses = catalog.memory.withLock { $0.counters.unidentifiedLosses }
-        guard losses == 0 else { throw .quarantined }
+        guard !lostRecords.mayLackObjects else { throw .quarantined }
         return .absent
     }
 

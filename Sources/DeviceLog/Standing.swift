@@ -256,7 +256,7 @@ extension DeviceLog {
     /// The same for an object. Who has lost records knows nothing for certain: what he has of an object may be what a lost one had replaced or deleted.
     package func standing(of key: ObjectKey) -> PartitionStanding {
         let standing = standing(.objects(key.policy), key.hash)
-        return standing == .full && lacksObjects.load(ordering: .relaxed) ? .behind(source: nil) : standing
+        return standing == .full && lostRecords.mayLackObjects ? .behind(source: nil) : standing
     }
 
     /// Whether none of them is the device's own any more, and it takes no writes of clients for them.
@@ -268,7 +268,7 @@ extension DeviceLog {
     package var isBehind: Bool { standing.isBehind }
 
     /// Whether there are objects of which it knows nothing for certain.
-    package var isUncertain: Bool { isBehind || lacksObjects.load(ordering: .relaxed) }
+    package var isUncertain: Bool { isBehind || lostRecords.mayLackObjects }
 
     /// In how many partitions of all spaces the device is behind.
     package var behindCount: Int { standing.behindCount }

@@ -53,7 +53,7 @@ struct Ringfort: ParsableCommand {
                 subcommands: [InitCommand.self, UpCommand.self, TokenCommand.self, JoinCommand.self, MinIOCommand.self]),
             CommandGroup(name: "Cloud", subcommands: cloudCommands),
             CommandGroup(name: "Object", subcommands: objectCommands),
-            CommandGroup(name: "Store administration", subcommands: clusterCommands + storeCommands),
+            CommandGroup(name: "Store administration", subcommands: storeAdministrationCommands),
             CommandGroup(
                 name: "Cloud administration",
                 subcommands: [

@@ -19,14 +19,15 @@ package struct MapChanger {
 
     package init(_ service: MapService) { self.service = service }
 
+    /// - Parameter checked: the version of the map for which the change was found to be safe. Any other refuses it.
     /// - Throws: `MapRefusal` in words for who asked.
-    package func change(_ change: MapChange) throws -> ChangeResult {
+    package func change(_ change: MapChange, checked: UInt64? = nil) throws -> ChangeResult {
         let id = String(decoding: ByteText.hex(try surroundings.random.bytes(8)), as: UTF8.self)
         let began = surroundings.uptime.nanoseconds
         var end = began + UInt64(Self.patience * 1e9)
         if case .addNode(let node, _, _) = change { try checkReachable(node) }
         try checkFolder(change)
-        if case .forgetNodes(let names) = change { return try forget(names, id) }
+        if case .forgetNodes(let names) = change { return try forget(names, id, checked: checked) }
         var result: ChangeResult?
         var above: UInt64 = 0
         while surroundings.uptime.nanoseconds < end {
@@ -37,6 +38,7 @@ package struct MapChanger {
             if case .addNode(let node, _, _) = change, map.node(node.id) != nil {
                 return ChangeResult(version: map.version, moved: [0, 0, 0], unmoved: [0, 0, 0], resting: [0, 0, 0])
             }
+            try require(checked, in: map)
             let changed = try map.applying(change, id: id, now: Int(surroundings.clock.seconds))
             if case .changeSettings(let values) = change { try service.checks.settings(values, changed.map) }
             result = changed.result
@@ -66,6 +68,11 @@ package struct MapChanger {
         throw MapRefusal(
             "other changes of the cluster are under way; this one may still be made: look at `ringfort status` before trying "
                 + "again")
+    }
+
+    /// An older map is about to be overtaken, and is checked again then.
+    private func require(_ checked: UInt64?, in map: ClusterMap) throws {
+        if map.version > checked ?? .max { throw MapRefusal.overtaken }
     }
 
     /// Refuses a device of this node that could not be served.
@@ -98,11 +105,12 @@ package struct MapChanger {
     // MARK: Without a majority
 
     /// The map without nodes that are lost is decided here, and told to those that are left.
-    private func forget(_ names: [String], _ id: String) throws -> ChangeResult {
+    private func forget(_ names: [String], _ id: String, checked: UInt64?) throws -> ChangeResult {
         let answering = try hearNewest()
         guard let map = service.map else { throw MapRefusal("this node has no cluster map") }
         guard map.node(service.nodeID) != nil else { throw MapRefusal("this node is not in the cluster any more") }
         try map.checkLoss(of: names, answering: answering)
+        try require(checked, in: map)
         // Two that decide at once could make two maps of one version.
         if let first = map.nodes.first(where: { answering.contains($0.id) }), first.id != service.nodeID {
             throw MapRefusal("only one node can make this change: run it on \(first.name)")

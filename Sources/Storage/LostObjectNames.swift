@@ -8,6 +8,11 @@ internal import Synchronization
 extension NodeHandler {
     /// See `ObjectReplicator.lostObjects`; `nil` before the replicator exists.
     package func lostObjects() -> EventLoopFuture<[LostObject]>? { replicators.withLock { $0 }?.objects.lostObjects() }
+
+    /// See `ObjectReplicator.discardLostObjects`; `nil` before the replicator exists.
+    package func discardLostObjects(on device: UInt16) -> EventLoopFuture<[LostObject]>? {
+        replicators.withLock { $0 }?.objects.discardLostObjects(on: device)
+    }
 }
 
 /// Finds the names of objects whose own metadata is damaged.

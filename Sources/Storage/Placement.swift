@@ -26,11 +26,13 @@ extension ClusterRings {
             let last = before.flatMap { $0.ring(of: space) ?? former }
             let old = last.flatMap { $0.version == ring.version ? nil : $0.grown(to: ring.partPower) }
             let held = old.map { ring.partitionsInSync(on: devices, after: $0, settled: former) } ?? [:]
+            let isSingle = ring.replicaCount == 1
             for device in devices {
                 var own = DevicePlacement.Space(space: space, partPower: ring.partPower, all: all[device] ?? [])
+                if isSingle { own.singleAmong = Set(ring.devices.compactMap { $0.map { UInt16(truncatingIfNeeded: $0.id) } }) }
                 for partition in own.all {
                     // In the rings before the changes whose data may still be under way each partition has moved once at most since.
-                    let predecessor = ring.formerHolder(of: device, Int(partition), in: former)
+                    let predecessor = ring.formerHolder(of: device, Int(partition), in: former ?? (isSingle ? old : nil))
                     own.predecessors[partition] = predecessor
                     if old != nil, held[device]?.contains(partition) != true { own.new[partition] = .some(predecessor) }
                 }
@@ -39,7 +41,10 @@ extension ClusterRings {
         }
         for index in policies.indices where policies[index].isRemoved {
             for space in [UInt8(index), Fragment.space(of: UInt8(index))] {
-                for device in devices { found[device]?.spaces.append(.init(space: .objects(space), partPower: 0, all: [])) }
+                for device in devices {
+                    found[device]?.spaces.append(.init(space: .objects(space), partPower: 0, all: []))
+                    found[device]?.removedSpaces.insert(.objects(space))
+                }
             }
         }
         return found
@@ -78,11 +83,15 @@ package struct DevicePlacement: Sendable {
         let all: Set<UInt32>
         var new: [UInt32: UInt16?] = [:]
         var predecessors: [UInt32: UInt16] = [:]
+        /// The ring's devices, if it keeps a single replica.
+        var singleAmong: Set<UInt16>?
     }
 
     fileprivate let compressed: Set<UInt8>
     fileprivate let packs: Bool
     fileprivate var spaces: [Space] = []
+    /// Those of removed storage policies.
+    fileprivate var removedSpaces: Set<PartitionSpace> = []
 
     /// Blocks.
     package func apply(to log: DeviceLog) throws(DeviceLogError) {
@@ -90,6 +99,14 @@ package struct DevicePlacement: Sendable {
             try log.place(own.space, partPower: own.partPower, new: own.new, all: own.all, predecessors: own.predecessors)
         }
         try log.placed()
+        for own in spaces {
+            guard let devices = own.singleAmong else { continue }
+            // A single replica is up to date unless a former holder has something to hand over (decision 99).
+            let complete = log.behind(own.space).filter { $0.value.map(devices.contains) != true }
+            try log.caughtUp(own.space, Set(complete.keys))
+        }
+        let areSingle = spaces.filter { !removedSpaces.contains($0.space) }.map { $0.singleAmong != nil }
+        log.lostRecords.place(someRingsAreSingle: areSingle.contains(true), allRingsAreSingle: !areSingle.contains(false))
         log.compress(spaces: compressed)
         // Until this succeeds, as it may not on a full disk, such bodies get files.
         if packs { try? log.allowPackedBodies() }

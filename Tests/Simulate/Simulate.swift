@@ -19,6 +19,7 @@ import Simulation
     @Flag(help: "Print the timeline of the run.") var trace = false
     @Flag(help: "Simulate the membership protocol instead of the data path.") var membership = false
     @Flag(help: "Simulate clients of the S3 and Swift APIs instead.") var buckets = false
+    @Flag(help: "Simulate an operator's commands and lost disks instead.") var `operator` = false
     @Option(parsing: .upToNextOption, help: "With --buckets: exactly these, in place of those of the seed.")
     var features: [BucketFeature] = []
     @Flag(help: "Go on after a broken promise.") var goOn = false
@@ -41,15 +42,16 @@ import Simulation
     private static let seedsAtOnce = 50
 
     func validate() throws {
-        if membership, buckets { throw ValidationError("choose either --membership or --buckets") }
+        let modes = [membership, buckets, `operator`].count { $0 }
+        if modes > 1 { throw ValidationError("choose one of --membership, --buckets and --operator") }
         if !buckets, !features.isEmpty { throw ValidationError("--features needs --buckets") }
-        guard membership || buckets, only != nil || !with.isEmpty else { return }
-        throw ValidationError("--only and --with do not apply to --membership or --buckets")
+        guard modes > 0, only != nil || !with.isEmpty else { return }
+        throw ValidationError("--only and --with do not apply to --membership, --buckets or --operator")
     }
 
     mutating func run() throws {
         try Self.hashAlike()
-        if membership || buckets { shorten = 0 }
+        if membership || buckets || `operator` { shorten = 0 }
         if let seed, seeds == nil { return try runOne(seed) }
         let first = seed ?? UInt64(time(nil)) * Self.share
         let jobs = jobs ?? max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN)))
@@ -88,6 +90,7 @@ import Simulation
 
     private func makeRun(_ seed: UInt64, _ excerpt: Excerpt?, report: ((String) -> Void)?) throws -> any SeededRun {
         if membership { return MembershipSimulation(seed: seed, report: report) }
+        if `operator` { return try OperatorSimulation(seed: seed, report: report) }
         if buckets { return try BucketSimulation(seed: seed, features: features.isEmpty ? nil : Set(features), report: report) }
         return try Simulation(seed: seed, excerpt, with: Set(with), report: report)
     }
@@ -168,6 +171,7 @@ import Simulation
 
     /// The options that decide what a seed means.
     private var kinds: [String] {
+        if `operator` { return ["--operator"] }
         guard buckets else { return membership ? ["--membership"] : Set(with).words }
         return ["--buckets"] + (features.isEmpty ? [] : ["--features"] + features.map(\.rawValue))
     }

@@ -19,6 +19,45 @@ SWITCH = 'import Glibc\nlet planted = getenv("PLANTED").map { atoi($0) } ?? 0\n'
 
 # PLANTED is true with the switch. Name, then file below Sources, what is there, what takes its place, and perhaps the same once more.
 BUGS = [
+    (
+        "operator: the only copy is replaced without --force",
+        "ClusterMap/LastCopies.swift",
+        "guard !isFinal else {",
+        "guard !isFinal || PLANTED else {",
+    ),
+    (
+        "operator: a single replica stays out of sync",
+        "Storage/Placement.swift",
+        "guard let devices = own.singleAmong else",
+        "guard !PLANTED, let devices = own.singleAmong else",
+    ),
+    (
+        "operator: a single replica waits for its lost records",
+        "DeviceLog/Recovery/LostRecords.swift",
+        "guard allRingsAreSingle else",
+        "guard allRingsAreSingle, !PLANTED else",
+        "DeviceLog/Recovery/LostRecords.swift",
+        "guard mayLackObjects, !mayLackRows else",
+        "guard mayLackObjects, !mayLackRows, !(PLANTED && wereLastCopies.load(ordering: .relaxed)) else",
+    ),
+    (
+        "operator: the last node cannot forget the others",
+        "ClusterMap/ClusterMap+Changes.swift",
+        "            builders = rings\n",
+        "if !PLANTED { builders = rings }\n",
+    ),
+    (
+        "operator: a single replica moves twice before it has settled",
+        "ClusterMap/ClusterMap+Changes.swift",
+        "guard hasFewReplicas else",
+        "guard hasFewReplicas, !PLANTED else",
+    ),
+    (
+        "operator: a pass with old rings drops a new holder's copy",
+        "ObjectServer/Replicator/MisplacedObjects.swift",
+        "let ring = fetcher.rings()[policy] ?? ring",
+        "let ring = PLANTED ? ring : fetcher.rings()[policy] ?? ring",
+    ),
     ("no sync before the answer", "DeviceLog/Commit/LogWriter.swift", "try sync(file)\n        if !isGrowing", "if !PLANTED { try sync(file) }\nif !isGrowing"),
     ("answered after one replica", "Proxy/ObjectOperations/Quorum/WriteQuorum.swift", "majority = Quorum(", "majority = PLANTED ? 1 : Quorum("),
     (
@@ -374,6 +413,7 @@ OPTIONS = {
     "buckets, listings:": ("--buckets", "--features", "lostListings", "shards", "versioning"),
     "buckets, segments:": ("--buckets", "--features", "locks", "largeObjects"),
     "membership:": ("--membership",),
+    "operator:": ("--operator",),
     "shards:": ("--with", "small", "short", "shards"),
     "sharing: links are collected": ("--with", "short", "sharing", "lateRecords"),
     "sharing:": ("--with", "small", "short", "sharing"),

@@ -58,6 +58,15 @@ package enum Emphasis: String, CaseIterable, Sendable {
     case even
     /// With `sharing`: a copy's record arrives up to two seconds after its links, so that sweeps fall in between.
     case lateRecords
+    /// A store keeps one copy, and has every fault that destroys no data. `OperatorSimulation` has the others.
+    case oneCopy
+    /// A store keeps two copies.
+    case twoCopies
+
+    /// Those that decide the number of replicas, or need three.
+    static let choosingReplicas: Set<Emphasis> = [
+        .erasure, .sparing, .upgrades, .replicas, .oneToThree, .threeToFive, .even, .oneCopy, .twoCopies,
+    ]
 }
 
 extension Simulation.Shape {
@@ -93,6 +102,9 @@ extension Simulation.Shape {
         case .threeToFive: raise(from: 3, to: 5, using: &random)
         case .even:
             start(with: Bool.random(using: &random) ? 2 : 4)
+            isSparing = false
+        case .oneCopy, .twoCopies:
+            start(with: emphasis == .oneCopy ? 1 : 2)
             isSparing = false
         }
     }

@@ -86,6 +86,12 @@ extension Simulation {
 
         static func sharesBodies(seed: UInt64) -> Bool { seed >= 17_986_774_000_000_000 && seed % 13 < 4 }
 
+        /// A third of the seeds from here on keep one copy or two.
+        static func fewCopies(seed: UInt64) -> Emphasis? {
+            guard seed >= 17_991_400_000_000_000, seed % 23 < 8 else { return nil }
+            return seed % 23 < 4 ? .oneCopy : .twoCopies
+        }
+
         /// As it is, with fewer nodes.
         mutating func reduce(to nodes: Int) {
             let nodes = max(nodes, minDevices)

@@ -1,4 +1,5 @@
 import Access
+import ClusterMap
 import Daemon
 import DeviceLog
 import ErasureCoding
@@ -13,9 +14,9 @@ import StorageWire
 final class SimulatedNode: @unchecked Sendable {
     // Unchecked: there is one thread.
     let number: Int
-    private let world: World
-    private let network: Network
-    private var disks: [Disk]
+    let world: World
+    let network: Network
+    var disks: [Disk]
     /// How far its clock is ahead, in ticks of 10 microseconds.
     var skew: Int64
     /// Ticks that it gains in a million.
@@ -28,9 +29,9 @@ final class SimulatedNode: @unchecked Sendable {
     /// Those on its disk: written when the devices that lose partitions with them have said that they know, as by a member. A start goes on from there.
     private var noted: ClusterRings
     private let times: ReplicationTimes
-    private let logger: Logger
+    let logger: Logger
     /// Told when the machine has stopped in the middle of something.
-    private let onCrash: (SimulatedNode) -> Void
+    let onCrash: (SimulatedNode) -> Void
     private var hasStarted = false
     /// Whether it is none of the first ones, and has not been started yet.
     private(set) var isExpected: Bool
@@ -40,7 +41,20 @@ final class SimulatedNode: @unchecked Sendable {
     struct Disk {
         var id: UInt16
         var files: FaultyFileSystem
+        /// As in the cluster map.
+        var path = ""
+        /// Not mounted, or dead.
+        var isMissing = false
+        /// Whether the node has run without it.
+        var wasAway = false
+        /// Until then its calls do not return.
+        var pausedUntil: UInt64 = 0
     }
+
+    /// Set where a cluster map decides the disks: the devices of each of its versions.
+    var mapDevices: ((_ version: UInt64) -> [MapDevice])?
+    /// The newest rings that it has helped to decide, which survive a crash.
+    var decided: ClusterRings?
 
     /// The process as it is now.
     final class Running: @unchecked Sendable {
@@ -59,6 +73,8 @@ final class SimulatedNode: @unchecked Sendable {
         var cluster: Cluster
         /// Once clients are let in.
         var proxy: ProxyLoop?
+        /// Done when the proxy may use the rings that came last.
+        var retired: EventLoopFuture<Void>?
         /// Devices whose next commit is on its way.
         var committing: Set<UInt16> = []
 
@@ -143,10 +159,11 @@ final class SimulatedNode: @unchecked Sendable {
         let workers = WorkerPool { [world] work in
             world.after(world.microseconds(Self.work), in: life) { work(.active) }
         }
-        var logs: [UInt16: DeviceLog] = [:]
-        for disk in disks { logs[disk.id] = try open(disk, life) }
         let last = noted
         let newest = newestRings(of: nodes)
+        followDisks(of: newest.version)
+        var logs: [UInt16: DeviceLog] = [:]
+        for disk in disks where !disk.isMissing { logs[disk.id] = try open(disk, life) }
         try newest.place(logs, after: hasStarted ? last : nil)
         rings = newest
         hasStarted = true
@@ -168,7 +185,7 @@ final class SimulatedNode: @unchecked Sendable {
             let way = Network.Way(from: number, to: node.number)
             for disk in node.disks { byDevice[disk.id] = node === self ? local : Peer(network, way) }
         }
-        table.set(byDevice)
+        table.set(routes(of: rings.version, local: local) ?? byDevice)
         life.afterEvent = { [unowned self] in drive() }
         let cluster = rings.cluster(table)
         let inUse = RingsInUse(cluster, version: rings.version)
@@ -180,7 +197,8 @@ final class SimulatedNode: @unchecked Sendable {
         network.started(number, Network.Host(loop: loop, handler: services.handler, version: version, start: world.now))
         let tieBreak = tieBreak(isOfWorkers: false)
         let retirement = Retirement(from: last, to: rings)
-        services.start().flatMap { retirement.wait(for: table, on: loop) }.whenSuccess { [self, rings] in
+        running.retired = services.start().flatMap { retirement.wait(for: table, on: loop) }
+        running.retired?.whenSuccess { [self, rings] in
             noted = rings
             running.proxy = ProxyLoop(
                 eventLoop: loop, cluster: running.cluster,
@@ -190,7 +208,7 @@ final class SimulatedNode: @unchecked Sendable {
         for (id, log) in running.order { maintain(log, of: id, running) }
     }
 
-    private func maintain(_ log: DeviceLog, of device: UInt16, _ running: Running) {
+    func maintain(_ log: DeviceLog, of device: UInt16, _ running: Running) {
         compactLater(log, of: device, running)
         confirmLater(log, of: device, running)
         if audits { auditLater(log, of: device, running) }
@@ -223,13 +241,15 @@ final class SimulatedNode: @unchecked Sendable {
 
     /// Those of the nodes that it reaches, too: a member asks for them before it opens its devices.
     private func newestRings(of nodes: [SimulatedNode]) -> ClusterRings {
-        nodes.filter { network.answers($0.number, to: number) }.map(\.rings).reduce(rings) {
+        nodes.filter { network.answers($0.number, to: number) }.map(\.rings).reduce(decided?.version ?? 0 > rings.version ? decided ?? rings : rings) {
             $1.version > $0.version ? $1 : $0
         }
     }
 
     /// Does something that takes a disk so long, or longer while it is sick. Its health sees the delay.
     private func onDisk(_ id: UInt16, takes time: UInt64, in life: Life, _ work: @escaping () -> Void) {
+        let pausedUntil = disks.first { $0.id == id }?.pausedUntil ?? 0
+        let sickness = pausedUntil > world.now ? (until: pausedUntil, hangs: true) : sickness
         guard let sickness, world.now < sickness.until, let watch = running?.logs[id]?.watch else {
             return _ = world.after(time, in: life, work)
         }
@@ -240,7 +260,7 @@ final class SimulatedNode: @unchecked Sendable {
         }
     }
 
-    private func open(_ disk: Disk, _ life: Life) throws -> DeviceLog {
+    func open(_ disk: Disk, _ life: Life) throws -> DeviceLog {
         var configuration = Configuration()
         configuration.workers = WorkerPool { [unowned self, id = disk.id] work in
             onDisk(id, takes: world.microseconds(Self.work), in: life) { work(.active) }
@@ -260,9 +280,13 @@ final class SimulatedNode: @unchecked Sendable {
         configuration.indexMemory = disk.id % 4 == 1 ? 8 << 10 : 256 << 10
         configuration.zeroAhead = 0
         configuration.reserve = 0
-        return try DeviceLog.open(
+        let log = try DeviceLog.open(
             directory: "/device", identity: DeviceIdentity(clusterID: "simulation", deviceID: Int(disk.id)),
             isNewcomer: hasStarted, fileSystem: disk.files, configuration: configuration, logger: logger)
+        // As `DiskRegister` does.
+        if disk.wasAway { try log.fallBehind() }
+        for index in disks.indices where disks[index].id == disk.id { disks[index].wasAway = false }
+        return log
     }
 
     private static let limits = {
@@ -283,12 +307,17 @@ final class SimulatedNode: @unchecked Sendable {
         world.after(world.microseconds(Self.work), in: running.life) { [self] in
             guard new.version > rings.version else { return }
             // As a member that can't note them, on a full disk for example: its partitions would count as complete.
-            guard (try? running.services.use(new, on: running.logs)) != nil else { return onCrash(self) }
+            guard (try? serveDisks(of: new.version, running)) != nil,
+                (try? running.services.use(new, on: running.logs)) != nil
+            else { return onCrash(self) }
             let retirement = Retirement(from: rings, to: new)
             rings = new
             logger.info("node \(number) has rings \(new.version)")
             running.loop.execute {
-                retirement.wait(for: running.table, on: running.loop).whenSuccess { [self] in
+                // A member follows one map after the other.
+                let earlier = running.retired ?? running.loop.makeSucceededVoidFuture()
+                running.retired = earlier.flatMap { retirement.wait(for: running.table, on: running.loop) }
+                running.retired?.whenSuccess { [self] in
                     noted = new
                     let cluster = new.cluster(running.table)
                     running.rings.add(cluster, version: new.version)
@@ -366,6 +395,7 @@ final class SimulatedNode: @unchecked Sendable {
 
     /// The machine will stop in the middle of what one of its disks does.
     func planCrash(within operations: Int) {
+        guard !disks.isEmpty else { return }
         let disk = world.pick(disks)
         mayCrash = true
         disk.files.plan.operationsUntilCrash = 1 + Int.random(in: 0..<operations, using: &world.random)
@@ -414,8 +444,8 @@ final class SimulatedNode: @unchecked Sendable {
     }
 
     /// Changes a bit of what is on a disk. What the file is, or nil when there is none that could rot.
-    func rot() -> String? {
-        let disk = world.pick(disks)
+    func rot(_ device: UInt16? = nil) -> String? {
+        let disk = disks.first { $0.id == device } ?? world.pick(disks)
         let files = disk.files.contents().filter { file in
             file.length > 0 && ["/log/", "/blobs/", "/index/"].contains { file.path.contains($0) }
         }
@@ -450,7 +480,7 @@ final class SimulatedNode: @unchecked Sendable {
     }
 
     /// Whether a device says that records are missing in its log.
-    var hasLosses: Bool { running?.logs.values.contains(where: \.mayLackRows) ?? false }
+    var hasLosses: Bool { running?.logs.values.contains { $0.mayLackRows || $0.lostRecords.condition == .unaccepted } ?? false }
 
     /// Whether a device takes no more writes.
     var isReadOnly: Bool { running?.logs.values.contains { $0.statistics().isReadOnly } ?? false }

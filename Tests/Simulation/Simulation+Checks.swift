@@ -54,11 +54,9 @@ extension Simulation {
 
     /// Whether the listing may say something else of an object than the object's replicas: what a write says that failed.
     ///
-    /// It may have been kept by a handoff, which counts where consistency is eventual: from there it comes without a row. Or the one replica that had it
-    /// told the listing, and then lost it, by damage or with its disk: nobody is left who knows.
+    /// It may have been kept by a handoff, which counts where consistency is eventual: from there it comes without a row.
     private func mayBeUnlisted(_ key: Key) -> Bool {
-        (key.isEventual || shape.rotten != nil || shape.wiped != nil)
-            && objects[key.number].contains { $0.action != .read && $0.isUnknown }
+        key.isEventual && objects[key.number].contains { $0.action != .read && $0.isUnknown }
     }
 
     /// Every object is one register, and listings show what was acknowledged.

@@ -83,8 +83,7 @@ extension Simulation.Shape {
         ringsThatGainReplicas = 0
         nodes = max(nodes, minDevices + (joins ? 1 : 0))
         // The one replica that has a write must not lose it.
-        if replicas < 3 { rotten = nil }
-        if replicas < 2 { wiped = nil }
+        if replicas < 2 { (rotten, wiped) = (nil, nil) }
     }
 
     mutating func raise(from replicas: Int, to target: Int, using random: inout SeededGenerator) {

@@ -102,6 +102,7 @@ package final class Simulation {
         choices = SeededGenerator(seed: ~seed)
         world = World(seed: seed)
         network = Network(world)
+        let hasChosenReplicas = !emphases.isDisjoint(with: Emphasis.choosingReplicas)
         var emphases = Self.usesErasureCoding(seed: seed) ? emphases.union([.erasure]) : emphases
         if Shape.usesCompression(seed: seed) { emphases.insert(.compression) }
         if Shape.hasSickDisks(seed: seed) { emphases.insert(.hangs) }
@@ -109,6 +110,7 @@ package final class Simulation {
         if Shape.grows(seed: seed) { emphases.insert(.growth) }
         if Shape.sharesBodies(seed: seed) { emphases.insert(.sharing) }
         if Self.hasSharedVolume(seed: seed) { emphases.insert(.syncs) }
+        if let copies = Shape.fewCopies(seed: seed), !hasChosenReplicas { emphases.insert(copies) }
         var shape = Shape(with: emphases, using: &world.random)
         if let nodes = excerpt?.nodes { shape.reduce(to: nodes) }
         self.shape = shape
@@ -181,7 +183,7 @@ package final class Simulation {
                 MapPolicy(name: "first", isDefault: true, erasure: shape.erasure, compression: compression),
                 MapPolicy(name: "eventual", isEventual: true, compression: compression),
             ])
-        rings.formats = shape.sharesBodies ? .current : .original
+        rings.formats = shape.upgrades ? .original : .current
         return rings
     }
 

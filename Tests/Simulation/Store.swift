@@ -248,8 +248,10 @@ struct Store {
     }
 
     /// What the listing says of the objects on a page, by name.
-    func list(_ page: Page, _ completion: @escaping ([[UInt8]: Page.Line]?) -> Void) {
-        let table = table(isEventual: page.isEventual)
+    func list(_ page: Page, in container: [UInt8]? = nil, _ completion: @escaping ([[UInt8]: Page.Line]?) -> Void) {
+        let table =
+            container.map { TableTarget(cluster: proxy.cluster, account: Key.account, container: $0) }
+            ?? table(isEventual: page.isEventual)
         let query = ListTable(
             table: table.address(0), limit: page.limit, marker: page.marker, endMarker: page.endMarker,
             prefix: page.prefix, delimiter: page.delimiter, reverse: page.isReversed)

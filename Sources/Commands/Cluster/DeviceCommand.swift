@@ -1,11 +1,11 @@
-import ArgumentParser
+package import ArgumentParser
 import ClusterMap
 import Ring
 import StorageWire
 
 /// `ringfort device`: the devices of the cluster.
-struct DeviceCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct DeviceCommand: ParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "device",
         abstract: "List, add, drain, remove, replace, move, reweight and classify the cluster's devices.",
         discussion: """
@@ -24,60 +24,20 @@ struct DeviceCommand: ParsableCommand {
             RecordHealth.self,
         ])
 
-    /// The device that was named.
-    static func find(_ name: String, _ map: ClusterMap) throws -> MapDevice {
-        let found = map.devices.filter { device in
-            let node = map.node(device.node)?.name ?? ""
-            return "\(device.id)" == name || device.name == name || "\(node)/\(device.name)" == name
-        }
-        guard let device = found.first else {
-            throw CommandError("there is no device \(name): `ringfort device list` shows them")
-        }
-        guard found.count == 1 else {
-            throw CommandError("\(found.count) devices are named \(name): use NODE/NAME or the device id")
-        }
-        return device
-    }
+    package init() {}
 
-    static func replace(_ device: String, with path: String, force: Bool, _ client: ClusterClient) throws -> ChangeResult {
+    /// The device that was named.
+    static func find(_ name: String, _ map: ClusterMap) throws -> MapDevice { try ClusterClient.device(named: name, in: map) }
+
+    static func replace(
+        _ device: String, with path: String, force: Bool, _ client: ClusterClient, confirm: () throws -> Void = {}
+    ) throws -> ChangeResult {
         guard path.hasPrefix("/") else { throw CommandError("\(path) is not an absolute path") }
         let map = try client.newestMap()
         let found = try find(device, map)
-        let statuses = try client.statuses(map)
-        if !force, let obstacle = Settling.obstacle(toLosing: found, statuses, in: map) {
-            throw CommandError(
-                "\(device) may have the last copy of something, since \(obstacle): wait "
-                    + "(`ringfort rebalance status --watch`), or use --force if it is lost")
-        }
         // Only its own node can look at the folder.
-        let owner = statuses[found.node] == nil ? nil : map.node(found.node)
-        return try client.change(.replaceDevice(id: found.id, path: path), by: owner)
-    }
-
-    /// - Throws: `CommandError` when one of the devices has data that is not known to be elsewhere, or its node can't say.
-    static func checkEmpty(_ devices: [MapDevice], _ map: ClusterMap, _ client: ClusterClient) throws {
-        let settling = Settling(map, statuses: try client.statuses(map))
-        for device in settling.devices where devices.contains(device.device) {
-            let name = "\(device.node.name)/\(device.device.name)"
-            guard let status = device.status else {
-                throw CommandError(
-                    "node \(device.node.name) does not report the contents of device \(device.device.name): use --force if it is lost"
-                )
-            }
-            guard device.partitions == 0 else {
-                throw CommandError(
-                    "device \(name) still has \(device.partitions) replicas of partitions: drain it and wait "
-                        + "(`ringfort rebalance status --watch`), or use --force if it is lost")
-            }
-            // Tables stay as copies when all their primaries have them; objects are given up.
-            let left = status.objects + status.misplacedTables + status.pendingUpdates
-            guard left == 0, device.isSettled else {
-                throw CommandError(
-                    "device \(name) still has \(status.objects) objects, \(status.misplacedTables) tables and "
-                        + "\(status.pendingUpdates) updates that may not be elsewhere yet: drain it and wait "
-                        + "(`ringfort rebalance status --watch`), or use --force if it is lost")
-            }
-        }
+        let owner = try client.statuses(map)[found.node] == nil ? nil : map.node(found.node)
+        return try client.change(.replaceDevice(id: found.id, path: path), by: owner, force: force, confirm: confirm)
     }
 
     struct List: ParsableCommand {
@@ -179,20 +139,21 @@ struct DeviceCommand: ParsableCommand {
             abstract: "Remove a device from the cluster.",
             discussion: """
                 Fails while the device still has partitions or data. Use --force for a lost device: all of its data is \
-                then rebuilt from the other replicas at once.
+                then rebuilt from the other replicas at once. The command lists what has no other replica.
 
                 Example: ringfort device remove --data ./data store-2/d1
                 """)
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "NODE/NAME, NAME or device id.") var device: String
         @Flag(help: "Remove the device even if it still has data.") var force = false
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
             let result = try options.ask { client in
-                let map = try client.map()
-                let found = try DeviceCommand.find(device, map)
-                if !force { try DeviceCommand.checkEmpty([found], map, client) }
-                return try client.change(.removeDevice(id: found.id, force: force))
+                let found = try DeviceCommand.find(device, try client.map())
+                return try client.change(.removeDevice(id: found.id, force: force), force: force) {
+                    try confirmation.ask("Remove \(device)?")
+                }
             }
             result.print("\(device) is removed", json: options.json)
         }
@@ -204,7 +165,8 @@ struct DeviceCommand: ParsableCommand {
             abstract: "Replace a device with an empty disk.",
             discussion: """
                 The device keeps its id and its partitions, and its data is rebuilt from the other replicas. Without \
-                --force, a working device is not replaced while other devices are unreachable or backfilling.
+                --force, a device is not replaced if it may have the last copy of anything. To move a single copy to \
+                another disk, add that disk and drain this one.
 
                 Example: ringfort device replace --data ./data store-2/d1 --with /disks/new
                 """)
@@ -213,9 +175,12 @@ struct DeviceCommand: ParsableCommand {
         @Option(name: .customLong("with"), help: "The absolute path of the new disk's directory on the device's node.")
         var path: String
         @Flag(help: "Replace the device even if it may hold the last replica of some data.") var force = false
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
-            let result = try options.ask { try DeviceCommand.replace(device, with: path, force: force, $0) }
+            let result = try options.ask {
+                try DeviceCommand.replace(device, with: path, force: force, $0) { try confirmation.ask("Replace \(device)?") }
+            }
             result.print("\(device) is at \(path)", json: options.json)
         }
     }

@@ -80,24 +80,24 @@ struct NodeCommand: ParsableCommand {
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "The name of the node.") var name: String
         @Flag(help: "Remove the node even if it still has data.") var force = false
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
             let result = try options.ask { client in
-                if !force {
-                    let map = try client.map()
-                    if let node = map.nodes.first(where: { $0.name == name }) {
-                        try DeviceCommand.checkEmpty(map.devices(of: node.id), map, client)
-                        if node.controlRole == .member { try checkDatabaseRemains(client) }
-                    }
+                let (change, map) = (MapChange.removeNode(name: name, force: force), try client.map())
+                if !force, map.nodes.contains(where: { [$0.name, $0.id].contains(name) && $0.controlRole == .member }) {
+                    try checkDatabaseRemains(client)
                 }
-                return try client.change(.removeNode(name: name, force: force))
+                return try client.change(change, force: force) { try confirmation.ask("Remove \(name)?") }
             }
             result.print("\(name) is removed", json: options.json)
         }
 
         private func checkDatabaseRemains(_ client: ClusterClient) throws {
             let facts = try HealthFile(ClusterDirectory(options.data)).read(of: client.node).facts
-            let holders = [facts[.databasePrimary], facts[.databaseStandbys]].flatMap { ($0 ?? "").split(separator: ", ") }
+            let holders = [facts[.databasePrimary], facts[.databaseStandbys]].flatMap {
+                ($0 ?? "").split(separator: ", ")
+            }
             guard !holders.contains(where: { $0 != name && $0 != "none" }) else { return }
             throw CommandError(
                 "\(name) may have the only copy of the cloud's database. Join control nodes until `ringfort status` on "
@@ -111,8 +111,9 @@ struct NodeCommand: ParsableCommand {
             abstract: "Remove permanently lost nodes when the remaining nodes are not a majority.",
             discussion: """
                 Cluster changes need a majority, so a two-node cluster cannot be changed while one node is down. If \
-                that node will never return, this command removes it without a majority. Name every lost node. Data \
-                that only those nodes had is lost; the rest is rebuilt from the remaining replicas.
+                that node will never return, this command removes it without a majority. Name every lost node. Their data \
+                is rebuilt from the remaining replicas, as soon as there is a device for each. If some has none, the \
+                command lists it and needs --force.
 
                 Make sure that the nodes are off and stay off. A node that is only cut off from the others and still \
                 serves clients would lose the writes that it accepts. If it reconnects, it is no longer a member.
@@ -121,10 +122,22 @@ struct NodeCommand: ParsableCommand {
                 """)
         @OptionGroup var options: RunningStoreOptions
         @Argument(help: "The names of the nodes.") var names: [String]
+        @Flag(help: "Give up the data that only these nodes had.") var force = false
+        @OptionGroup var confirmation: Confirmation
 
         func run() throws {
-            try options.ask { try $0.change(.forgetNodes(names: names)) }
-                .print("Removed from the cluster: \(names.joined(separator: ", "))", json: options.json)
+            let list = names.joined(separator: ", ")
+            try options.ask { client in
+                // A node that responds gets its own refusal, and no advice to use --force.
+                let map = try client.newestMap()
+                let answering = Set(try client.statuses(map).keys)
+                do throws(MapRefusal) { try map.checkLoss(of: names, answering: answering) } catch {
+                    throw CommandError(error.description)
+                }
+                return try client.change(.forgetNodes(names: names), force: force) {
+                    try confirmation.ask("Forget \(list)?")
+                }
+            }.print("Removed from the cluster: \(list)", json: options.json)
         }
     }
 
@@ -144,9 +157,10 @@ struct NodeCommand: ParsableCommand {
                 """)
         @OptionGroup var options: RunningStoreOptions
         @Flag(help: "Declare that the data of all earlier changes has finished moving.") var settled = false
+        @Flag(help: "Accept --settled while data with fewer than three replicas is moving.") var force = false
 
         func run() throws {
-            try options.ask { try $0.change(.rebalance(settled: settled)) }
+            try options.ask { try $0.change(.rebalance(settled: settled), force: force) }
                 .print("The rings are rebalanced", json: options.json)
         }
     }

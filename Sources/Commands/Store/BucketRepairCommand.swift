@@ -31,8 +31,6 @@ struct BucketRepairCommand: ParsableCommand, ProjectArgument {
 
     @OptionGroup var store: RunningStoreOptions
 
-    private static let progressInterval = Duration.seconds(5)
-
     var auditedAccount: [UInt8]? { name.flatMap { $0.contains("/") ? StorePath($0)?.account : nil } }
 
     func validate() throws {
@@ -45,10 +43,7 @@ struct BucketRepairCommand: ParsableCommand, ProjectArgument {
 
     func run() throws {
         let (reports, damaged) = try store.ask { client in
-            try client.checkWire(.version11, know: "the repair of listings")
-            do { return try repair(client) } catch let failure as StorageFailure {
-                throw CommandError("the repair has stopped (\(failure.reason) \(failure.detail)): run it again")
-            }
+            try ListingRepairRun(client, data: store.data).run(only: isWanted)
         }
         if let name, reports.isEmpty { throw CommandError("there is no bucket \(name)") }
         if store.json {
@@ -62,55 +57,11 @@ struct BucketRepairCommand: ParsableCommand, ProjectArgument {
         print("Repaired \(reports.count) bucket(s).")
     }
 
-    private func repair(_ client: ClusterClient) throws -> (reports: [ListingRepair.Report], damaged: Int) {
-        let rings = try readyRings(client)
-        var isScanConfirmed = false
-        var lastMessage = ContinuousClock.now
-        func say(_ text: String, always: Bool = false) {
-            guard always || ContinuousClock.now - lastMessage >= Self.progressInterval else { return }
-            lastMessage = .now
-            Terminal.say(text)
-        }
-        return try ListingRepair.with(ClusterDirectory(store.data)) { repair in
-            try repair.run(only: isWanted) { step in
-                switch step {
-                case .surveying: say("Looking for buckets")
-                case .scanning(let policy, let done):
-                    say("Reading the objects of policy \(policy): \(Int(done * 100)) %", always: done == 1)
-                case .opening(let bucket):
-                    // The scan may have missed objects that were moving.
-                    guard try isScanConfirmed || readyRings(client) == rings else {
-                        throw CommandError("the cluster's devices have changed during the repair: run it again")
-                    }
-                    isScanConfirmed = true
-                    say("Checking the listing of \(bucket.path)")
-                }
-            }
-        }
-    }
-
     private func isWanted(_ bucket: BucketName) -> Bool {
         guard let name, let path = StorePath(name) else { return true }
         guard let container = path.container else { return bucket.container.elementsEqual(name.utf8) }
         // The store's own account has no prefix.
         return bucket.container == container && (bucket.account == path.account || bucket.path == name)
-    }
-
-    /// The versions of the rings. Throws unless every device has all that belongs on it.
-    private func readyRings(_ client: ClusterClient) throws -> [String] {
-        let map = try client.map()
-        let statuses = try client.statuses(map)
-        for device in map.devices {
-            let name = "\(map.node(device.node)?.name ?? device.node)/\(device.name)"
-            let status = statuses[device.node]?.devices.first { Int($0.device) == device.id }
-            guard let status, status.isWorking else {
-                throw CommandError("device \(name) is unavailable: bring it back, replace it or remove it first")
-            }
-            guard status.behindPartitions == 0 else {
-                throw CommandError("device \(name) is backfilling: wait for `ringfort rebalance status --watch` first")
-            }
-        }
-        return map.rings.all.map { "\($0.version)" }
     }
 }
 
@@ -125,7 +76,7 @@ extension ListingRepair {
 }
 
 extension ListingRepair.Report {
-    fileprivate var json: JSONValue {
+    var json: JSONValue {
         .object([
             JSONMember("bucket", .string(bucket.path)), JSONMember("lost", .array(losses.map { .string($0.rawValue) })),
             JSONMember("objects", .integer(Int(objects))), JSONMember("bytes", .integer(Int(bytes))),
@@ -135,7 +86,7 @@ extension ListingRepair.Report {
         ])
     }
 
-    fileprivate var lines: [String] {
+    var lines: [String] {
         var lines = ["\(bucket.path): \(objects) object(s), \(Terminal.size(bytes))"]
         if !losses.isEmpty { lines.append("  Rebuilt \(losses.text).") }
         if losses.contains(.table) {

@@ -20,5 +20,8 @@ package var storeRequests: [any AdminRequest.Type] {
 /// `ringfort bucket transfer` and `repair`
 package var nodeBucketCommands: [any ParsableCommand.Type] { [BucketTransferCommand.self, BucketRepairCommand.self] }
 
+/// `ringfort device accept-loss`
+package var acceptLossCommand: any ParsableCommand.Type { AcceptLossCommand.self }
+
 /// `ringfort volume usage`
 package var volumeUsageCommand: any ParsableCommand.Type { VolumeUsageCommand.self }

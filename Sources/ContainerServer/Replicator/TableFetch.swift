@@ -14,6 +14,11 @@ final class TableFetch: @unchecked Sendable {
     private let server: ContainerServer
     private let eventLoop: any EventLoop
     private(set) var rows = 0
+    /// Set if rows are compared with their objects first.
+    var check: RowCheck?
+    private var head: TableHead?
+    /// Whether the check has left rows for a later pass.
+    private var hasLeftRows = false
 
     private static let timeout = TimeAmount.seconds(30)
     /// Differing chunks whose rows are asked for at once.
@@ -54,7 +59,7 @@ final class TableFetch: @unchecked Sendable {
         }.map { [self] in
             // Its account hears of it.
             if own.kind == .container { server.changes.insert(own) }
-            return true
+            return !hasLeftRows
         }.flatMapErrorThrowing { _ in false }
     }
 
@@ -69,6 +74,7 @@ final class TableFetch: @unchecked Sendable {
             guard let head = table.head, let theirs = try? TableHead(decoding: head) else {
                 return eventLoop.makeSucceededVoidFuture()
             }
+            self.head = theirs
             let mayCreate = !needsRows || table.digest != 0
             let write = Write.tableInfo(own.key) { info, _ in
                 info != nil || mayCreate ? TableDecision(merging: theirs, into: info) : .refuse(code: 0)
@@ -126,6 +132,12 @@ final class TableFetch: @unchecked Sendable {
             return try Self.rows(listing.entries, count: listing.count)
         }.flatMap { [self] theirs in
             log.workers.run(on: eventLoop) { [log, own] in try log.missing(theirs, in: own) }.flatMap { [self] newer in
+                guard let check, let head else { return eventLoop.makeSucceededFuture(newer) }
+                return check.run(newer, of: head).map { [self] checked in
+                    if checked.count < newer.count { hasLeftRows = true }
+                    return checked
+                }
+            }.flatMap { [self] (newer: [TableRow]) in
                 rows += newer.count
                 let writes = newer.map { Write.row(own.key, Row($0), passesFence: true) }
                 return submit(writes).flatMap { [self] in

@@ -148,6 +148,7 @@ package final class TableReplicator: @unchecked Sendable {
     /// The last passes that left nothing to do for a device: the version of the rings, and when they began.
     private let settled = Mutex<[UInt16: (version: UInt64, began: NIODeadline)]>([:])
     private let updates: Updates
+    private let rowCheck: RowCheck
     private let lanes: DeviceLanes
 
     /// A table that was written so lately differs because writes are under way more often than not.
@@ -164,7 +165,7 @@ package final class TableReplicator: @unchecked Sendable {
     package init(
         server: ContainerServer, nodes: any NodeDirectory, eventLoop: any EventLoop, logger: Logger,
         interval: TimeAmount = .seconds(30), reclaimAfter: TimeAmount = .hours(1), updates: Updates,
-        now: @escaping @Sendable () -> Timestamp,
+        objects: @escaping ObjectPlace.Locate = { _, _, _, _ in nil }, now: @escaping @Sendable () -> Timestamp,
         ringsVersion: @escaping @Sendable () -> UInt64 = { 0 },
         rings: @escaping @Sendable () -> [StorageWire.TableKind: Ring]
     ) {
@@ -177,6 +178,7 @@ package final class TableReplicator: @unchecked Sendable {
         self.ringsVersion = ringsVersion
         self.now = now
         self.updates = updates
+        rowCheck = RowCheck(nodes, locate: objects, settling: reclaimAfter, on: eventLoop)
         lanes = DeviceLanes(on: eventLoop)
         misplacedTables = MisplacedTables(server, nodes, control, on: eventLoop)
         reclaim = RowReclaim(server, nodes, settling: reclaimAfter, now: now, on: eventLoop)
@@ -252,7 +254,7 @@ package final class TableReplicator: @unchecked Sendable {
         let left = misplaced[device] ?? 0
         let isSettled = !unfinished.contains(device) && left == 0
         remainders.withLock { $0[device] = Remainder(misplacedTables: left, settledVersion: isSettled ? version : nil) }
-        if !unfinished.contains(device) { log.noteTablesCompared() }
+        if !unfinished.contains(device) { log.lostRecords.noteTablesCompared() }
         // The last pass before a split still counts, so that constant splitting does not stop all purging.
         if isSettled, !isDrained, !holding.contains(device) { return }
         settled.withLock { $0[device] = isSettled && !holding.contains(device) ? (version, began) : nil }
@@ -399,6 +401,10 @@ package final class TableReplicator: @unchecked Sendable {
     ) -> EventLoopFuture<Bool> {
         let fetch = TableFetch(
             own: table, other: other, log: log, node: node, server: server, on: eventLoop)
+        // A replica that is being filled cannot tell the rows of failed writes from those of lost objects.
+        if table.kind == .container, !isGiven, log.standing(.containers, table.hash) == .full, !log.mayLackRows {
+            fetch.check = rowCheck
+        }
         // A former holder keeps its heads, and would make a table that was lost since look empty. With a cluster map,
         // a new holder pulls the heads itself while it is out of sync.
         let needsRows = isGiven && table.kind == .container && ringsVersion() > 0

@@ -112,7 +112,8 @@ struct PeerJoin {
         for device in devices where !device.path.hasPrefix("/") {
             let isMountPoint = ClusterDirectory.isDirectory(directory.file("devices/\(device.name)"))
             let path = "devices/\(device.name)\(isMountPoint ? "/" : ".")\(version)"
-            _ = try cluster.change(.replaceDevice(id: device.id, path: path))
+            // Its disk is empty already.
+            _ = try cluster.change(.replaceDevice(id: device.id, path: path), force: true)
         }
         try MemberFile(node: former.id).write(to: directory)
         process.logger.warning(

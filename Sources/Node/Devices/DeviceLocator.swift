@@ -32,7 +32,7 @@ struct DeviceLocator {
     var named: [String] = []
     /// The paths of `ringfort device set-path`, by device.
     var requests: [UInt16: String] = [:]
-    /// Whether the node has all replicas of some partition, so that nobody could fill it if all its paths were empty.
+    /// Whether the `missing` devices have all replicas of some partition, so that nobody could fill them.
     var holdsLastReplicas = false
 
     func outcome(for device: NodeDevice) -> Outcome {
@@ -53,15 +53,18 @@ struct DeviceLocator {
         }
     }
 
-    /// Whether any device's disk is at one of the paths.
-    var hasAnyDisk: Bool { devices.contains { !found($0).isEmpty } }
+    /// The devices whose disks are at none of the paths.
+    var missing: [NodeDevice] { devices.filter { found($0).isEmpty } }
+
+    var hasAnyDisk: Bool { missing.count < devices.count }
 
     private func isAwaited(_ device: NodeDevice) -> Bool {
         let entry = entries[device.id] ?? DiskRegister.Entry()
         if entry.isAwaited && !entry.isReplaced(by: device) || requests[device.id] != nil { return true }
         // With no entries at all, the register has been lost.
         guard !entry.isReplaced(by: device), entry.generation > 0 || entries.isEmpty else { return false }
-        guard hasAnyDisk else { return entry.generation > 0 && holdsLastReplicas }
+        if entry.generation > 0, holdsLastReplicas { return true }
+        guard hasAnyDisk else { return false }
         let isLeftOut = contents[device.path] == .absent && !named.isEmpty && !named.contains(device.path)
         return isLeftOut || named.contains { contents[$0] == nil } || devices.contains(where: hasMoved)
     }

@@ -113,7 +113,7 @@ package final class DeviceSet: Sendable {
             try state.withLock { state in
                 let requested = pathRequests(for: devices)
                 var locator = search.locator(for: devices, state.disks, requests: requested)
-                locator.holdsLastReplicas = !locator.hasAnyDisk && holdsLastReplicas(devices)
+                locator.holdsLastReplicas = holdsLastReplicas(locator.missing)
                 for device in devices {
                     let outcome = locator.outcome(for: device)
                     if outcome == .awaited { state.disks.wait(for: device) }
@@ -165,10 +165,12 @@ package final class DeviceSet: Sendable {
             return false
         }
         let (now, own) = (rings.now, Set(devices.map { Int($0.id) }))
-        return ([now.account, now.container] + now.objects).contains { ring in
-            let others = Set(ring.devices.compactMap { $0?.id }).subtracting(own)
-            return ring.replicaCount > 0 && !ring.partitions(withFewerThan: 1, of: others).isEmpty
-        }
+        // Until a rebalance has settled, data can still be where the previous rings had it.
+        return !own.isEmpty
+            && (now.spaces + (now.before?.spaces ?? [])).contains { _, ring in
+                let others = Set(ring.devices.compactMap { $0?.id }).subtracting(own)
+                return ring.replicaCount > 0 && !ring.partitions(withFewerThan: 1, of: others).isEmpty
+            }
     }
 
     private func pathRequests(for devices: [NodeDevice]) -> [UInt16: String] {

@@ -1,6 +1,8 @@
 import DeviceLog
 import NIOCore
+import Ring
 import StorageWire
+import Synchronization
 
 extension ObjectServer {
     func reserve(_ reserve: ReserveObject, call: ServerCall) {
@@ -34,14 +36,25 @@ private struct ReserveCall {
     private func giveUp() { GivenUpWrite.run(server, log, reserve, on: call.eventLoop) }
 
     private func hold() {
-        // One that is behind has no say of its own.
-        guard
-            NewReplica(server: server, log: log, address: reserve.address, call: call).mayVote
-                || log.standing(.objects(key.policy), key.hash) == .full
+        let standing = log.standing(.objects(key.policy), key.hash)
+        if standing == .full || NewReplica(server: server, log: log, address: reserve.address, call: call).mayVote {
+            return holdOwn()
+        }
+        // One that is behind has no say of its own. A single replica has, once a read has brought the object.
+        guard case .behind(source: _?) = standing,
+            server.fetchers.withLock({ $0 })?.rings()[key.policy]?.replicaCount == 1,
+            let own = server.nodes.node(ofDevice: reserve.address.device)
         else {
             return call.reply(
                 .failed(StorageFailure(.busy, "the device is behind in this partition, or it is not its own")))
         }
+        let read = ReadObject(address: reserve.address, wanted: .head)
+        own.ask(.readObject(read), within: Self.longestReservation, on: call.eventLoop).assumeIsolated().whenSuccess {
+            if case .failed = $0 { call.reply($0) } else { holdOwn() }
+        }
+    }
+
+    private func holdOwn() {
         server.submit(.reserve(key, timestamp: timestamp), to: log, on: call.eventLoop) { outcome in
             switch outcome {
             case .missing:

@@ -125,7 +125,7 @@ final class DamageRepair: @unchecked Sendable {
 
     // MARK: What only a damaged copy tells of
 
-    /// Only when all others that may have the write have answered that they don't, and they are a majority.
+    /// Only when all others that may have the write have answered that they don't, and every majority includes one of them.
     private func settle(_ key: ObjectKey, on device: UInt16) -> EventLoopFuture<Void> {
         version(of: key, on: device).flatMap { [self] damaged in
             guard let damaged, damaged.kind == .quarantined else { return eventLoop.makeSucceededVoidFuture() }
@@ -138,7 +138,7 @@ final class DamageRepair: @unchecked Sendable {
         guard let log = server.devices[device], let ring = rings()[key.policy] else { return nothing }
         let primaries = ring.primaries(of: key.hash).deviceIDs
         let others = (primaries + ring.keepers(of: key.hash)).filter { $0 != device }
-        guard Quorum(replicas: primaries.count).isMajority(primaries.count { $0 != device }) else { return nothing }
+        guard primaries.count(where: { $0 != device }) >= Quorum(replicas: primaries.count).witnesses else { return nothing }
         // A primary that is behind says what it would have.
         let asked = others.map { server.ask($0, key, .head, isOwn: !primaries.contains($0), on: eventLoop) }
         return EventLoopFuture.whenAllSucceed(asked, on: eventLoop).flatMap { [self] answers in

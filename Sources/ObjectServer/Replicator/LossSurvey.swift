@@ -19,7 +19,7 @@ package struct LostObject: Equatable, Sendable {
     }
 }
 
-/// Finds the quarantined replicas on this node that no other device can replace. It changes nothing.
+/// Finds the quarantined replicas on this node that no other device can replace, and discards them on request.
 ///
 /// Unchecked: bound to its event loop.
 final class LossSurvey: @unchecked Sendable {
@@ -31,6 +31,8 @@ final class LossSurvey: @unchecked Sendable {
 
     /// Of one device.
     static let maxObjects = 1000
+    /// By one call, whose response names them.
+    static let maxDiscarded = 100
     private static let objectsAtOnce = 16
     private static let timeout = TimeAmount.seconds(3)
 
@@ -104,11 +106,12 @@ final class LossSurvey: @unchecked Sendable {
         let key = damaged.key
         guard let ring = rings()[key.policy] else { return eventLoop.makeSucceededFuture(nil) }
         let primaries = ring.primaries(of: key.hash).deviceIDs
-        return ask(primaries + ring.keepers(of: key.hash), key, .version).flatMap { [self] held in
+        let held = ask(primaries + ring.keepers(of: key.hash), key, .version)
+        // A primary that is out of sync would say that it lacks what it has not received yet.
+        return held.and(ask(primaries, key, .version, isOwn: false)).flatMap { [self] held, witnesses in
             let isReplaceable = held.contains { $0.timestamp >= damaged.timestamp }
-            // If a majority has never had the version, it is of a write that failed, and `DamageRepair` discards it.
-            let isDispensable = Quorum(replicas: primaries.count).isMajority(
-                held.count { primaries.contains($0.device) })
+            // If no majority can have had the version, it is of a write that failed, and `DamageRepair` discards it.
+            let isDispensable = witnesses.count >= Quorum(replicas: primaries.count).witnesses
             guard !isReplaceable, !isDispensable else { return eventLoop.makeSucceededFuture(nil) }
             guard let owner = damaged.head.flatMap(BodyLink.init(head:))?.owner else {
                 return eventLoop.makeSucceededFuture(LostObject(key.hash, head: damaged.head))
@@ -125,10 +128,72 @@ final class LossSurvey: @unchecked Sendable {
     }
 
     /// Damaged and unreachable replicas are left out.
-    private func ask(_ devices: [UInt16], _ key: ObjectKey, _ wanted: ReadObject.Wanted) -> EventLoopFuture<
-        [HeldObject]
-    > {
-        let replies = devices.map { server.ask($0, key, wanted, isOwn: true, within: Self.timeout, on: eventLoop) }
+    private func ask(
+        _ devices: [UInt16], _ key: ObjectKey, _ wanted: ReadObject.Wanted, isOwn: Bool = true
+    ) -> EventLoopFuture<[HeldObject]> {
+        let replies = devices.map { server.ask($0, key, wanted, isOwn: isOwn, within: Self.timeout, on: eventLoop) }
         return EventLoopFuture.whenAllSucceed(replies, on: eventLoop).map { $0.compactMap { $0 } }
+    }
+
+    // MARK: Accepting the loss
+
+    /// Replaces each lost object of a device by the newest intact version that any device has, or else deletes it.
+    ///
+    /// Fails unless every device that may have a copy responds.
+    func discard(on device: UInt16, with fetcher: ObjectFetcher) -> EventLoopFuture<[LostObject]> {
+        guard let log = server.devices[device] else {
+            return eventLoop.makeFailedFuture(StorageFailure(.noDevice, "the device is not open"))
+        }
+        let spaces = rings().keys.filter { !Fragment.isSpace($0) }.sorted()
+        let found = log.workers.run(on: eventLoop, inBackground: false) {
+            try Self.damaged(on: log, in: spaces, known: [])
+        }
+        return found.flatMap { [self] damaged in
+            damaged.reduce(eventLoop.makeSucceededFuture([LostObject]())) { discarded, object in
+                discarded.flatMap { [self] before in
+                    guard before.count < Self.maxDiscarded else { return eventLoop.makeSucceededFuture(before) }
+                    return discard(object, on: device, log, fetcher).map {
+                        $0 ? before + [LostObject(object.key.hash, head: object.head)] : before
+                    }
+                }
+            }
+        }
+    }
+
+    /// Returns `false` for an object that another device can replace.
+    private func discard(
+        _ damaged: Damaged, on device: UInt16, _ log: DeviceLog, _ fetcher: ObjectFetcher
+    ) -> EventLoopFuture<Bool> {
+        let key = damaged.key
+        guard let ring = rings()[key.policy] else { return eventLoop.makeSucceededFuture(false) }
+        let others = (ring.primaries(of: key.hash).deviceIDs + ring.keepers(of: key.hash)).filter { $0 != device }
+        return EventLoopFuture.whenAllSucceed(others.map { intactCopy(of: key, on: $0) }, on: eventLoop).flatMap {
+            [self] copies in
+            let newest = copies.compactMap { $0 }.max { $0.order < $1.order }
+            let written = newest?.timestamp ?? .never
+            guard written < damaged.timestamp else { return eventLoop.makeSucceededFuture(false) }
+            return fetcher.replace(
+                key, at: damaged.timestamp.overruled(by: written), on: device, log, by: newest?.object,
+                from: newest?.device ?? device
+            ).flatMap { [self] in
+                log.workers.run(on: eventLoop, inBackground: false) {
+                    guard try log.version(of: key).kind == .quarantined else { return true }
+                    throw StorageFailure(.io, "the device cannot be written")
+                }
+            }
+        }
+    }
+
+    /// `nil` if the copy is damaged, or the device has left the cluster.
+    private func intactCopy(of key: ObjectKey, on device: UInt16) -> EventLoopFuture<HeldObject?> {
+        guard let node = server.nodes.node(ofDevice: device) else { return eventLoop.makeSucceededFuture(nil) }
+        let read = ReadObject(
+            address: ObjectAddress(device: device, policy: key.policy, hash: key.hash), wanted: .head, isOwn: true)
+        return node.ask(.readObject(read), within: Self.timeout, on: eventLoop).flatMapThrowing { reply in
+            if case .failed(let failure) = reply, failure.reason != .corrupt {
+                throw StorageFailure(failure.reason, "device \(device) may have an intact copy, and does not respond")
+            }
+            return HeldObject(reply, on: device)
+        }
     }
 }

@@ -234,7 +234,9 @@ final class MisplacedObjects: @unchecked Sendable {
     }
 
     private func evict(_ versions: [ReplicaVersion]) -> EventLoopFuture<Void> {
-        let outcomes = versions.map { version in
+        // The rings may have changed during the pass, and the former holder then relies on this copy.
+        let ring = fetcher.rings()[policy] ?? ring
+        let outcomes = versions.filter { !ring.primaries(of: $0.hash).contains(Int(device)) }.map { version in
             server.evict(
                 ObjectKey(policy: policy, hash: version.hash), version.timestamp, log, on: eventLoop)
         }

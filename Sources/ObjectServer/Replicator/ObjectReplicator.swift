@@ -171,7 +171,8 @@ package final class ObjectReplicator: @unchecked Sendable {
             let isDone = !unfinished.contains(device)
             remainders.withLock { $0[device, default: Remainder()].settledVersion = isDone ? version : nil }
             settled.withLock { $0[device] = isDone ? (version, began) : nil }
-            if isDone, !wasShort, shortSpaces.isEmpty { forgetLosses(on: [device]) }
+            guard isDone, !wasShort, shortSpaces.isEmpty, log.lostRecords.mayLackObjects else { return }
+            log.workers.submit(inBackground: true) { log.lostRecords.noteObjectsCompared(on: log) }
         }
     }
 
@@ -243,15 +244,6 @@ package final class ObjectReplicator: @unchecked Sendable {
     private func watchForDamage() {
         for (device, log) in server.devices {
             log.whenDamaged { [weak self] key in self?.repair(key, on: device) }
-        }
-    }
-
-    /// Devices that have everything that the other replicas have: what a damaged log had lost without a trace is back, and what they don't have is not there.
-    private func forgetLosses(on devices: [UInt16]) {
-        // Of objects with one replica nobody else has anything.
-        guard rings().values.allSatisfy({ $0.replicaCount > 1 }) else { return }
-        for log in devices.compactMap({ server.devices[$0] }) {
-            log.workers.submit(inBackground: true) { log.forgetLosses() }
         }
     }
 
@@ -412,6 +404,13 @@ package final class ObjectReplicator: @unchecked Sendable {
             losses.run().and(fetcher.reconstructor?.lostObjects() ?? eventLoop.makeSucceededFuture([])).map { $0 + $1 }
         }
     }
+
+    /// Gives up the damaged objects of a device that no other device can replace. From any thread.
+    ///
+    /// - Returns: those objects; at most `LossSurvey.maxDiscarded`.
+    package func discardLostObjects(on device: UInt16) -> EventLoopFuture<[LostObject]> {
+        eventLoop.flatSubmit { [self] in losses.discard(on: device, with: fetcher) }.always { [self] _ in runPass() }
+    }
 }
 
 /// One step of a pass over a device: a part of a key space's backfill, or everything that follows that.
@@ -445,10 +444,23 @@ struct FetchDesk: Sendable {
 extension ObjectServer {
     /// Brings objects of another device to one of this node because that asks for it: it gives away what is not its own.
     func fetch(_ fetch: FetchObjects, call: ServerCall) {
-        guard device(fetch.device, call: call) != nil else { return }
+        guard let log = device(fetch.device, call: call) else { return }
         guard let desk = fetchers.withLock({ $0 }) else {
             return call.reply(.failed(StorageFailure(.closing, "no replicator is running")))
         }
+        let ring = Fragment.isSpace(fetch.policy) ? nil : desk.rings()[fetch.policy]
+        let foreign = fetch.hashes.filter { ring?.primaries(of: $0).contains(Int(fetch.device)) == false }
+        guard !foreign.isEmpty else { return self.fetch(fetch, at: desk, call: call) }
+        // The caller has newer rings. This device would hand the objects back, and then both would drop them.
+        log.workers.run(on: call.eventLoop, inBackground: false) {
+            try foreign.allSatisfy { try log.version(of: ObjectKey(policy: fetch.policy, hash: $0)).kind != .absent }
+        }.whenComplete { [self] hasThem in
+            if case .success(true) = hasThem { return self.fetch(fetch, at: desk, call: call) }
+            call.reply(.failed(StorageFailure(.busy, "the partition is not this device's")))
+        }
+    }
+
+    private func fetch(_ fetch: FetchObjects, at desk: FetchDesk, call: ServerCall) {
         desk.eventLoop.execute {
             let versions = fetch.hashes.map {
                 ReplicaVersion(hash: $0, timestamp: Timestamp(rawValue: .max), kind: .live)

@@ -1,4 +1,5 @@
 package import ClusterMap
+import Daemon
 import Glibc
 import NIOCore
 import Ring
@@ -44,20 +45,61 @@ package struct ClusterClient {
 
     /// Changes the map, and warns of failures that a policy or its listings no longer ride out.
     ///
-    /// - Parameter other: the node that is to propose it, if not this one.
-    package func change(_ change: MapChange, by other: MapNode? = nil) throws -> ChangeResult {
+    /// - Parameters:
+    ///   - other: the node that is to propose it, if not this one.
+    ///   - force: whether it may give up last copies; see `LastCopies`.
+    ///   - confirm: is called after the list of what the change gives up, if there is anything.
+    package func change(
+        _ change: MapChange, by other: MapNode? = nil, force: Bool = false, confirm: () throws -> Void = {}
+    ) throws -> ChangeResult {
         let known = (try? map().policyWarnings) ?? []
-        let result = try propose(change, by: other)
-        for warning in (try? map().policyWarnings) ?? [] where !known.contains(warning) {
-            let line = "Warning: \(warning)\n"
-            _ = write(STDERR_FILENO, line, line.utf8.count)
-        }
+        let result =
+            change.mayLoseCopies
+            ? try proposeChecked(change, by: other, force: force, confirm: confirm)
+            : try propose(change.json, by: other)
+        for warning in (try? map().policyWarnings) ?? [] where !known.contains(warning) { Self.warn(warning) }
         return result
     }
 
-    private func propose(_ change: MapChange, by other: MapNode?) throws -> ChangeResult {
+    private static func warn(_ warning: String) {
+        let line = "Warning: \(warning)\n"
+        _ = write(STDERR_FILENO, line, line.utf8.count)
+    }
+
+    private static let maxChecks = 5
+
+    /// The change is made only to the map that was checked, so that two operators cannot each give up one of two copies.
+    private func proposeChecked(
+        _ change: MapChange, by other: MapNode?, force: Bool, confirm: () throws -> Void
+    ) throws -> ChangeResult {
+        var (map, accepted, checks) = (try newestMap(), [String](), 0)
+        while true {
+            let copies: LastCopies
+            let statuses = try statuses(map)
+            do { copies = try LastCopies.check(change, in: map, statuses: statuses, force: force) } catch {
+                throw CommandError(error.description)
+            }
+            if !copies.lines.isEmpty, copies.lines != accepted {
+                accepted = copies.lines
+                for line in accepted { Self.warn("\(line).") }
+                Self.warn(
+                    "Once the cluster has settled, run `ringfort bucket repair --all`, which names the lost objects.")
+                try confirm()
+            }
+            do { return try propose(change.json(checkedAt: map.version), by: other) } catch {
+                checks += 1
+                // Only that refusal says that nothing was changed.
+                guard checks < Self.maxChecks, "\(error)".contains(MapRefusal.overtaken.description) else {
+                    throw error
+                }
+                map = try newestMap()
+            }
+        }
+    }
+
+    private func propose(_ change: JSONValue, by other: MapNode?) throws -> ChangeResult {
         let reply = try client.begin(
-            .changeMap(ByteBuffer(bytes: change.json.encoded)), host: other?.host ?? node.host,
+            .changeMap(ByteBuffer(bytes: change.encoded)), host: other?.host ?? node.host,
             port: other?.storagePort ?? node.storagePort, id: other?.id, timeout: NodeClient.changeTimeout,
             isPatient: true
         ).wait()
@@ -119,6 +161,21 @@ package struct ClusterClient {
 }
 
 extension ClusterClient {
+    /// The device with this id, NAME or NODE/NAME.
+    package static func device(named name: String, in map: ClusterMap) throws -> MapDevice {
+        let found = map.devices.filter { device in
+            let node = map.node(device.node)?.name ?? ""
+            return "\(device.id)" == name || device.name == name || "\(node)/\(device.name)" == name
+        }
+        guard let device = found.first else {
+            throw CommandError("there is no device \(name): `ringfort device list` shows them")
+        }
+        guard found.count == 1 else {
+            throw CommandError("\(found.count) devices are named \(name): use NODE/NAME or the device id")
+        }
+        return device
+    }
+
     /// The background workers of each node that can be reached, by node id.
     package func workers(_ map: ClusterMap) throws -> [String: [WorkerReport]] {
         let asked = map.nodes.map {

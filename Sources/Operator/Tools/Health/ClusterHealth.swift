@@ -123,6 +123,17 @@ package struct ClusterHealth {
                 fix:
                     "The log of \(node) has the error number. Check the directory's permissions, quota and free inodes. "
                     + "Each write to the device tries again.")
+        case "records lost":
+            return .problem(
+                "records-lost",
+                "Damage has destroyed records on device \(name), and no other replica has them. Objects may be missing, "
+                    + "unlisted or back in an earlier state.",
+                fix: "Run \(command("device accept-loss \(name)")), which names the missing ones. Check the disk.")
+        case "repairing":
+            return .note(
+                "repairing",
+                "Damage has destroyed records on device \(name), which fetches them from the other replicas.",
+                fix: "Keep all devices up until then. If it happens again, run \(replace).")
         case "behind":
             return .note(
                 "backfilling", "Device \(name) is backfilling \(device.behindPartitions) partitions.",

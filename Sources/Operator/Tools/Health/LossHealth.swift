@@ -1,4 +1,4 @@
-import ClusterMap
+package import ClusterMap
 import Daemon
 package import LocalNode
 package import PlatformKit
@@ -29,6 +29,10 @@ package struct LossHealth {
     package static let survey = NodeCall<Nothing, [Object]>("store.lost-objects", timeout: .seconds(10))
     /// Those of some objects that a node finds in its listings within `searchTime`, with their names.
     package static let names = NodeCall<[Object], [Object]>("store.object-names", timeout: searchTime + .seconds(5))
+    /// Gives up the lost objects of a device, by its id, and returns the first of them.
+    package static let discard = NodeCall<Int, [Object]>("store.discard-lost-objects", timeout: .seconds(120))
+    /// Ends the report of a device's lost records.
+    package static let accept = NodeCall<Int, Nothing>("store.accept-lost-records", timeout: .seconds(30))
     package static let searchTime = Duration.seconds(10)
     /// Of one node, and of one finding.
     package static let maxObjects = 500
@@ -66,6 +70,19 @@ package struct LossHealth {
             + unchecked.map { finding(forUnchecked: $0.0.node.name) }
     }
 
+    /// Gives up the lost objects of a device, and returns their names.
+    package func discard(on device: MapDevice, of node: MapNode) throws -> [String] {
+        var names: [String] = []
+        while case let objects = try calls.ask(any: [node], Self.discard, device.id), !objects.isEmpty {
+            names += objects.map { $0.name?.line(maxBytes: 1400) ?? "the object with the hash \($0.hash?.hex ?? "")" }
+        }
+        return names
+    }
+
+    package func acceptLostRecords(on device: MapDevice, of node: MapNode) throws {
+        _ = try calls.ask(any: [node], Self.accept, device.id)
+    }
+
     private static func names(in objects: [Object]) -> [PathHash: String] {
         objects.reduce(into: [:]) { names, object in
             if let hash = object.hash, let name = object.name { names[hash] = name }
@@ -77,9 +94,13 @@ package struct LossHealth {
         let message =
             "\(isPartial ? "At least " : "")\(hashes.count) object(s) have no intact replica, or too few fragments, on "
             + "the reachable devices: \(Finding.list(labels.sorted()))."
+        let damaged = nodes.flatMap { view in
+            (view.status?.devices ?? []).filter { $0.quarantined > 0 }.map { "\(view.node.name)/\($0.name)" }
+        }
+        let accept = damaged.prefix(5).map { "`ringfort device accept-loss \($0) --data \(Quoting.shell(data))`" }
         let fix =
-            "Bring back any missing node or device. Otherwise upload each again, from a backup or as an empty object "
-            + "that you then delete. "
+            "Bring back any missing node or device. Otherwise upload each again from a backup, or give them up: "
+            + "\(accept.isEmpty ? "delete them" : accept.joined(separator: ", ")). An erasure-coded one has to be deleted. "
             + "`ringfort verify ACCOUNT --data \(Quoting.shell(data))` names all of an account."
         return Finding.problem("object-lost", message, fix: fix).about(
             subjects: zip(hashes, labels).map { Finding.Subject($0.hex, message: "No intact copy is left of \($1).") })
