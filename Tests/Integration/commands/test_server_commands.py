@@ -169,6 +169,14 @@ class MemberTests(ServerTestCase):
         self.assertEqual(Terminal(self, "server", "delete", first).expect("[y/N]", "y\n").finish(), 0)
         self.assertEqual([server["id"] for server in self.servers()], [second])
 
+    def test_a_snapshot_is_deleted_only_after_a_yes(self):
+        self.user.boot(image, name="web")
+        self.server("snapshot", "create", "web", "monday")
+        for reply, status in (("n\n", 1), ("y\n", 0)):
+            asked = Terminal(self, "server", "snapshot", "delete", "web", "monday")
+            self.assertEqual(asked.expect("monday of web? [y/N]", reply).finish(), status)
+            self.assertEqual("monday" in self.succeed("server", "snapshot", "list", "web"), status == 1)
+
     def test_ssh_takes_a_private_address_only_when_told_to(self):
         self.user.boot(image, name="web", networks=[{"uuid": self.user.network()}])
         self.assertIn("no floating IP", self.refuse("server", "ssh", "web"))
