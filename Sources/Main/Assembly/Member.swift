@@ -158,11 +158,8 @@ final class Member: Sendable {
     }
 
     /// Opens the devices, lets clients in, and follows the map from now on.
-    ///
-    /// - Parameter isFounding: whether this start has made the cluster.
     func serve(
-        _ places: MemberOptions.Places, replication: ReplicationOptions, isFounding: Bool, process: ServerProcess,
-        parts: Parts
+        _ places: MemberOptions.Places, replication: ReplicationOptions, process: ServerProcess, parts: Parts
     ) throws {
         map.hearNewestMap()
         try process.clock.start(map: map)
@@ -186,7 +183,7 @@ final class Member: Sendable {
                 process: process, replication: replication.times,
                 tieBreak: TimestampSource.tieBreak(node: node.number, isOfWorkers: true, start: start),
                 objectKeys: ObjectKeys(clusterKey: identity.accessKey, managed: keys),
-                isFounding: isFounding && devices.allSatisfy(\.isEmpty), before: last,
+                member: context, before: last,
                 indexDirectory: replication.indexDirectory, paths: places.devicePaths, logger: process.logger,
                 listeners: listeners
             ) { [service = self.map, listener] in
@@ -234,7 +231,10 @@ final class Member: Sendable {
         // The devices have noted what is new to them in these.
         try logger.toleratingFullDisk { try writeRings(map) }
         try mirror.start(on: devices) { [weak storage] in storage?.moves ?? [] }
-        mirror.serve(on: calls.own) { [weak storage] in storage?.oldDisks ?? [] }
+        mirror.serve(
+            on: calls.own, command: places.volumes == nil ? .up : .minio,
+            named: places.devicePaths + (places.volumes ?? [])
+        ) { [weak storage] in storage?.oldDisks ?? [] }
         var proxy: ProxyAssembly?
         if node.role.hasAPI {
             proxy = try parts.start("proxy") {

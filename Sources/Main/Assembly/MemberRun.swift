@@ -33,7 +33,7 @@ struct MemberRun {
             process.logger.warning("Ignoring an unknown environment variable", metadata: ["name": "\(name)"])
         }
         let audit = try parts.start("audit log") { try AuditService.start(of: member, process: process) } stop: { $0.close() }
-        try member.serve(places, replication: replication, isFounding: false, process: process, parts: parts)
+        try member.serve(places, replication: replication, process: process, parts: parts)
         try minio?.applySettings(to: member)
         if let port = member.proxy?.listener.address.port { minio?.createBuckets(on: places, port: port, logger: process.logger) }
         try parts.start("link checks") {
