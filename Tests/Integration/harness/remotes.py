@@ -1,5 +1,6 @@
 """A store that replicates buckets to another site, and the tests that any such site must pass."""
 
+import datetime
 import hashlib
 import http.client
 import http.server
@@ -269,7 +270,13 @@ class TwoWayTestCase(RemoteTestCase):
         # A change that is merged at one site is queued there once more.
         for site in (self.here, self.there, self.here):
             self.drain(site)
-        self.assertEqual(listing(self.copy), listing(self.bucket))
+        # A site shows a date that its clock has not reached as the present.
+        now = datetime.datetime.now(datetime.UTC).replace(microsecond=0)
+        theirs, ours = (
+            [(key, version, is_latest, min(date, now), etag) for key, version, is_latest, date, etag in listing(bucket)]
+            for bucket in (self.copy, self.bucket)
+        )
+        self.assertEqual(theirs, ours)
         self.assertEqual(self.verify()["findings"], [])
 
 
