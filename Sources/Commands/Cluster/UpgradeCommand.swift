@@ -67,6 +67,9 @@ struct UpgradeCommand: ParsableCommand {
                 Example: ringfort upgrade finish --data ./data
                 """)
         @OptionGroup var options: RunningStoreOptions
+        @OptionGroup var confirmation: Confirmation
+
+        private static let question = "Finish the upgrade to \(FormatLevel.current), and give up the rollback?"
 
         func run() throws {
             if let directory = try UpgradeCommand.ringFiles(options) { return try finish(directory) }
@@ -77,6 +80,7 @@ struct UpgradeCommand: ParsableCommand {
                         "cannot finish the upgrade: \(status.obstacles.joined(separator: ", ")). Every node must run "
                             + "\(FormatLevel.current): upgrade and restart it, or remove it if it is lost")
                 }
+                try confirmation.ask(Self.question)
                 let unaware = try options.apply(.finishUpgrade(.current, checked: status.nodes.map(\.node.id))).unaware
                 if !unaware.isEmpty {
                     Terminal.say("These nodes have not received the change yet: \(unaware.joined(separator: ", ")).")
@@ -95,6 +99,7 @@ struct UpgradeCommand: ParsableCommand {
                             + "run \(FormatLevel.current). A proxy that has stopped still counts for "
                             + "\(ProcessFormats.Report.proxySeconds) seconds")
                 }
+                try confirmation.ask(Self.question)
                 try directory.lockOutReleases(before: .current)
                 status = try RingFileStatus(directory)
             }
