@@ -31,7 +31,7 @@ class AnyEndpoint:
     def checkpoint(self):
         """Returns a time after every write so far, and before any later one."""
         latest = max(row["modified"] for row in self.json("ls", "-r", "--versions", self.url))
-        eventually(lambda: time.time() > datetime.datetime.fromisoformat(latest).timestamp() + 0.05, "a new second")
+        eventually(lambda: time.time() > datetime.datetime.fromisoformat(latest).timestamp() + 1.05, "a new second")
         return latest
 
     def test_list_and_add_up(self):
@@ -437,6 +437,10 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         for key in ("posted", "null"):
             swift("POST", f"{base}/{key}", None, {"X-Object-Meta-Color": "blue"})
         self.put(dict.fromkeys(("expiring", "spared", "expired", "expired-by-post", "null"), b"new"))
+        self.command("cp", "-r", self.url, "past", "--at", before)
+        self.assertEqual(self.files("past"), dict.fromkeys(("clock", "expiring", "null", "posted", "spared"), b"old"))
+        self.assertEqual(self.text("cat", f"{self.url}/posted", "--at", before), "old")
+        self.refused("did not exist", "cat", f"{self.url}/expired", "--at", before)
         self.command("bucket", "rewind", self.name, "--to", before)
         self.assertEqual(self.objects(), dict.fromkeys(("clock", "expiring", "null", "posted", "spared"), b"old"))
         expiries = [swift("HEAD", f"{base}/{key}").headers["X-Delete-At"] for key in ("expiring", "spared")]

@@ -50,14 +50,29 @@ extension S3Client {
         try requireHistory(of: prefix)
         // The endpoint would also list folders that were empty at that time.
         var lastFolder: S3Location?
-        try histories(under: prefix) { history in
-            guard let version = history.version(at: time) else { return }
+        try versions(under: prefix, at: time) { version in
             let name = version.location.key.relative(to: prefix.key).bytes
             guard !recursive, let slash = name.firstIndex(of: ObjectKey.slash) else { return try visit(version) }
             let folder = prefix.appending(ObjectKey(bytes: name[...slash]))
             if folder != lastFolder { try visit(ObjectEntry(location: folder, kind: .folder)) }
             lastFolder = folder
         }
+    }
+
+    /// Keys that have changed since then need a request each, so they are looked up in batches.
+    private func versions(under prefix: S3Location, at time: ObjectTime, visit: (ObjectEntry) throws -> Void) throws {
+        let (batchSize, threads) = (1_000, ThreadBudget(16))
+        var batch: [ObjectHistory] = []
+        func visitBatch() throws {
+            let found = try threads.map(count: batch.count) { [batch] in try batch[$0].readableVersion(at: time, self) }
+            for case let version? in found { try visit(version) }
+            batch = []
+        }
+        try histories(under: prefix) { history in
+            batch.append(history)
+            if batch.count == batchSize { try visitBatch() }
+        }
+        try visitBatch()
     }
 
     /// The objects and folders on the first page of a listing.

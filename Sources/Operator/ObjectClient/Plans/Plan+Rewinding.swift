@@ -69,29 +69,11 @@ private struct KeyRewind: Sendable {
     func step(for history: ObjectHistory) throws -> Step {
         do {
             if let entry = history.version(at: time), entry.isLatest { return try decide(current: entry) }
-            return try decide(corrected(history))
+            return try decide(history.corrected(for: time) { try StoredVersion($0, client) })
         } catch {
             if (error as? S3Failure)?.mayConcernAllObjects ?? (error is HTTPClientError) { throw error }
             return .fail(Failure(name: history.entries[0].location.description, reason: "\(error)"))
         }
-    }
-
-    /// The time in a version id of Ringfort's: 0 for `null`, and `nil` for the id of another store.
-    private static func secondsOfID(_ entry: ObjectEntry) -> Int64? {
-        let id = entry.versionID?.split(separator: ".") ?? []
-        return id == ["null"] ? 0 : id.count == 2 ? Int64(id[0]) : nil
-    }
-
-    /// A Swift POST gives a version a later time in the listing. Its id shows whether it may be older than that.
-    private func corrected(_ history: ObjectHistory) throws -> ObjectHistory {
-        var history = history
-        for (index, entry) in history.entries.enumerated() where entry.kind == .object {
-            guard let seconds = Self.secondsOfID(entry), seconds <= time.seconds, let listed = entry.modified,
-                listed > time
-            else { continue }
-            history.entries[index].modified = try StoredVersion(entry, client).written ?? listed
-        }
-        return history
     }
 
     private func decide(_ history: ObjectHistory) throws -> Step {
@@ -116,7 +98,7 @@ private struct KeyRewind: Sendable {
 
     /// A key that has expired is listed as current until the expirer has removed it.
     private func decide(current entry: ObjectEntry) throws -> Step {
-        guard Self.secondsOfID(entry) != nil else { return .unchanged }
+        guard entry.secondsOfID != nil else { return .unchanged }
         let found: StoredVersion?
         do { found = try S3Failure.ignoring(404) { try StoredVersion(entry, client) } } catch is CommandError {
             guard try hasKey(of: entry, kind: .plain) else { throw Self.missing }

@@ -14,7 +14,7 @@ extension S3Client {
         var wanted = ObjectEntry(location: location, versionID: versionID)
         if let time {
             try requireHistory(of: location)
-            guard let version = try history(of: location).version(at: time) else {
+            guard let version = try history(of: location).readableVersion(at: time, self) else {
                 throw CommandError("\(location) did not exist at \(time)")
             }
             wanted = version
