@@ -4,12 +4,27 @@
 import hashlib
 import os
 import re
+import shutil
 import subprocess
 import threading
 import unittest
 
 from harness.object_commands import IN_PARTS, LARGE, PART, CommandTestCase, Relay, document, error
 from harness.ringfort import BINARY
+
+# Fails the fsync of the file or folder with the path in $UNSYNCABLE.
+FAILING_SYNC = r"""
+#include <errno.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+int fsync(int file) {
+    struct stat own, named;
+    if (fstat(file, &own) || stat(getenv("UNSYNCABLE"), &named) || own.st_ino != named.st_ino) return 0;
+    errno = EIO;
+    return -1;
+}
+"""
 
 
 def damaged(content):
@@ -24,6 +39,18 @@ class FaultTests(CommandTestCase):
 
     def sent(self, method):
         return [request for request in self.relay.requests if request.command == method]
+
+    @unittest.skipUnless(shutil.which("clang"), "needs clang")
+    def test_a_download_succeeds_only_when_it_is_on_disk(self):
+        library = self.home / "failing.so"
+        build = ["clang", "-shared", "-fPIC", "-x", "c", "-", "-o", library]
+        subprocess.run(build, input=FAILING_SYNC, text=True, check=True)
+        self.put({"a/b/new": b"1", "top": b"2"})
+        for number, path in enumerate(("top", "a/b/new", "a/b", "a", ".")):
+            self.variables |= {"LD_PRELOAD": str(library), "UNSYNCABLE": f"out{number}/{path}"}
+            command = ("sync",) if number % 2 else ("cp", "-r")
+            self.refused("Input/output error", *command, self.url, f"out{number}")
+        self.command("sync", self.url, "sound")
 
     def test_a_rewind_names_lost_keys(self):
         self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})

@@ -1,3 +1,4 @@
+import CKernel
 import Daemon
 import Glibc
 import LocalNode
@@ -64,6 +65,9 @@ struct PartialFile: Sendable {
             futimens(file.descriptor, [time, time])
         }
         try? attributes?.apply(to: file)
+        if try file.status().mode & S_IRUSR == 0 { try file.flush() }
+        // The flush at the end of the run then has little left to wait for.
+        _ = kernel_start_writeback(file.descriptor, 0, 0)
         try FileError.check("rename", target.description) {
             renameat(folder.descriptor, name, folder.descriptor, target.fileName)
         }

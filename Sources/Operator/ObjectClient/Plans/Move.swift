@@ -70,11 +70,7 @@ struct Move: Sendable {
         guard case .download(_, let path) = copy, !path.name.isFolder else { return nil }
         let file = try path.openFile()
         try file.flush()
-        var name = path.name
-        while !name.isEmpty {
-            try LocalPath(name, in: path.root).openParent(creating: false).flush()
-            name = ObjectKey(bytes: name.parent.bytes.dropLast())
-        }
+        for part in path.ancestry { try part.flushName() }
         return .file(LocalFile(path: path, status: try file.status()))
     }
 

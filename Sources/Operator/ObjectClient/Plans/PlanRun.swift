@@ -48,7 +48,22 @@ package final class PlanRun: Sendable {
             try removeAll()
             finishReplacements()
         }
+        if !plan.isMove { try flushDownloads() }
         return report.withLock { $0 }
+    }
+
+    /// A run succeeds only when its downloads would survive a power cut. Flushing them together shares the commits of
+    /// the file system's journal.
+    private func flushDownloads() throws {
+        let paths = report.withLock { $0.copied }.compactMap { plan.copies[$0.index].downloadPath }
+        _ = try context.threads.map(count: paths.count) { [self] index in
+            if !paths[index].name.isFolder { attempt(paths[index].description, paths[index].flushFile) }
+        }
+        var folders: Set<ObjectKey> = []
+        let names = paths.flatMap { $0.ancestry.filter { folders.insert($0.root + $0.name.parent).inserted } }
+        _ = try context.threads.map(count: names.count) { [self] index in
+            attempt(names[index].description, names[index].flushName)
+        }
     }
 
     /// Names that a file system may take for one go in separate rounds, so that each finds what the other has written.
