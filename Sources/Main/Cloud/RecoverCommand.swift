@@ -81,7 +81,8 @@ struct RecoverCommand: ParsableCommand {
                 record.isComplete = !results.contains { $0.state == .failed }
                 try record.write(to: backups.archive)
                 RecoveryReport(record, asJSON: options.json).printEnd(results, skipsDamaged: skipDamaged)
-                guard record.isComplete else { throw ExitCode.failure }
+                let lacksObjects = record.shortfalls?.isEmpty == false
+                guard record.isComplete, skipDamaged || !lacksObjects else { throw ExitCode.failure }
             }
         }
     }

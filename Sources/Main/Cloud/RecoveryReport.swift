@@ -74,6 +74,7 @@ struct RecoveryReport {
         let lack =
             "\(count) bucket(s) have fewer objects than at the time of the copy: those were deleted afterwards, "
             + "were not yet replicated, or the replica has lost them."
+            + (skipsDamaged ? "" : " To accept that, give --skip-damaged.")
         guard !record.isComplete else {
             let subject = "The \(record.isDrill ? "drill" : "recovery")"
             return say(shortfalls.isEmpty ? "\(subject) is complete." : "\(subject) has ended, but \(lack)")

@@ -51,7 +51,7 @@ class IncompleteBucketTests(unittest.TestCase):
         cloud.command("cloud", "recover", "offsite", "--skip-damaged")
         self.assertEqual(current(Bucket(connect(cloud), "photos")), {"ours": b"2"})
         last = cloud.run("cloud", "recover", "offsite")
-        self.assertEqual(last.returncode, 0)
+        self.assertEqual(last.returncode, 1)
         self.assertIn("AUTH_admin/notes: restored: it has 0 object(s), and had 1", last.stdout)
         self.assertIn("has ended, but 1 bucket(s) have fewer objects", last.stdout.splitlines()[-1])
 
