@@ -48,7 +48,7 @@ package struct ClusterRings: Sendable {
     }
 
     /// Rings that were read from files.
-    package init(_ files: PerRing<Ring>, hasher: PathHasher, policies: [MapPolicy] = [.first], formats: FormatLevel = .original) {
+    package init(_ files: PerRing<Ring>, hasher: PathHasher, policies: [MapPolicy] = [.first], formats: FormatLevel) {
         self.init(
             hasher: hasher, account: files.account, container: files.container, objects: files.objects,
             policies: policies, formats: formats)

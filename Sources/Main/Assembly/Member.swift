@@ -342,7 +342,9 @@ final class Member: Sendable {
 
     /// The rings of the last run, in which the devices were placed; nil when one is missing.
     private func lastRings() -> ClusterRings? {
-        try? ClusterRings(directory.ringFiles(), hasher: identity.hasher, policies: map.map?.policies ?? [.first])
+        try? ClusterRings(
+            directory.ringFiles(), hasher: identity.hasher, policies: map.map?.policies ?? [.first],
+            formats: identity.formats)
     }
 
     func localDevices(_ map: ClusterMap) -> [NodeDevice] {

@@ -201,8 +201,7 @@ struct KeyImport {
             let below = here.entries.drop(while: { $0.versionID != marker.versionID }).dropFirst().first,
             below.kind == .object, let modified = below.modified, try isOwn(below)
         else { return false }
-        // A listing rounds the time up.
-        let item = LifecycleRules.Item(key: below.location.key.bytes, size: below.size, modified: modified.seconds - 1)
+        let item = LifecycleRules.Item(key: below.location.key.bytes, size: below.size, modified: modified.seconds)
         let tags = try TagSet(query: Array(client.tagQuery(of: below).utf8))
         return rules.expiration(of: item, tags: tags).map { $0.date <= time.seconds } ?? false
     }
