@@ -8,32 +8,9 @@ import Testing
 struct BucketCoverageTests {
     /// The routes of changing requests that no client of the simulation sends.
     private static let unsimulated: [(reason: String, handlers: Set<String>)] = [
-        (
-            "It sets an item of the bucket that no write or deletion reads, in the same way as a lifecycle rule.",
-            [
-                "S3 PUT bucket?tagging", "S3 DELETE bucket?tagging", "S3 PUT bucket?cors", "S3 DELETE bucket?cors",
-                "S3 PUT bucket?website", "S3 DELETE bucket?website",
-                "S3 PUT bucket?requestPayment",
-            ]
-        ),
-        (
-            "It decides who may do what, and the simulation has one user.",
-            [
-                "S3 PUT bucket?acl", "S3 PUT object?acl", "S3 PUT bucket?policy", "S3 DELETE bucket?policy",
-                "S3 PUT bucket?publicAccessBlock",
-                "S3 DELETE bucket?publicAccessBlock", "S3 PUT bucket?ownershipControls",
-                "S3 DELETE bucket?ownershipControls",
-            ]
-        ),
-        (
-            "Keys come from the system's randomness, so a seed would not repeat.",
-            ["S3 PUT bucket?encryption", "S3 DELETE bucket?encryption"]
-        ),
+        ("It grants access to other users, and the simulation has one.", ["S3 PUT bucket?acl", "S3 PUT object?acl"]),
         ("The names of access logs come from the system's randomness.", ["S3 PUT bucket?logging"]),
-        (
-            "The final checks need the rule until the end.",
-            ["S3 DELETE bucket?replication", "S3 DELETE bucket?inventory"]
-        ),
+        ("The final checks need the rule until the end.", ["S3 DELETE bucket?replication"]),
         (
             "It parses another kind of body, and then writes as a PUT does.",
             ["S3 POST bucket", "Swift postForm", "Swift extractArchive"]
@@ -44,16 +21,18 @@ struct BucketCoverageTests {
         ),
         (
             "The first simulation creates, deletes and reaps accounts.",
-            ["Swift putAccount", "Swift postAccount", "Swift deleteAccount"]
+            ["Swift putAccount", "Swift deleteAccount"]
         ),
         ("It is always refused.", ["Swift postVersion"]),
     ]
 
     @Test func everyPairOfFeaturesMeetsAndEveryChangingOperationIsSimulatedOrListed() throws {
-        let features = BucketFeature.allCases
+        // One disk differs from one copy only in the number of nodes.
+        let features = BucketFeature.allCases.filter { $0 != .oneDisk }
         // Replication needs versioning, which ends container sync.
         var unmet = Set(features.flatMap { first in features.map { Set([first, $0]) } })
             .subtracting([[.suspension, .secondSite], [.containerSync, .secondSite]])
+            .subtracting(features.flatMap { first in first.excluded.map { Set([first, $0]) } })
         var unreached = Set(ProxyRouter.routes.filter(\.isWrite).map(\.name))
         let listed = Set(Self.unsimulated.flatMap(\.handlers))
         #expect(listed.subtracting(unreached) == [], "These are listed, but no route has them.")
@@ -62,7 +41,8 @@ struct BucketCoverageTests {
             var random = SeededGenerator(seed: seed)
             // A pair that has not met yet, among half of the other features.
             let pair = unmet.min { $0.map(\.rawValue).sorted().lexicographicallyPrecedes($1.map(\.rawValue).sorted()) }
-            let chosen = Set(features.filter { _ in Bool.random(using: &random) }).union(pair ?? [])
+            let others = features.filter { Bool.random(using: &random) && $0.excluded.isDisjoint(with: pair ?? []) }
+            let chosen = Set(others).union(pair ?? [])
             let wanted =
                 pair?.isDisjoint(with: [.suspension, .containerSync]) == false
                 ? chosen.subtracting([.secondSite]) : chosen

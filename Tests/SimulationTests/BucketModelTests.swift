@@ -101,6 +101,22 @@ struct BucketModelTests {
         #expect(failures(put(1, lock: .hold), call(.hold("v1", isOn: false)), delete, read) == [])
     }
 
+    @Test func aSettingIsItsLastAcknowledgedValue() {
+        func failures(_ outcome: BucketCall.Outcome, shows shown: String?) -> [Violation.Kind] {
+            let calls = [1, 2].map { setting(.configure(.cors, .init(mark: $0, size: 0))) } + [setting(.show(.cors))]
+            for (index, call) in calls.enumerated() {
+                (call.began, call.ended) = (UInt64(2 * index), UInt64(2 * index + 1))
+            }
+            (calls[1].outcome, calls[2].shown) = (outcome, shown)
+            return SettingsModel(calls: calls, sharesRoom: false).violations().map(\.kind)
+        }
+        #expect(failures(.done, shows: "mark2end") == [])
+        #expect(failures(.done, shows: "mark1end") == [.settingLost])
+        #expect(failures(.unknown, shows: "mark1end") + failures(.unknown, shows: "mark2end") == [])
+        #expect(failures(.unknown, shows: nil) == [.settingLost])
+        #expect(failures(.refused, shows: "mark2end") == [.refusedWriteSeen])
+    }
+
     @Test func aRuleActsOnlyWhileItIsSetAndDue() {
         let rule = setting(.lifecycle(.init(kind: .pastDate, days: 0, prefix: "")))
         #expect(failures(put(1), rule, call(.get)) == [])

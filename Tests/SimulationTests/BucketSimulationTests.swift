@@ -23,6 +23,8 @@ struct BucketSimulationTests {
         case lostShard
         /// A locked large object lost its segment, and a locked symlink its target.
         case lockedSegments, lockedSymlink
+        /// Large settings that were sent at once erased the oldest ones, and one inventory configuration another.
+        case settings
 
         var features: Set<BucketFeature> {
             switch self {
@@ -39,6 +41,7 @@ struct BucketSimulationTests {
             case .lostShard: [.lostListings, .shards, .multipart, .versioning]
             case .lockedSegments: [.locks, .largeObjects]
             case .lockedSymlink: [.locks, .symlinks]
+            case .settings: [.settings, .locks, .crashes]
             }
         }
     }
@@ -51,60 +54,60 @@ struct BucketSimulationTests {
 
     /// In this seed a listing meets the copy of an object whose metadata was changed before versioning.
     @Test func anObjectThatBecomesAVersionIsListedOnce() throws {
-        #expect(try BucketSimulation(seed: 99_401_161).brokenPromise()?.description == nil)
+        #expect(try BucketSimulation(seed: 99_401_161, varies: false).brokenPromise()?.description == nil)
     }
 
     /// In this seed a replica's write is interrupted, at a node whose clock is behind that of the previous one's.
     @Test func anInterruptedReplicaDoesNotTakeTheKeyBackAtItsSource() throws {
-        #expect(try BucketSimulation(seed: 89_400_802).brokenPromise()?.description == nil)
+        #expect(try BucketSimulation(seed: 89_400_802, varies: false).brokenPromise()?.description == nil)
     }
 
     /// In this seed a replica misses that its bucket is created again, and later gets the totals of its shards.
     @Test func aBucketThatIsCreatedAgainStaysInItsAccount() throws {
-        #expect(try BucketSimulation(seed: 89_401_229).brokenPromise()?.description == nil)
+        #expect(try BucketSimulation(seed: 89_401_229, varies: false).brokenPromise()?.description == nil)
     }
 
     /// In this seed replication records a key's expiry in a version just after its transition.
     @Test func aChangeByReplicationKeepsTheBytesOfATransition() throws {
-        #expect(try BucketSimulation(seed: 89_502_307).brokenPromise()?.description == nil)
+        #expect(try BucketSimulation(seed: 89_502_307, varies: false).brokenPromise()?.description == nil)
     }
 
     /// In this seed a bucket is being deleted while a completed upload's version is stored, but not yet listed.
     @Test func aRefusedDeletionOfABucketKeepsTheParts() throws {
-        #expect(try BucketSimulation(seed: 89_502_028).brokenPromise()?.description == nil)
+        #expect(try BucketSimulation(seed: 89_502_028, varies: false).brokenPromise()?.description == nil)
     }
 
     /// In this seed a deletion of the bucket that is refused in the end meets an upload to another storage class.
     @Test func anUploadWhosePartWasClearedIsNotAcknowledged() throws {
-        #expect(try BucketSimulation(seed: 89_700_701).brokenPromise()?.description == nil)
+        #expect(try BucketSimulation(seed: 89_700_701, varies: false).brokenPromise()?.description == nil)
     }
 
     /// In this seed a deletion of the bucket sweeps a version whose pointer a second write has just replaced.
     @Test func aSweptVersionIsNotAcknowledged() throws {
-        #expect(try BucketSimulation(seed: 91_101_013).brokenPromise()?.description == nil)
+        #expect(try BucketSimulation(seed: 91_101_013, varies: false).brokenPromise()?.description == nil)
     }
 
     /// In this seed a request that enables versioning is interrupted, and the nodes write with and without it.
     @Test func interruptedVersioningLosesNoVersion() throws {
-        #expect(try BucketSimulation(seed: 91_201_130).brokenPromise()?.description == nil)
+        #expect(try BucketSimulation(seed: 91_201_130, varies: false).brokenPromise()?.description == nil)
     }
 
     /// In this seed a manifest names a segment in a bucket whose own table is lost.
     @Test func aManifestWithAnUnreadableSegmentLeavesNothing() throws {
-        #expect(try BucketSimulation(seed: 92_101_695).brokenPromise()?.description == nil)
+        #expect(try BucketSimulation(seed: 92_101_695, varies: false).brokenPromise()?.description == nil)
     }
 
     /// In this seed a client changes a version just before its transition commits.
     @Test func aTransitionThatHasLostKeepsNoBucketFromBeingDeleted() throws {
-        #expect(try BucketSimulation(seed: 600_157).brokenPromise()?.description == nil)
+        #expect(try BucketSimulation(seed: 600_157, varies: false).brokenPromise()?.description == nil)
     }
 
     /// In this seed a transition reaches one replica, and the others take a status with the same timestamp.
     @Test func aVersionStaysReadableAfterAnInterruptedTransition() throws {
-        #expect(try BucketSimulation(seed: 603_744).brokenPromise()?.description == nil)
+        #expect(try BucketSimulation(seed: 603_744, varies: false).brokenPromise()?.description == nil)
     }
 
-    @Test(arguments: [nil, Set(BucketFeature.allCases)])
+    @Test(arguments: [nil, Set(BucketFeature.allCases).subtracting(BucketFeature.fewerCopies)])
     func aSeedDecidesEverything(features: Set<BucketFeature>?) throws {
         let traces = try [1, 1, 2].map { try BucketSimulation(seed: $0, features: features).run().trace }
         #expect(traces[0] == traces[1])

@@ -8,6 +8,8 @@ extension BucketCall {
     /// The destinations of inventories and of container sync.
     static let reportBucket = "reports"
     static let mirrorBucket = "mirror"
+    /// The bucket that gets every kind of setting.
+    static let settingsBucket = "settings"
 
     static func body(_ content: Content) -> [UInt8] {
         let pattern = Array("\(content);".utf8)
@@ -77,6 +79,7 @@ extension BucketCall {
         case .expiring(let day): headers.append(("X-Delete-At", "\(1_767_225_600 + day * 86_400)"))
         case .bypass: headers.append(("x-amz-bypass-governance-retention", "true"))
         }
+        if case .configure(let setting, let value) = action { headers += setting.headers(for: value) }
         if action == .metadata { headers.append(("X-Object-Meta-Call", "\(number)")) }
         if action == .sync { headers.append(("X-Container-Sync-Key", "key")) }
         if action == .sync, bucket == Self.modelledBucket {
@@ -87,6 +90,11 @@ extension BucketCall {
 
     private var parts: (method: String, path: String, body: [UInt8]) {
         if action == .get, means == .copy { return ("PUT", "/\(Self.otherBucket)/\(copyKey)", []) }
+        if case .show(let setting) = action { return ("GET", setting.path(in: bucket), []) }
+        if case .configure(let setting, let value) = action {
+            let (method, body) = setting.message(for: value, in: bucket)
+            return (method, setting.path(in: bucket), Array(body.utf8))
+        }
         if means == .batch {
             let version = deletedVersion.map { "<VersionId>\($0)</VersionId>" } ?? ""
             return ("POST", "/\(bucket)?delete", xml("Delete/Object", "<Key>\(key)</Key>\(version)"))
@@ -99,7 +107,7 @@ extension BucketCall {
         switch action {
         case .put where means == .manifest: ("PUT", "?multipart-manifest=put", Array(#"[{"path":"/\#(source)"}]"#.utf8))
         case .put(let content, _, _): ("PUT", "", means == .copy || means == .symlink ? [] : Self.body(content))
-        case .get: ("GET", "", [])
+        case .get, .show: ("GET", "", [])
         case .getVersion(let id): ("GET", "?versionId=\(id)", [])
         case .delete, .deleteBucket: ("DELETE", "", [])
         case .deleteVersion(let id): ("DELETE", api == .s3 ? "?versionId=\(id)" : "?version-id=\(id)", [])
@@ -113,7 +121,7 @@ extension BucketCall {
             )
         case .tag: ("PUT", "?tagging", xml("Tagging/TagSet/Tag", "<Key>call</Key><Value>\(number)</Value>"))
         case .untag: ("DELETE", "?tagging", [])
-        case .metadata, .sync: ("POST", "", [])
+        case .metadata, .sync, .configure: ("POST", "", [])
         case .beginUpload: ("POST", "?uploads", [])
         case .putPart(let content, let upload):
             ("PUT", "?partNumber=1&uploadId=\(upload)", means == .copy ? [] : Self.body(content))
@@ -180,7 +188,10 @@ extension BucketCall {
         return xml("InventoryConfiguration", text(fields.joined()))
     }
 
-    private func xml(_ path: String, _ inner: String) -> [UInt8] {
-        Array(path.split(separator: "/").reversed().reduce(inner) { "<\($1)>\($0)</\($1)>" }.utf8)
+    private func xml(_ path: String, _ inner: String) -> [UInt8] { Array(Self.element(path, inner).utf8) }
+
+    /// Nested XML elements, whose names are separated by slashes.
+    static func element(_ path: String, _ inner: String) -> String {
+        path.split(separator: "/").reversed().reduce(inner) { "<\($1)>\($0)</\($1)>" }
     }
 }

@@ -9,7 +9,7 @@ extension BucketCall {
         let document = try? XMLElement(parsing: response.body, maxElements: 100_000)
         status = status(of: response, document)
         guard status != 503 else { return }
-        guard status < 300 || expectedErrors.contains(status) else {
+        guard status < 300 || expectedErrors.contains(status) || expectsRefusal && status == 403 else {
             throw Simulation.Failure(description: "\(self) gets \(status): \(text(response.body))")
         }
         // A symlink takes the metadata, and names its target in a redirection.
@@ -26,6 +26,9 @@ extension BucketCall {
         case .list, .listVersions:
             outcome = .done
             entries = document?.children.compactMap(entry) ?? []
+        case .show(let setting):
+            outcome = .done
+            shown = setting.shown(in: response, document)
         // The Swift API deletes, or writes a marker, even if it finds no object.
         case .delete where api == .swift && status == 404: outcome = id == nil ? .unknown : .done
         case .deleteVersion where api == .swift && status == 404: outcome = .unknown
@@ -73,7 +76,8 @@ extension BucketCall {
         case .retain: [400, 403, 404, 405]
         case .restore, .replication: [400, 404]
         case .get, .abort, .createBucket, .deleteBucket, .versioning, .enableLock: [404, 409]
-        case .beginUpload, .putPart, .list, .listVersions, .lifecycle: [404]
+        case .beginUpload, .putPart, .list, .listVersions, .lifecycle, .show: [404]
+        case .configure: [400, 404, 409]
         case .notifications, .inventory, .sync: []
         }
     }

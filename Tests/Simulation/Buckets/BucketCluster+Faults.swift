@@ -31,7 +31,7 @@ extension BucketCluster {
     func breakDisk(after delay: UInt64) {
         disturb(after: delay, .diskFaults) { [self] node in
             switch world.pick(0..<3) {
-            case 0 where !hasLostDisk:
+            case 0 where !hasLostDisk && copies > 1:
                 hasLostDisk = true
                 restart(node, replacesDisk: true)
             case 1:

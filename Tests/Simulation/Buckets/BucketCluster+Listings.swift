@@ -27,7 +27,10 @@ extension BucketCluster {
         let lost = Set((wasSharding && world.chance(0.7) ? other : own) + [world.pick(3..<9)])
         timeline.add("devices \(lost.sorted()) are lost; the bucket's own table is on \(own.sorted())")
         if lost.isSuperset(of: own) { settingsLost = world.now...world.now }
-        if lost.isSuperset(of: devices(of: BucketCall.mirrorBucket)) { hasLostMirrorKey = true }
+        for bucket in [BucketCall.mirrorBucket, BucketCall.settingsBucket]
+        where lost.isSuperset(of: devices(of: bucket)) {
+            lostTables[bucket] = world.now
+        }
         for node in nodes {
             node.end(losesPower: false)
             for device in node.devices where lost.contains(device) { node.replaceDisk(device) }

@@ -28,6 +28,8 @@ final class BucketCluster {
     let timeline: Timeline
     let network: Network
     let outside = Life(0)
+    /// Of each object and listing.
+    let copies: Int
     private let name: String
     private let logger: Logger
     private let hasSingleProxy: Bool
@@ -56,8 +58,8 @@ final class BucketCluster {
     var mayShard = false
     /// When the bucket's own table was lost, with its settings.
     var settingsLost: ClosedRange<UInt64>?
-    /// The mirror's own table was lost, and no repair brings back its sync key.
-    var hasLostMirrorKey = false
+    /// When the tables of other buckets were lost. No repair brings back their settings, such as the mirror's sync key.
+    var lostTables: [String: UInt64] = [:]
     /// The servers that its nodes can reach, by how the paths of their requests begin.
     var outbound: [(prefix: String, serve: Server)] = []
     /// By their names. To be set before the start.
@@ -74,25 +76,28 @@ final class BucketCluster {
         self.name = name
         logger = Logger(label: "simulation") { _ in TimelineLog(timeline) }
         network = Network(world)
-        hasSingleProxy = features.contains(.singleProxy)
+        let nodeCount = features.contains(.oneDisk) ? 1 : 3
+        copies = features.contains(.oneCopy) ? 1 : features.contains(.twoCopies) ? 2 : nodeCount
+        hasSingleProxy = features.contains(.singleProxy) || nodeCount == 1
         mayShard = features.contains(.shards)
-        used = features.intersection([.erasureCoding, .singleProxy, .skew])
+        used = features.intersection(
+            BucketFeature.fewerCopies.union([.erasureCoding, .singleProxy, .skew, .previousFormats]))
         let erasure = features.contains(.erasureCoding) ? ErasureScheme(data: 2, parity: 1) : nil
-        let devices = features.contains(.lostListings) ? 9 : 3
-        let built = try Self.rings(devices: devices, erasure: erasure)
+        let devices = features.contains(.lostListings) ? 9 : nodeCount
+        let built = try Self.rings(devices: devices, copies: copies, erasure: erasure)
         var rings = ClusterRings(
             version: 1, hasher: PathHasher(prefix: [], suffix: Array("\(world.random.next())".utf8)),
             account: built[0], container: built[1], objects: [built[2], built[3]], previous: nil,
             policies: [MapPolicy(name: "first", isDefault: true, erasure: erasure), MapPolicy(name: "cold")],
             hasOtherProxies: !hasSingleProxy)
-        rings.formats = .current
+        rings.formats = features.contains(.previousFormats) ? .release1 : .current
         // Tombstones outlast the calendar: a node that is down during a jump has not really been away for days.
         var times = ReplicationTimes(interval: .seconds(2), reclaimAfter: .hours(24 * 365), delayReaping: 0)
         times.orphanAge = .seconds(60)
         times.shards = ShardLimits(maxRows: 4, idleTime: .seconds(-3_600), interval: .milliseconds(500))
         // Ahead only, so that all clocks agree on the day.
         skews = (1...3).map { _ in features.contains(.skew) ? world.pick(0...3 * Int64(WallClock.ticksPerSecond)) : 0 }
-        nodes = (1...3).map { number in
+        nodes = (1...nodeCount).map { number in
             let node = SimulatedNode(
                 number, devices: stride(from: number - 1, to: devices, by: 3).map { UInt16($0) }, world: world,
                 network: network, skew: skews[number - 1], rings: rings, times: times, isExpected: false,
@@ -101,6 +106,7 @@ final class BucketCluster {
             node.objectKeys = Self.keys
             // As on a real device, the head of a bucket with all its settings has to fit.
             node.maximumMetadata = 8 << 10
+            if features.contains(.settings) { (node.maximumMetadata, node.segmentSize) = (128 << 10, 8 << 20) }
             node.mayShard = { [unowned self] in
                 guard mayShard, world.chance(0.4) else { return false }
                 used.insert(.shards)
@@ -111,12 +117,12 @@ final class BucketCluster {
     }
 
     /// Of accounts, containers and two policies. Devices beyond the first three hold the containers, as SSDs would.
-    private static func rings(devices: Int, erasure: ErasureScheme?) throws -> [Ring] {
+    private static func rings(devices: Int, copies: Int, erasure: ErasureScheme?) throws -> [Ring] {
         try (0..<4).map { index in
-            let replicas = index == 2 ? erasure?.fragments ?? 3 : 3
+            let replicas = index == 2 ? erasure?.fragments ?? copies : copies
             var builder = try RingBuilder(partPower: 3, replicas: Double(replicas), minPartHours: 0)
             for device in 0..<devices {
-                let isUsed = devices == 3 || (index == 1) == (device >= 3)
+                let isUsed = devices <= 3 || (index == 1) == (device >= 3)
                 try builder.add(
                     RingDevice(
                         zone: device % 3, ip: "10.0.0.\(device % 3)", port: 1, device: "d\(device)",
@@ -128,7 +134,7 @@ final class BucketCluster {
     }
 
     func start() throws {
-        settings = try ProxySettings(settingValues, proxies: 3)
+        settings = try ProxySettings(settingValues, proxies: nodes.count)
         for node in nodes { start(node) }
     }
 
@@ -297,7 +303,7 @@ final class BucketCluster {
         call.ended = world.now + (mayGoOn ? BucketModel.aftermath : 0)
         world.note(UInt64(call.status))
         timeline.add(
-            "  \(name)#\(call.number) \(call.outcome) \(call.status) \(call.version ?? call.upload ?? "")"
+            "  \(name)#\(call.number) \(call.outcome) \(call.status) \(call.version ?? call.upload ?? call.shown ?? "")"
                 + call.entries.map { "[\($0.key) \($0.content?.description ?? "marker") \($0.version ?? "-")]" }
                 .joined())
     }

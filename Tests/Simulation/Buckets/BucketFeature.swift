@@ -4,13 +4,41 @@ package enum BucketFeature: String, CaseIterable, Sendable {
     case largeObjects, symlinks, bucketDeletion, events, inventory, containerSync
     case erasureCoding, shards, secondSite, singleProxy
     case disconnects, slowClients, crashes, linkFaults, diskFaults, lostListings, skew
+    case settings, previousFormats, twoCopies, oneCopy, oneDisk
 
-    static func some(in world: World) -> Set<BucketFeature> { Set(allCases.filter { world.chance($0.probability) }) }
+    /// The ways to have fewer than three copies. A third of the seeds have one of them.
+    static let fewerCopies: Set<BucketFeature> = [.twoCopies, .oneCopy, .oneDisk]
+    /// These are drawn from a generator of their own, so that a test can run its seed without them.
+    static let variations = fewerCopies.union([.settings, .previousFormats])
+
+    static func some(in world: World) -> Set<BucketFeature> {
+        Set(allCases.filter { !variations.contains($0) && world.chance($0.probability) })
+    }
+
+    static func someVariations(seed: UInt64) -> Set<BucketFeature> {
+        var random = SeededGenerator(seed: ~seed)
+        var chosen = [settings, .previousFormats].filter { Double.random(in: 0..<1, using: &random) < $0.probability }
+        let copies = [twoCopies, .oneCopy, .oneDisk]
+        let index = Int.random(in: 0..<3 * copies.count, using: &random)
+        if index < copies.count { chosen.append(copies[index]) }
+        return Set(chosen)
+    }
+
+    /// The features that give way to this one.
+    var excluded: Set<BucketFeature> {
+        switch self {
+        case .twoCopies: [.erasureCoding]
+        // No fault may take the only copy.
+        case .oneCopy: [.erasureCoding, .lostListings, .twoCopies]
+        case .oneDisk: [.erasureCoding, .lostListings, .twoCopies, .oneCopy]
+        default: []
+        }
+    }
 
     private var probability: Double {
         switch self {
-        case .erasureCoding, .shards, .secondSite, .singleProxy, .linkFaults, .diskFaults, .skew: 0.25
-        case .events, .inventory, .containerSync, .lostListings: 0.15
+        case .erasureCoding, .shards, .secondSite, .singleProxy, .linkFaults, .diskFaults, .skew, .settings: 0.25
+        case .events, .inventory, .containerSync, .lostListings, .previousFormats: 0.15
         default: 0.5
         }
     }
@@ -28,6 +56,7 @@ extension BucketCall {
         case .tag, .untag, .metadata: features.append(.tags)
         case .lifecycle(let rule?): features.append(rule.kind == .transition ? .transitions : .lifecycle)
         case .deleteBucket: features.append(.bucketDeletion)
+        case .configure: features.append(.settings)
         case .replication: features.append(.secondSite)
         default: break
         }

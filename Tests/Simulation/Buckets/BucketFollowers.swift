@@ -14,7 +14,7 @@ final class BucketFollowers {
     init(_ cluster: BucketCluster, _ features: Set<BucketFeature>) {
         self.cluster = cluster
         self.features = features
-        if features.contains(.events) {
+        if features.contains(.events) || features.contains(.settings) {
             cluster.settingValues["notifications.targets"] = "hook=http://hook.invalid/hook"
             cluster.outbound.append(("/hook", { [unowned self] in $1(take($0)) }))
         }
@@ -81,7 +81,7 @@ final class BucketFollowers {
     private func checkMirror(_ keys: [String]) throws {
         let calls = cluster.modelledCalls
         // Versioning ends the sync.
-        let hasKeys = cluster.hasKeptSettings && !cluster.hasLostMirrorKey
+        let hasKeys = cluster.hasKeptSettings && cluster.lostTables[BucketCall.mirrorBucket] == nil
         let isOn = hasKeys && !calls.contains { $0.action == .versioning(isOn: true) }
         for key in keys {
             try cluster.retry {

@@ -10,6 +10,7 @@ extension BucketSimulation {
         cluster.skip(days: BucketCall.lastDay + 1)
         let buckets = [
             BucketCall.modelledBucket, BucketCall.otherBucket, BucketCall.reportBucket, BucketCall.mirrorBucket,
+            BucketCall.settingsBucket,
         ]
         for bucket in buckets where cluster.calls.contains(where: { $0.bucket == bucket }) { try delete(bucket) }
         var left: [String] = []

@@ -11,11 +11,17 @@ package final class BucketSimulation: SeededRun {
     /// The features that have had an effect.
     package private(set) var usedFeatures: Set<BucketFeature> = []
 
-    /// - Parameter features: exactly these, in place of those of the seed.
-    package init(seed: UInt64, features: Set<BucketFeature>? = nil, report: ((String) -> Void)? = nil) throws {
+    /// - Parameters:
+    ///   - features: these, in place of those of the seed.
+    ///   - varies: whether the seed's features may include `BucketFeature.variations`.
+    package init(
+        seed: UInt64, features: Set<BucketFeature>? = nil, varies: Bool = true, report: ((String) -> Void)? = nil
+    ) throws {
         world = World(seed: seed)
         timeline = Timeline(world, report)
-        let features = features ?? BucketFeature.some(in: world)
+        let wanted =
+            features ?? BucketFeature.some(in: world).union(varies ? BucketFeature.someVariations(seed: seed) : [])
+        let features = wanted.subtracting(wanted.flatMap(\.excluded))
         cluster = try BucketCluster(world, timeline, features)
         sites = features.contains(.secondSite) ? try SimulatedSites(world, cluster, features) : nil
         followers = BucketFollowers(cluster, features)
@@ -57,9 +63,11 @@ package final class BucketSimulation: SeededRun {
             world.run(until: world.now + 6 * Simulation.second)
             try cluster.settle()
             usedFeatures = Set(cluster.modelledCalls.flatMap(\.features))
+            if cluster.calls.contains(where: { $0.features.contains(.settings) }) { usedFeatures.insert(.settings) }
             let reads = Result {
                 if let sites { try awaitReplication(to: sites.far) }
                 try readAll()
+                if clients.has(.settings) { try clients.readSettings() }
                 try followers.check(clients.keys)
             }
             usedFeatures.formUnion(cluster.used)
@@ -80,6 +88,7 @@ package final class BucketSimulation: SeededRun {
         try sites?.far.settle()
         try cluster.insist(on: BucketCall(.createBucket))
         if clients.usesOtherBucket { try cluster.insist(on: BucketCall(.createBucket, in: BucketCall.otherBucket)) }
+        if clients.has(.settings) { try clients.createSettingsBucket() }
         try followers.connect()
         try sites?.connect()
     }
@@ -145,12 +154,28 @@ package final class BucketSimulation: SeededRun {
         }
     }
 
+    /// A bucket's settings are checked until it is deleted or its table is lost.
+    private var violationsOfSettings: [Violation] {
+        let deletion = cluster.modelledCalls.first { $0.action == .deleteBucket && $0.outcome != .refused }
+        let ends = [
+            (BucketCall.modelledBucket, min(deletion?.began ?? .max, cluster.settingsLost?.lowerBound ?? .max)),
+            (BucketCall.settingsBucket, cluster.lostTables[BucketCall.settingsBucket] ?? .max),
+        ]
+        let sharesRoom = clients.has(.previousFormats)
+        let settings = ends.flatMap { bucket, end in
+            let calls = cluster.calls.filter { $0.bucket == bucket && ($0.ended < end || $0.isSettingChange) }
+            return SettingsModel(calls: calls, sharesRoom: sharesRoom).violations()
+        }
+        let calls = cluster.calls.filter { $0.bucket == BucketCall.settingsBucket }
+        return BucketModel(calls: calls, days: cluster.days, disturbances: cluster.disturbances).violations() + settings
+    }
+
     private func check() throws {
         let model = BucketModel(
             calls: cluster.modelledCalls + repairedSettings, days: cluster.days, disturbances: cluster.disturbances)
-        let violations = model.violations()
+        let violations = model.violations() + violationsOfSettings
         for violation in violations { timeline.add("FAILURE: \(violation)") }
-        if let worst = violations.first(where: { $0.kind == .lockBroken }) ?? violations.first {
+        if let worst = violations.first(where: { [.lockBroken, .lockErased].contains($0.kind) }) ?? violations.first {
             throw Failure(description: "\(worst)")
         }
     }

@@ -48,6 +48,7 @@ final class BucketWorkload {
         case .lifecycle: try changeRule()
         case .transitions: try transition()
         case .copies: try copy()
+        case .settings: try changeSettings()
         case .secondSite where world.chance(0.5): try burst()
         case .expiry, .containerSync: try rest()
         case .lostListings where !cluster.used.contains(.lostListings): try loseListings()
@@ -61,13 +62,17 @@ final class BucketWorkload {
 
     /// Sends a request among rivals, and waits for all but the slow rivals.
     ///
-    /// - Parameter risk: of each kind of fault.
+    /// - Parameters:
+    ///   - risk: of each kind of fault.
+    ///   - spread: the microseconds within which all are sent.
     @discardableResult
-    private func step(_ call: BucketCall, against given: [BucketCall] = [], risk: Double = 0.08) throws -> BucketCall {
+    func step(_ call: BucketCall, against given: [BucketCall] = [], risk: Double = 0.08, spread: UInt64? = nil) throws
+        -> BucketCall
+    {
         let others = (0..<world.pick(0...maxRivals)).map { _ in
             someCall(call.key.isEmpty || world.chance(0.3) ? world.pick(keys) : call.key)
         }
-        let spread: UInt64 = world.pick([1_000, 8_000, 30_000])
+        let spread: UInt64 = spread ?? world.pick([1_000, 8_000, 30_000])
         var awaited = [call]
         for next in [call] + given + others {
             var delivery = BucketCluster.Delivery(delay: world.microseconds(0...spread))

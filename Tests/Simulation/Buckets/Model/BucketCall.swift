@@ -36,6 +36,9 @@ final class BucketCall: CustomStringConvertible {
         case inventory
         /// Sets the key for container sync, and for the modelled bucket the destination.
         case sync
+        /// Without a value, it removes the setting.
+        case configure(BucketSetting, BucketSetting.Value?)
+        case show(BucketSetting)
     }
 
     /// A variant of an action.
@@ -91,6 +94,8 @@ final class BucketCall: CustomStringConvertible {
     }
 
     static let modelledBucket = "bucket"
+    /// What is `shown` of object lock or versioning when it is off.
+    static let notEnabled = "not enabled"
 
     let action: Action
     let means: Means
@@ -98,6 +103,8 @@ final class BucketCall: CustomStringConvertible {
     /// Empty if it is about the bucket.
     let key: String
     let api: API
+    /// A lock may refuse it, although in a bucket with object lock none would.
+    var expectsRefusal = false
     var number = 0
     var began: UInt64 = 0
     /// Later requests are ordered after it. With an unknown outcome, that is some time after the client gave up.
@@ -110,6 +117,8 @@ final class BucketCall: CustomStringConvertible {
     var etag: String?
     var upload: String?
     var entries: [Entry] = []
+    /// The `BucketSetting.appearance` of what it has read.
+    var shown: String?
 
     private let deleteCondition: Condition?
 
@@ -122,7 +131,10 @@ final class BucketCall: CustomStringConvertible {
         self.bucket = bucket
         self.deleteCondition = deleteCondition
         self.key = key
-        self.api = api
+        switch action {
+        case .configure(let setting, _), .show(let setting): self.api = setting.api
+        default: self.api = api
+        }
     }
 
     /// What it writes to its key.
@@ -143,6 +155,7 @@ final class BucketCall: CustomStringConvertible {
     var lock: Lock? { if case .put(_, _, let lock) = action { lock } else { nil } }
     var deletedVersion: String? { if case .deleteVersion(let id) = action { id } else { nil } }
     var isRestore: Bool { if case .restore = action { true } else { false } }
+    var isSettingChange: Bool { if case .configure = action { true } else { false } }
     var expiryDay: Int? { if case .expiring(let day) = means { day } else { nil } }
     var replacesCurrent: Bool { content != nil || action == .delete }
     /// Whether its success tells which version is current.
@@ -153,7 +166,10 @@ final class BucketCall: CustomStringConvertible {
 
     var description: String {
         let words = "\(action)" + (means == .plain ? "" : " by \(means)") + (deleteCondition.map { " if \($0)" } ?? "")
-        return "#\(number) \(api) \(words.split(separator: "Simulation.BucketCall.").joined())"
+        let plain: String = ["Simulation.BucketCall.", "Simulation.BucketSetting."].reduce(words) { text, prefix in
+            text.split(separator: prefix).joined(separator: "")
+        }
+        return "#\(number) \(api) \(plain)"
             + (key.isEmpty ? "" : " of \(key)") + (bucket == Self.modelledBucket ? "" : " in \(bucket)")
     }
 }

@@ -13,6 +13,9 @@ struct Violation: CustomStringConvertible {
         case renamed = "a version is listed twice, or with another id"
         case bucketRevived = "a deleted bucket is there"
         case invented = "a response shows what nobody wrote"
+        case lockErased = "a bucket has lost its object lock"
+        case settingLost = "an acknowledged setting is lost"
+        case settingRefused = "a setting within its limit is refused"
     }
 
     var kind: Kind
