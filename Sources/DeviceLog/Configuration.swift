@@ -126,6 +126,9 @@ package struct Configuration: Sendable {
         return min(shortBlobBlock, blobBlock)
     }
 
+    /// Bytes of a table's info: all of a bucket's settings at their limits. Only tests have segments that are too small.
+    var maximumTableInfo: Int { segmentSize >= Self.minimumFittedSegmentSize ? 1 << 20 : maximumMetadata }
+
     /// A longer record has a packed body, or describes a very large blob.
     var longestInlineRecord: Int { maximumInlineBody + maximumMetadata + RecordHeader.size }
 
@@ -136,7 +139,7 @@ package struct Configuration: Sendable {
 
     /// The first record of a batch may be larger than all that others may have together.
     var longest: SegmentScanner.Longest {
-        let record = max(longestInlineRecord, longestRecord(packing: maximumPackedBody))
+        let record = max(longestInlineRecord, longestRecord(packing: maximumPackedBody), RecordHeader.recordLength(metadata: 0, body: maximumTableInfo))
         return SegmentScanner.Longest(record: record, batch: max(maximumBatchBytes, 2 * record))
     }
 }

@@ -53,6 +53,7 @@ package final class NodeHandler: StorageHandler {
         self.containers = containers
         self.process = process
         devices = Mutex((logs, names))
+        OverwriteGuard.protectLockedVersions(on: logs, clock: clock)
     }
 
     /// - Parameter oldest: the version of the oldest rings that an operation of this node's proxy uses.
@@ -60,6 +61,7 @@ package final class NodeHandler: StorageHandler {
 
     /// Serves other devices from now on.
     package func use(_ logs: [UInt16: DeviceLog], names: [UInt16: String]) {
+        OverwriteGuard.protectLockedVersions(on: logs, clock: clock)
         devices.withLock { $0 = (logs, names) }
         objects.use(devices: logs)
         containers.use(devices: logs)

@@ -4,7 +4,7 @@
 extension TableHead {
     package static let floorName = Array("metadata-floor".utf8)
     static let horizonName = Array("metadata-horizon".utf8)
-    /// Far below `maximumMetadata`, and too little for `maximumItems`.
+    /// Far below what `limitRemovals` allows.
     private static let maxRemovedBytes = 4096
 
     /// The replica accepts no change of a custom item with this timestamp or an earlier one.

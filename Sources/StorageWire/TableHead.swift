@@ -49,8 +49,6 @@ package struct TableHead: Equatable, Sendable {
     /// Of a head with `sharding`. Older programs refuse it, instead of taking a sharded container for empty.
     static let shardedVersion: UInt8 = 2
     package static let maximumItems = 1024
-    /// Bytes of names and values that are kept at most: a head has to fit into a record.
-    package static let maximumMetadata = 100 << 10
     /// So many seconds after its deletion an account may be made again, if nothing is left in it (OpenStack Swift's `reclaim_age`).
     package static let accountRest: Int64 = 7 * 86_400
 
@@ -120,52 +118,10 @@ package struct TableHead: Equatable, Sendable {
         } else {
             metadata.append(item)
         }
-        makeRoom()
+        limitRemovals()
     }
 
-    /// Whether these can be set without something else giving way that is there. To be asked for clients: the limits of their APIs are above what a head can hold.
-    package func hasRoom(for headers: [ObjectHead.Header]) -> Bool {
-        let others = metadata.filter { item in !item.value.isEmpty && !headers.contains { $0.name == item.name } }
-        let size = headers.reduce(others.reduce(0) { $0 + $1.size }) {
-            $0 + ($1.value.isEmpty ? 0 : $1.name.count + $1.value.count)
-        }
-        // Some is left for what the store notes itself.
-        return size <= Self.maximumMetadata * 9 / 10
-    }
-
-    /// Names that were removed long ago must not fill the head until it can no longer be stored, or decoded.
-    private mutating func makeRoom() {
-        // Few can't be too long together: names and values of a header are 8 KiB at most.
-        guard metadata.count > 6 else { return }
-        var size = metadata.reduce(0) { $0 + $1.size }
-        while metadata.count > Self.maximumItems || size > Self.maximumMetadata {
-            let forgotten = forgetOne()
-            guard forgotten > 0 else { return }
-            size -= forgotten
-        }
-    }
-
-    /// The oldest removed item goes, and if all are live the oldest of them. Removed custom names go first, so that a
-    /// replica that was away cannot bring back an ACL, a rule or a key.
-    ///
-    /// - Returns: its size, 0 when there is none.
-    private mutating func forgetOne() -> Int {
-        func isSooner(_ left: Item, _ right: Item) -> Bool {
-            if left.value.isEmpty != right.value.isEmpty { return left.value.isEmpty }
-            return left.timestamp != right.timestamp
-                ? left.timestamp < right.timestamp : left.name.lexicographicallyPrecedes(right.name)
-        }
-        // What says that others are void has to stay.
-        let named = metadata.indices.filter { !metadata[$0].name.isEmpty && !metadata[$0].isBoundary }
-        guard var index = named.min(by: { isSooner(metadata[$0], metadata[$1]) }) else { return 0 }
-        if !metadata[index].isCustom {
-            let custom = named.filter { metadata[$0].value.isEmpty && metadata[$0].isCustom }
-            index = custom.min { isSooner(metadata[$0], metadata[$1]) } ?? index
-        }
-        return metadata.remove(at: index).size
-    }
-
-    /// The newer of both in everything; commutative, associative and idempotent as long as all have room.
+    /// The newer of both in everything; commutative, associative and idempotent. No live item is ever dropped.
     package mutating func merge(_ other: TableHead) {
         if (other.created, other.policy) > (created, policy) {
             created = other.created

@@ -36,6 +36,21 @@ struct TableTransitionTests {
         #expect(second.policy == 0 && second.metadata.isEmpty && second.isLive(rows: 0))
     }
 
+    @Test func aReplicaRefusesCustomItemsBeyondTheirRoom() throws {
+        func items(_ names: Range<Int>, _ value: [UInt8] = [1]) -> [ObjectHead.Header] {
+            names.map { ObjectHead.Header(name: Array("X-Container-Meta-\($0)".utf8), value: value) }
+        }
+        var merged = try head(update(nil, at: 1, metadata: items(0..<192)))
+        #expect(throws: Refused.self) { try head(update(merged.encoded(), at: 2, metadata: items(192..<193))) }
+        for replica in 1..<5 {
+            merged.merge(try head(update(nil, at: 1, metadata: items(replica * 192..<(replica + 1) * 192))))
+        }
+        #expect(try TableHead(decoding: merged.encoded()).metadata.count == 5 * 192)
+        // Other settings have their own room, and a removal needs none.
+        let changes = items(0..<1, []) + [ObjectHead.Header(name: Array("X-Container-Read".utf8), value: [1])]
+        #expect(try head(update(merged.encoded(), at: 2, metadata: changes)).value(of: "X-Container-Read") == [1])
+    }
+
     @Test(arguments: [1, 2] as [UInt64])
     func aCreationCountsAlthoughTheReplicatorWasFirst(at ticks: UInt64) throws {
         let replicated = try head(update(nil, at: 1))

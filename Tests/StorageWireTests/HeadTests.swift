@@ -108,16 +108,24 @@ struct HeadTests {
         #expect(table.metadata.contains(named(name, [], 2)))
     }
 
-    /// What is there must not give way to what a client sets.
-    @Test func whatHasRoom() {
+    @Test func aMergeKeepsEverySetting() {
+        let long = [UInt8](repeating: 1, count: 60_000)
+        var table = head((1...8).map { item($0, [1], 1) } + [item(9, [], 2), item(10, long, 3)])
+        table.merge(head((11...20).map { item($0, long, 4) }))
+        #expect(table.metadata.map(\.name) == (1...20).map { [$0] })
+    }
+
+    @Test func aSharedRoomRefusesOnlyGrowth() {
         func header(_ name: UInt8, _ size: Int) -> ObjectHead.Header {
             ObjectHead.Header(name: [name], value: [UInt8](repeating: 1, count: size))
         }
-        let table = head([item(1, [UInt8](repeating: 1, count: 60_000), 1), item(2, [], 2)])
-        #expect(table.hasRoom(for: [header(3, 30_000)]))
-        #expect(!table.hasRoom(for: [header(3, 20_000), header(4, 20_000)]))
-        #expect(table.hasRoom(for: [header(1, 60_001)]))
-        #expect(table.hasRoom(for: [header(1, 0), header(3, 60_000)]))
+        var table = head([item(1, [UInt8](repeating: 1, count: 60_000), 1), item(2, [], 2)])
+        #expect(table.hasSharedRoom(for: [header(3, 30_000)]))
+        #expect(!table.hasSharedRoom(for: [header(3, 20_000), header(4, 20_000)]))
+        #expect(table.hasSharedRoom(for: [header(1, 60_001)]))
+        #expect(table.hasSharedRoom(for: [header(1, 0), header(3, 60_000)]))
+        table.merge(item(3, [UInt8](repeating: 1, count: 60_000), 3))
+        #expect(table.hasSharedRoom(for: [header(3, 59_000)]))
     }
 
     @Test func headsTellHowFarTheirContainersAreSynced() throws {

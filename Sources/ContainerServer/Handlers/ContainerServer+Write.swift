@@ -135,6 +135,9 @@ enum TableTransition {
         if let start = head.start, update.timestamp < start, update.metadata.contains(where: { !$0.name.isEmpty }) {
             return .refused(.superseded(start))
         }
+        guard head.hasRoom(forCustom: update.metadata) else {
+            return .refused(.failed(StorageFailure(.refused, "the metadata has no room")))
+        }
         for item in update.metadata {
             if let old = head.metadata.first(where: { $0.name == item.name }), old.timestamp > update.timestamp {
                 return .refused(.superseded(old.timestamp))
@@ -143,9 +146,6 @@ enum TableTransition {
             try head.merge(item, at: update.timestamp)
         }
         head.forgetVoidMetadata()
-        guard head.metadata.count <= TableHead.maximumItems else {
-            return .refused(.failed(StorageFailure(.full, "too many metadata items")))
-        }
         return .replaced(head, created: created)
     }
 
@@ -268,6 +268,8 @@ private final class TableChange: WriteCompletion, @unchecked Sendable {
     func decide(_ transition: () throws(WireError) -> TableTransition) -> TableDecision {
         do {
             switch try transition() {
+            case .replaced(let head, _) where head.metadata.count > TableHead.maximumItems:
+                refusal = .failed(StorageFailure(.refused, "too many metadata items"))
             case .replaced(let head, let created):
                 self.created = created
                 return .replace(head.encoded())

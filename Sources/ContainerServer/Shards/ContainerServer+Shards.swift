@@ -123,7 +123,9 @@ extension TableDecision {
         }
         let before = merged.digest
         merged.merge(head)
-        self = merged.digest == before ? .refuse(code: 0) : .replace(merged.encoded())
+        // With more items it could not be decoded. Each replica then keeps its own, and readers merge them.
+        let isStorable = merged.metadata.count <= TableHead.maximumItems
+        self = merged.digest != before && isStorable ? .replace(merged.encoded()) : .refuse(code: 0)
     }
 }
 

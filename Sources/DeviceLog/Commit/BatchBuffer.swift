@@ -101,6 +101,14 @@ final class BatchBuffer {
         }
     }
 
+    /// The metadata of a record of this batch; `nil` for an earlier one.
+    func metadata(at record: RecordLocation) -> ByteBuffer? {
+        guard record.segment == segment, record.offset >= offset else { return nil }
+        let start = Int(record.offset - offset)
+        return bytes.baseAddress.flatMap { RecordHeader($0 + start, segment: segment, offset: record.offset) }
+            .map { ByteBuffer(bytes: bytes.part(start + RecordHeader.size, Int($0.metadataLength))) }
+    }
+
     private func reserve(_ length: Int) {
         let needed = lead + count + length
         guard needed > memory.count else { return }

@@ -7,7 +7,7 @@ extension CommitStream {
     /// An upper bound for the record of an operation.
     func maximumRecordLength(_ queued: QueuedOperation) -> Int {
         switch queued.operation {
-        case .write(.tableInfo): RecordHeader.recordLength(metadata: 0, body: configuration.maximumMetadata)
+        case .write(.tableInfo), .restate(.info, _): RecordHeader.recordLength(metadata: 0, body: configuration.maximumTableInfo)
         case .write(.renew(let key, _, _, _, withBody: true)):
             Int((try? changes.object(key))?.body.length ?? 0) + queued.size
         case .write: RecordHeader.size + queued.size + 64
@@ -130,19 +130,16 @@ extension CommitStream {
             let isRepetition = old.kind == .live && old.timestamp == timestamp && old.dataTimestamp == timestamp
             if isRepetition { return .stored(position: old.record.position) }
             if changes.replaced.contains(key, timestamp) { return .replaced }
-            if case .ifAbsent = condition, old.isObject {
-                return .conditionFailed(newest: old.timestamp)
-            }
+            if case .ifAbsent = condition, old.isObject { return .conditionFailed(newest: old.timestamp) }
             return .superseded(newest: old.timestamp)
         }
-        if case .ifAbsent = condition, let old, old.isObject {
-            return .conditionFailed(newest: old.timestamp)
-        }
+        if case .ifAbsent = condition, let old, old.isObject { return .conditionFailed(newest: old.timestamp) }
         // Whoever has read it elsewhere may have brought it here before: that was found above.
         if case .reserved = condition, !reservations.holds(key, for: timestamp) {
             return .conditionFailed(newest: timestamp)
         }
         if let floor = floor(above: timestamp, of: key, over: old) { return .outdated(floor: floor) }
+        if let old, overwrites.refuses(metadata, over: old, reader, buffer) { return .refused(code: 0) }
         return appendPut(objectHeader(.put, key, timestamp, dataTimestamp: timestamp), metadata, body, over: old)
     }
 
@@ -352,7 +349,7 @@ extension CommitStream {
         case .refuse(let code):
             return .refused(code: code)
         case .replace(let info):
-            guard info.readableBytes <= configuration.maximumMetadata else { return .failed(.tooLarge) }
+            guard info.readableBytes <= configuration.maximumTableInfo else { return .failed(.tooLarge) }
             var header = RecordHeader(kind: .tableInfo)
             header.space = table.kind.rawValue
             header.hash = table.hash

@@ -31,6 +31,7 @@ final class CommitStream: @unchecked Sendable {
     private let space: SpaceGauge
     private let logger: Logger
 
+    let overwrites = OverwriteGuard()
     let buffer: BatchBuffer
     let changes: Changes
     private var waiting: [QueuedOperation] = []

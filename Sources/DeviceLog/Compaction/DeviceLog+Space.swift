@@ -22,7 +22,7 @@ extension DeviceLog {
 
 extension Configuration {
     private static let minimumSegmentsPerDevice: Int64 = 256
-    private static let minimumFittedSegmentSize = 8 << 20
+    static let minimumFittedSegmentSize = 8 << 20
 
     /// This configuration with segments small enough for a device of `capacity` bytes: the default reserve must hold
     /// what compaction copies out of one segment, and the segment being written cannot be compacted at all.

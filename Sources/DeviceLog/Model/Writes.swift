@@ -113,7 +113,7 @@ package enum WriteOutcome: Sendable, Equatable {
     case excluded(ExcludedWrite)
     /// The row's table is fenced.
     case fenced
-    /// By the transform of `Write.tableInfo`.
+    /// By the transform of `Write.tableInfo`, or by the `OverwriteGuard`.
     case refused(code: UInt16)
     case failed(DeviceLogError)
 }

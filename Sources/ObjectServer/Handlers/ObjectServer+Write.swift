@@ -161,7 +161,8 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
         case .conditionFailed(let newest), .outdated(let newest):
             reply(.conditionFailed(Timestamp(rawValue: newest)))
         case .excluded(let excluded): submitLater(excluded.write)
-        case .refused, .fenced: reply(.failed(StorageFailure(.malformed, "refused")))
+        case .refused: reply(.failed(.locked))
+        case .fenced: reply(.failed(StorageFailure(.malformed, "refused")))
         case .failed(let error): reply(.failed(StorageFailure(error)))
         }
     }

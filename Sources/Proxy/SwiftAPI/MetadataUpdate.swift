@@ -131,7 +131,9 @@ package struct MetadataUpdate: Sendable, Equatable {
                 result.remove(at: index)
             }
         }
-        for target in [MetadataTarget.account, .container] {
+        // Concurrent requests can exceed the limits together. That must not prevent a removal, or a change of an ACL.
+        for target in [MetadataTarget.account, .container]
+        where changes.contains(where: { $0.value != nil && $0.name.hasPrefixIgnoringCase(target.prefix) }) {
             var limits = MetadataLimits(target, constraints)
             for item in result where item.name.hasPrefixIgnoringCase(target.prefix) {
                 try limits.add(name: item.name.dropFirst(target.prefix.utf8CodeUnitCount), value: item.value)

@@ -25,6 +25,27 @@ import Testing
         try await cluster.stop()
     }
 
+    @Test func aContainerStaysWholeWhileAVersionIsLocked() async throws {
+        let cluster = try await TestCluster()
+        try await cluster.fill(["c", "d"], ["held", "part"])
+        func hold(_ status: String) async -> Bool {
+            await cluster.run { loop, done in
+                let change = { (reply: ObjectReply) in
+                    ObjectHead(live: reply, loop)?.with(S3Item.legalHold, Array(status.utf8))
+                }
+                ObjectChanges.update(loop, cluster.target("held"), change: change) { done(TestCluster.written($0).isStored) }
+            }
+        }
+        #expect(await hold("ON"))
+        #expect(await cluster.deleteAccount())
+        try await cluster.reap(isWell: false)
+        #expect(await cluster.list("c") == ["held", "part"])
+        #expect(await cluster.list("d") == [])
+        #expect(await hold("OFF"))
+        #expect(try await cluster.reapToTheEnd() == 2)
+        try await cluster.stop()
+    }
+
     @Test func pagesFollowPages() async throws {
         let cluster = try await TestCluster()
         let names = (0..<600).map { "o\($0)" }

@@ -204,21 +204,6 @@ import Testing
         try await cluster.stop()
     }
 
-    /// A lost bucket that a client has created again has no object lock.
-    @Test(arguments: [false, true])
-    func aHoldCountsIfItIsOlderThanItsBucket(isOlder: Bool) async throws {
-        let cluster = try await TestCluster(formats: .current)
-        #expect(await cluster.create().isStored)
-        let written = Timestamp(ticks: Clock.ticks(skew: isOlder ? -100_000 : 100_000))
-        let hold = MetadataItem(name: S3Item.legalHold, value: Array("ON".utf8))
-        let head = ObjectHead(cluster.key, etag: [], size: 0, metadata: ObjectMetadata(contentType: [], items: [hold]))
-        let result: Result<Bool, StorageFailure> = await cluster.run { loop, done in
-            ObjectRemoval.checkLock(of: head, written: written, cluster.key, false, loop, then: done)
-        }
-        #expect(try result.get() == isOlder)
-        try await cluster.stop()
-    }
-
     @Test func underEventualConsistencyOneReplicaDecidesNoLock() async throws {
         let cluster = try await Self.cluster(isEventual: true)
         let id = try #require(await cluster.putVersion([1]))

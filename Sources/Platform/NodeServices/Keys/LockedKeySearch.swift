@@ -23,7 +23,7 @@ package struct LockedKeySearch: Sendable {
             nextBuckets = buckets.next
             for bucket in buckets.names {
                 guard goesOn() else { return nil }
-                guard try run(in: project, { $0.hasObjectLock(bucket) }) else { continue }
+                guard try run(in: project, { $0.mayHaveLocks(bucket) }) else { continue }
                 var keys = LockedKeys()
                 var nextRows: [UInt8]? = []
                 while let marker = nextRows {

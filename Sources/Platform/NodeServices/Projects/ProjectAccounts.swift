@@ -215,9 +215,6 @@ package final class ProjectAccounts: Sendable {
             state = lock.map { .locked($0) } ?? .scanning(after: [])
             remember(state, bucket, of: account)
         }
-        if case .scanning([]) = state, goesOn(), try !run(in: account, { $0.hasObjectLock(bucket) }) {
-            return .emptying(after: [])
-        }
         while case .scanning(let marker) = state, goesOn() {
             switch try run(in: account, { $0.scan(bucket, after: marker) }) {
             case .more(let next): state = .scanning(after: next)

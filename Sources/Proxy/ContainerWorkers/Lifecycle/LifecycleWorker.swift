@@ -307,6 +307,7 @@ package final class LifecycleWorker: @unchecked Sendable {
             case .unavailable(let failure):
                 note(.unavailable(failure), turn)
                 then()
+            case .found(_, let object) where target.versioning != .kept && ObjectRemoval.isLocked(object, loop): then()
             case .found(let reply, let object):
                 withTags(of: object, target) { [self] tags in
                     let item = LifecycleRules.Item(

@@ -40,10 +40,11 @@ extension AccountReaper {
         }
     }
 
+    /// A locked segment stays, and counts as done.
     private func remove(_ segment: ObjectTarget, at timestamp: Timestamp) -> EventLoopFuture<Bool> {
         guard !isStopped else { return eventLoop.makeSucceededFuture(false) }
         let promise = eventLoop.makePromise(of: Bool.self)
-        ObjectChanges.delete(loop, segment, at: timestamp) { [self] outcome in
+        func end(_ outcome: ObjectChanges.Outcome) {
             switch outcome {
             case .stored, .missing:
                 _ = control.step(1)
@@ -51,6 +52,13 @@ extension AccountReaper {
             case .unavailable(let failure):
                 note(failure, table(segment.container, in: segment.account))
                 promise.succeed(false)
+            }
+        }
+        ObjectRemoval.find(loop, segment) { [loop] found in
+            switch found {
+            case .unavailable(let failure): end(.unavailable(failure))
+            case .found(_, let object) where ObjectRemoval.isLocked(object, loop): promise.succeed(true)
+            case .found, .missing: ObjectChanges.delete(loop, segment, at: timestamp, completion: end)
             }
         }
         return promise.futureResult

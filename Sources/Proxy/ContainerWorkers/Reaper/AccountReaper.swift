@@ -20,12 +20,15 @@ package final class AccountReaper: @unchecked Sendable {
     private let source: TableSource
     private let passes: PassSchedule
     let loop: ProxyLoop
+    /// The row of a locked version in each container that has one, so that the next pass need not search.
+    private var locks: [PathHash: TableRow] = [:]
     /// Counts the objects that were removed.
     package let control = WorkerControl(name: "account-reaper", unit: .objects)
 
     /// Rows of a page, of containers and of objects.
     private static let containersPage = 64
     private static let objectsPage = 256
+    private static let maxLocks = 10_000
     private static let accountsAtOnce = 2
     private static let containersAtOnce = 4
     /// Of one container.
@@ -168,9 +171,42 @@ package final class AccountReaper: @unchecked Sendable {
     }
 
     private func reap(_ row: TableRow, of account: [UInt8]) -> EventLoopFuture<Void> {
-        reapObjects(of: row.name, account, after: []).flatMap { [self] state in
+        isUnlocked(table(row.name, in: account)).flatMap { [self] isUnlocked in
+            isUnlocked ? reapObjects(of: row.name, account, after: []) : eventLoop.makeSucceededFuture(nil)
+        }.flatMap { [self] state in
             guard let state, !passes.isStopped else { return done }
             return remove(row, state, of: account)
+        }
+    }
+
+    /// Whether no version is locked. Otherwise the container stays whole, since that version's parts are rows too.
+    private func isUnlocked(_ container: TableTarget) -> EventLoopFuture<Bool> {
+        let (name, hash) = (container.container, container.hash)
+        let known = locks.removeValue(forKey: hash).map { [$0] } ?? []
+        return AccountPurge(loop, account: container.account).firstLock(among: known, of: name).flatMap { [self] lock in
+            lock.map { eventLoop.makeSucceededFuture($0) } ?? findLock(in: name, of: container.account, after: [])
+        }.map { [self] lock in
+            guard let lock else { return true }
+            if locks.count < Self.maxLocks { locks[hash] = lock.row }
+            note(StorageFailure(.refused, "the container stays while a version of \(lock.key) is locked"), container)
+            return false
+        }.recover { [self] error in
+            note(error as? StorageFailure ?? StorageFailure(.io, "\(error)"), container)
+            return false
+        }
+    }
+
+    private func findLock(in container: [UInt8], of account: [UInt8], after marker: [UInt8])
+        -> EventLoopFuture<AccountPurge.Lock?>
+    {
+        guard !passes.isStopped else { return eventLoop.makeSucceededFuture(nil) }
+        loop.cluster = source.cluster()
+        return AccountPurge(loop, account: account).scan(container, after: marker).flatMap { [self] step in
+            switch step {
+            case .more(let next): findLock(in: container, of: account, after: next)
+            case .locked(let lock): eventLoop.makeSucceededFuture(lock)
+            case .end: eventLoop.makeSucceededFuture(nil)
+            }
         }
     }
 

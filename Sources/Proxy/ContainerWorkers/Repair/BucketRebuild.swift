@@ -20,6 +20,7 @@ final class BucketRebuild {
     private var oldest: Timestamp
     private var hasVersions = false
     private var hasLocks = false
+    private var hasOwnLocks = false
 
     private static let versioningItem = Array("X-Versions-Enabled".utf8)
 
@@ -87,7 +88,9 @@ final class BucketRebuild {
         }
         let isHidden = head.object.lexicographicallyPrecedes(UploadName.end)
         hasVersions = hasVersions || head.currentVersion != nil || !isHidden && VersionName.decode(head.object) != nil
-        hasLocks = hasLocks || !isHidden && head.isLocked(bypassing: false, now: began.seconds)
+        guard !isHidden, head.isLocked(bypassing: false, now: began.seconds) else { return }
+        hasLocks = true
+        hasOwnLocks = hasOwnLocks || head.item(S3Item.replication)?.equals("REPLICA") != true
     }
 
     /// An object with too many damaged replicas gives a failure, and does not stop the repair.
@@ -125,7 +128,7 @@ final class BucketRebuild {
         if report.losses.contains(.table), try !proxy.state(of: before.target).wasCreated { try restoreTable() }
         let root = try proxy.state(of: before.target)
         guard root.wasCreated, let head = root.head, !before.isDeleted else { return nil }
-        if oldest < head.created { try protect(recreated: head) }
+        try protect(head)
         let counted = try proxy.now()
         var isLive = false
         try proxy.forEachPage(of: before.target) { page in
@@ -153,8 +156,11 @@ final class BucketRebuild {
         return hasLocks ? [versioning, lock] : hasVersions ? [versioning] : []
     }
 
-    /// For a lost bucket that a client has created again, without the settings that its objects need.
-    private func protect(recreated head: TableHead) throws {
+    /// For a bucket without the settings that its objects need: a client has created it again after its loss, or release
+    /// 1.0 has dropped them.
+    private func protect(_ head: TableHead) throws {
+        // Replicas bring their locks into any bucket.
+        if oldest >= head.created { hasLocks = hasOwnLocks }
         guard hasLocks ? head.lock == nil : hasVersions && head.item(Self.versioningItem) == nil else { return }
         try change { [target = before.target, protection] in
             TableChanges.update($0, target, creates: false, policy: head.policy, metadata: protection, completion: $1)

@@ -39,6 +39,24 @@ package struct AccountPermit {
         return false
     }
 
+    /// The name of the first bucket that has object lock.
+    package func firstBucketWithLock() async throws -> [UInt8]? {
+        var next: [UInt8]? = []
+        while let marker = next {
+            let page = try await request.wait {
+                TablePage.read(loop, table, after: marker, limit: 1_000, completion: $0)
+            }.get()
+            for row in page.rows {
+                try request.checkConnected()
+                let bucket = try await loop.read(
+                    TableTarget(cluster: loop.cluster, account: account, container: row.name))
+                if bucket.isLive, bucket.head?.lock != nil { return row.name }
+            }
+            next = page.next
+        }
+        return nil
+    }
+
     /// Waits until nobody else changes the account's metadata through this proxy.
     package func takeTurn() async throws -> MetadataTurns.Turn { try await request.takeTurn(table.hash) }
 

@@ -1,3 +1,4 @@
+import Daemon
 import HTTPServer
 package import NIOCore
 import Ring
@@ -116,6 +117,22 @@ package struct BucketPermit {
 
     /// Waits until nobody else changes the bucket's metadata through this proxy.
     package func takeTurn() async throws -> MetadataTurns.Turn { try await request.takeTurn(table.hash) }
+
+    /// Whether all settings share one limit, because nodes of release 1.0 drop what exceeds it.
+    package var sharesRoom: Bool { loop.cluster.formats < .release1Point1 }
+
+    /// Sets items that depend on their present values, and loses no concurrent change that is made in this way.
+    ///
+    /// - Parameter change: may be called several times. `isRetry`: the head may already have an earlier result.
+    package func amend(_ change: (TableHead, _ isRetry: Bool) throws -> [ObjectHead.Header]) async throws {
+        let turn = try await takeTurn()
+        defer { withExtendedLifetime(turn) {} }
+        defer { request.gateway.facts.remove(table.hash) }
+        let state = try await readState()
+        guard state.isLive, let head = state.head else { throw OperationError(.notFound) }
+        request.audit.note(changes: try change(head, false), bucket: name)
+        try await HeadAmendment(loop: loop, table: table).run(after: state, change)
+    }
 
     /// Sets items of the bucket; an empty value removes one.
     ///

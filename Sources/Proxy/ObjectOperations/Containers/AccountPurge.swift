@@ -2,7 +2,7 @@ package import NIOCore
 import S3Protocol
 package import StorageWire
 
-/// The steps of emptying an account bucket by bucket. Unlike the reaper, they respect object lock.
+/// The steps of emptying an account bucket by bucket. They respect object lock.
 ///
 /// Each is one page of work, is safe to repeat, and fails with a `StorageFailure`. Bound to its event loop.
 package struct AccountPurge {
@@ -59,9 +59,19 @@ package struct AccountPurge {
     /// Removes metadata of the account, such as quotas and the keys of temporary URLs.
     package func remove(items: [[UInt8]]) -> EventLoopFuture<Void> { remove(items, of: table(nil)) }
 
-    /// Whether the bucket can have locked versions.
-    package func hasObjectLock(_ bucket: [UInt8]) -> EventLoopFuture<Bool> {
-        state(of: table(bucket)).map { $0.head?.lock != nil }
+    /// Whether the bucket has object lock, or has lost its settings: then it has versions, but no versioning.
+    package func mayHaveLocks(_ bucket: [UInt8]) -> EventLoopFuture<Bool> {
+        let promise = loop.eventLoop.makePromise(of: Bool.self)
+        let table = table(bucket)
+        let versions = ListTable(table: table.address(0), limit: 1, marker: UploadName.end, endMarker: VersionName.end)
+        TablePage.read(loop, table, versions) { result in
+            promise.completeWith(
+                result.mapError { $0 }.map { page in
+                    let head = page.state.head
+                    return head?.lock != nil || !page.rows.isEmpty && head?.value(of: "X-Versions-Enabled") == nil
+                })
+        }
+        return promise.futureResult
     }
 
     /// Looks for a locked version among a page of rows.

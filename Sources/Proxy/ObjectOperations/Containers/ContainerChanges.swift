@@ -102,15 +102,19 @@ package enum ContainerChanges {
 
     /// Changes the metadata of a container that is there (an empty value removes an item).
     ///
-    /// - Parameter state: what the container was a moment before.
+    /// - Parameters:
+    ///   - state: what the container was a moment before.
+    ///   - known: the change gets a later time than this.
     package static func post(
         _ loop: ProxyLoop, _ target: TableTarget, metadata: [ObjectHead.Header], state: TableState,
+        above known: Timestamp = .never,
         completion: @escaping (TableChanges.Outcome) -> Void
     ) {
         func change() {
             MetadataCompaction.runIfDue(loop, target, state, failed: { completion(.unavailable($0)) }) {
                 TableChanges.update(
-                    loop, target, creates: false, policy: UpdateTable.anyPolicy, metadata: metadata, completion: completion)
+                    loop, target, creates: false, policy: UpdateTable.anyPolicy, metadata: metadata, above: known
+                ) { outcome, _ in completion(outcome) }
             }
         }
         guard !state.isStartKnown, let head = state.head else { return change() }

@@ -31,6 +31,7 @@ package enum ObjectRemoval {
             case .missing: break
             case .found(_, let object):
                 if let deleteAt, object.deleteAt != deleteAt { return completion(.conditionFailed) }
+                if target.versioning != .kept, isLocked(object, loop) { return completion(.refused(locked)) }
             }
             if let expected, !found.isThere || found.timestamp != expected { return completion(.conditionFailed) }
             guard target.versioning != .kept else { return mark() }
@@ -89,30 +90,10 @@ package enum ObjectRemoval {
 
     package static let locked = OperationError(.forbidden, "The version is locked.")
 
-    static func isLocked(_ object: ObjectHead, _ target: ObjectTarget, _ bypassing: Bool, _ loop: ProxyLoop) -> Bool {
-        let now = loop.timestamps.trustedSeconds
-        return target.lock != nil && object.isLocked(bypassing: bypassing, now: now)
-    }
-
-    /// Like `isLocked`, but does not trust cached settings that say that the bucket has no object lock.
-    ///
-    /// A lock on the object is not enough: replicas can carry theirs into a bucket without object lock.
-    ///
-    /// - Parameter written: when its body was stored. If that was before the bucket's creation, the bucket has been
-    ///   lost and created again without its settings, and the lock counts.
-    package static func checkLock(
-        of object: ObjectHead, written: Timestamp, _ target: ObjectTarget, _ bypassing: Bool, _ loop: ProxyLoop,
-        then: @escaping StorageCallback<Bool>
-    ) {
-        let hasLock = object.isLocked(bypassing: bypassing, now: loop.timestamps.trustedSeconds)
-        guard hasLock, target.lock == nil else { return then(.success(hasLock)) }
-        let bucket = TableTarget(cluster: loop.cluster, account: target.account, container: target.container)
-        TableRead.run(loop, bucket) { outcome in
-            switch outcome {
-            case .unavailable(let failure): then(.failure(failure))
-            case .state(let state): then(.success(state.head.map { $0.lock != nil || written < $0.created } ?? false))
-            }
-        }
+    /// A version's lock binds whatever its bucket's settings say: they may be cached, or have been lost.
+    package static func isLocked(_ object: ObjectHead, bypassing: Bool = false, _ loop: ProxyLoop) -> Bool {
+        (object.isHeld || object.item(S3Item.retention) != nil)
+            && object.isLocked(bypassing: bypassing, now: loop.timestamps.trustedSeconds)
     }
 
     /// Has written down that an object is deleted, before it is: who tries again after a failure finds nothing to delete, and nobody would hear of it.

@@ -56,16 +56,10 @@ package final class ReservedDeletion {
         guard target.versioning != .kept else {
             return key.nullID == nil || kept == reply.timestamp ? mark(key) : keep(key)
         }
-        ObjectRemoval.checkLock(of: object, written: reply.dataTimestamp, target, false, loop) { [self] result in
-            switch result {
-            case .failure(let failure): end(.unavailable(failure))
-            case .success(true): end(.refused(ObjectRemoval.locked))
-            case .success(false) where target.isSuspended: mark(key)
-            case .success(false):
-                ObjectRemoval.announce(loop, target, key.found, at: key.timestamp) { [self] failure in
-                    if let failure { end(.unavailable(failure)) } else { remove(key, marker: nil) }
-                }
-            }
+        guard !ObjectRemoval.isLocked(object, loop) else { return end(.refused(ObjectRemoval.locked)) }
+        guard !target.isSuspended else { return mark(key) }
+        ObjectRemoval.announce(loop, target, key.found, at: key.timestamp) { [self] failure in
+            if let failure { end(.unavailable(failure)) } else { remove(key, marker: nil) }
         }
     }
 

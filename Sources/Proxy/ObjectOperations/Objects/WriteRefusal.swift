@@ -5,6 +5,8 @@ package enum WriteRefusal: String {
     case quota = "Upload exceeds quota."
     case policyQuota = "Upload exceeds policy quota."
     case unencryptedSegments = "The container of the segments needs default encryption, as this container has."
+    /// The replicas' `StorageFailure.locked`.
+    case locked = "The version is locked."
 
     /// As the outcome of an upload.
     var failure: StorageFailure { StorageFailure(.refused, rawValue) }
@@ -19,6 +21,7 @@ package enum WriteRefusal: String {
         switch self {
         case .quota, .policyQuota: OperationError(.tooLarge, rawValue)
         case .unencryptedSegments: OperationError(.invalid, rawValue)
+        case .locked: ObjectRemoval.locked
         }
     }
 }

@@ -104,7 +104,7 @@ package struct ReplicaChange {
             result.orFail(then) { found in
                 guard let version = found.version else { return deleteAbsent(isShared: isShared, then: then) }
                 guard !isPurged else { return followPurge(of: version, then: then) }
-                guard version.head.isMarker || isShared && !ObjectRemoval.isLocked(version.head, key, false, loop)
+                guard version.head.isMarker || isShared && !ObjectRemoval.isLocked(version.head, loop)
                 else {
                     return KeyState.move(loop, key, to: { $0.pointer == version.pointer ? description.pointer : nil }) {
                         then($0.map { .stored })

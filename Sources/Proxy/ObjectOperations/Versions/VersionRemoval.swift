@@ -148,26 +148,24 @@ package final class VersionRemoval {
         removal.wasMarker = object.isMarker
         guard intended == reply.timestamp || condition?(object, reply) ?? true else { return refuse(.conditionFailed) }
         let isBypassing = if case .client(let isBypassing, _) = reason { isBypassing } else { false }
-        ObjectRemoval.checkLock(of: object, written: reply.dataTimestamp, target, isBypassing, loop) { [self] result in
-            step(result) { [self] isLocked in
-                guard !isLocked else { return refuse(.refused(ObjectRemoval.locked)) }
-                // The intent of another deletion may be on one replica only.
-                let isRecorded = intended != nil && object.item(Self.intentItem) != nil
-                guard target.lock != nil || uncoversMarker, !target.isEventual, !object.isMarker, !isRecorded else {
-                    return announce(reserved, as: id, then: then)
-                }
-                let marked = object.unmodified(since: reply.timestamp).with(Self.intentItem, Array("1".utf8))
-                reserved.update(to: marked) { [self] result in
-                    // Deleting is how the owner makes room.
-                    if case .failure(let failure) = result, failure.reason == .full {
-                        return announce(reserved, as: id, then: then)
-                    }
-                    step(result) { isStored in
-                        guard isStored else { return start(afterReading: reserved.target) }
-                        intended = reserved.timestamp
-                        start()
-                    }
-                }
+        guard !ObjectRemoval.isLocked(object, bypassing: isBypassing, loop) else {
+            return refuse(.refused(ObjectRemoval.locked))
+        }
+        // The intent of another deletion may be on one replica only.
+        let isRecorded = intended != nil && object.item(Self.intentItem) != nil
+        guard target.lock != nil || uncoversMarker, !target.isEventual, !object.isMarker, !isRecorded else {
+            return announce(reserved, as: id, then: then)
+        }
+        let marked = object.unmodified(since: reply.timestamp).with(Self.intentItem, Array("1".utf8))
+        reserved.update(to: marked) { [self] result in
+            // Deleting is how the owner makes room.
+            if case .failure(let failure) = result, failure.reason == .full {
+                return announce(reserved, as: id, then: then)
+            }
+            step(result) { isStored in
+                guard isStored else { return start(afterReading: reserved.target) }
+                intended = reserved.timestamp
+                start()
             }
         }
     }

@@ -10,14 +10,19 @@ extension BucketPermit {
     /// - Parameter others: items that change together with it, in their stored form.
     func setItem(_ name: [UInt8], _ value: [UInt8], beside others: [ObjectHead.Header] = []) async throws {
         let metadata = [try ObjectHead.Header(name: name, configuration: value)] + others
+        let turn = sharesRoom ? try await takeTurn() : nil
+        defer { withExtendedLifetime(turn) {} }
         let state = try await readState()
-        guard state.isLive else { throw OperationError(.notFound) }
-        guard value.isEmpty || state.head?.hasRoom(for: metadata) ?? true else {
-            throw S3Error(
-                .maxMessageLengthExceeded,
-                "All that is set for the bucket is too long together: make policies, rules and lists shorter")
-        }
+        guard state.isLive, let head = state.head else { throw OperationError(.notFound) }
+        try requireRoom(for: metadata, in: head)
         try await update(metadata, after: state)
+    }
+
+    func requireRoom(for metadata: [ObjectHead.Header], in head: TableHead) throws(S3Error) {
+        guard sharesRoom, !head.hasSharedRoom(for: metadata) else { return }
+        throw S3Error(
+            .maxMessageLengthExceeded,
+            "The bucket's settings are too long together. Shorten some, or run `ringfort upgrade finish`.")
     }
 
     /// Removes an item, and returns the response to that.

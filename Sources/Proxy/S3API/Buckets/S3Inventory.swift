@@ -26,25 +26,36 @@ enum S3Inventory {
             throw S3Error(.invalidArgument, "The id of the request is not that of the configuration")
         }
         let destination = try await resolveDestination(of: &inventory, permit)
-        let bucket = try await permit.readHead()
-        let all = bucket.inventories.filter { $0.id != inventory.id } + [inventory]
-        guard all.count <= InventoryConfiguration.most else {
-            throw S3Error(.invalidArgument, "There are too many inventory configurations")
+        try await permit.amend { bucket, _ in
+            let all = bucket.inventories.filter { $0.id != inventory.id } + [inventory]
+            guard all.count <= InventoryConfiguration.most else {
+                throw S3Error(.invalidArgument, "There are too many inventory configurations")
+            }
+            var others = RuleAuthors(.inventory, of: bucket)
+            others.byID = others.byID.filter { id, _ in all.contains { $0.id == id } }
+            let buckets = destination.account == permit.account ? [bucket, destination] : [bucket]
+            let items = [
+                try item(of: all),
+                try permit.authorsItem(.inventory, id: inventory.id, others: others, buckets: buckets),
+            ]
+            try permit.requireRoom(for: items, in: bucket)
+            return items
         }
-        var others = RuleAuthors(.inventory, of: bucket)
-        others.byID = others.byID.filter { id, _ in all.contains { $0.id == id } }
-        let buckets = destination.account == permit.account ? [bucket, destination] : [bucket]
-        let authors = try permit.authorsItem(.inventory, id: inventory.id, others: others, buckets: buckets)
-        try await permit.setItem(S3Item.inventory, InventoryConfiguration.stored(all), beside: [authors])
         return request.response(.ok)
     }
 
     static func delete(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
-        let (all, id) = (try await permit.readHead().inventories, id(in: request))
-        let rest = all.filter { $0.id != id }
-        guard rest.count < all.count else { throw S3Error(.noSuchConfiguration) }
-        try await permit.setItem(S3Item.inventory, InventoryConfiguration.stored(rest))
+        try await permit.amend { bucket, isRetry in
+            let all = bucket.inventories
+            let rest = all.filter { $0.id != id(in: request) }
+            guard rest.count < all.count || isRetry else { throw S3Error(.noSuchConfiguration) }
+            return [try item(of: rest)]
+        }
         return request.response(.noContent)
+    }
+
+    private static func item(of all: [InventoryConfiguration]) throws(S3Error) -> ObjectHead.Header {
+        try ObjectHead.Header(name: S3Item.inventory, configuration: InventoryConfiguration.stored(all))
     }
 
     private static func id(in request: ProxyRequest) -> [UInt8]? {

@@ -30,7 +30,7 @@ enum S3ObjectLock {
 
     /// GetObjectRetention.
     static func getRetention(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
-        try requireLock(of: permit.bucket)
+        try await requireLock(permit)
         guard let retention = try await permit.readObject().retention else {
             throw S3Error(.noSuchObjectLockConfiguration)
         }
@@ -43,10 +43,10 @@ enum S3ObjectLock {
     /// PutObjectRetention.
     static func putRetention(_ request: ProxyRequest, _ pending: PendingPermit) async throws -> ProxyResponse {
         let document = try await S3Document(of: request).xml()
-        try requireLock(of: pending.bucket)
         let retention = try Retention.parse(document, now: Int64(clamping: request.gateway.now()))
         request.s3.fields = retention?.fields ?? []
         let permit = try await pending.admit(.putRetention, version: request.s3.version)
+        try await requireLock(permit)
         let isBypassing = try await bypassesGovernance(permit)
         try await changeLock(permit, addsLock: retention != nil) { object in
             // Checked together with the change, so that the longer of two concurrent retentions stays.
@@ -61,7 +61,7 @@ enum S3ObjectLock {
 
     /// GetObjectLegalHold.
     static func getLegalHold(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
-        try requireLock(of: permit.bucket)
+        try await requireLock(permit)
         guard let hold = try await permit.readObject().item(S3Item.legalHold) else {
             throw S3Error(.noSuchObjectLockConfiguration)
         }
@@ -73,12 +73,12 @@ enum S3ObjectLock {
     /// PutObjectLegalHold.
     static func putLegalHold(_ request: ProxyRequest, _ pending: PendingPermit) async throws -> ProxyResponse {
         let document = try await S3Document(of: request).xml()
-        try requireLock(of: pending.bucket)
         guard let document, document.has("LegalHold"), let status = document.child("Status")?.trimmedText,
             status.equals("ON") || status.equals("OFF")
         else { throw S3Error(.malformedXML) }
         request.s3.fields = [MetadataItem(name: Array("x-amz-object-lock-legal-hold".utf8), value: status)]
         let permit = try await pending.admit(.putLegalHold, version: request.s3.version)
+        try await requireLock(permit)
         request.audit.note(changes: [ObjectHead.Header(name: S3Item.legalHold, value: status)])
         try await changeLock(permit, addsLock: status.equals("ON")) { $0.with(S3Item.legalHold, status) }
         return request.response(.ok)
@@ -90,8 +90,18 @@ enum S3ObjectLock {
         return header?.equalsIgnoringCase("true") == true ? try await permit.allows(.bypassGovernance) : false
     }
 
-    private static func requireLock(of bucket: ContainerFacts) throws(S3Error) {
-        guard bucket.lock != nil else { throw S3NewObject.lackingLock }
+    /// A lock binds also in a bucket without object lock, so there too it can be read and changed.
+    private static func requireLock(_ permit: ObjectPermit) async throws {
+        guard permit.bucket.lock == nil else { return }
+        do {
+            let object = try await permit.readObject()
+            if object.item(S3Item.retention) != nil || object.item(S3Item.legalHold) != nil { return }
+        } catch let failure as StorageFailure {
+            throw failure
+        } catch {
+            // A missing version has no lock.
+        }
+        throw S3NewObject.lackingLock
     }
 
     /// Changes a lock, gives a locked large object copies of its segments, and has the change replicated.

@@ -48,6 +48,9 @@ enum SwiftAccounts {
             MetadataCompaction.runIfDue(loop, table, state, failed: then) { then(nil) }
         }.check()
         _ = try update.applied(to: state.head?.items ?? [], constraints: request.constraints)
+        guard state.head?.hasRoom(forCustom: update.stored) ?? true else {
+            throw OperationError(.invalid, "Too many metadata items and quotas")
+        }
         request.audit.note(changes: update.stored)
         let metadata = try request.linkKeys.withMakers(of: update.stored, table, replacing: state.head)
         let outcome = await request.wait {
@@ -72,6 +75,10 @@ enum SwiftAccounts {
         let state = try await permit.loop.read(permit.table)
         guard !state.isRefusedAccount(at: request.now) else { return recentlyDeleted(.notFound, request) }
         guard state.isLive else { throw OperationError(.notFound) }
+        // The reaper keeps locked versions, but in a deleted account nobody could read them or lift their holds.
+        if let name = try await permit.firstBucketWithLock().map({ String(decoding: $0, as: UTF8.self) }) {
+            throw OperationError(.conflict, "The container \(name) has object lock. Delete it first.")
+        }
 
         let outcome = await request.wait { TableChanges.delete(permit.loop, permit.table, completion: $0) }
         request.gateway.facts.removeAll()

@@ -44,7 +44,7 @@ enum SwiftContainers {
         let state = try await permit.readState()
         let head = state.isLive ? state.head : nil
         try refuseIfDenied(update, head, permit)
-        try validate(update, against: head, request)
+        try validate(update, against: head, permit)
         let metadata = try request.linkKeys.withMakers(of: update.stored, permit.table, replacing: head)
         var isNew = false
         if isPut {
@@ -123,7 +123,8 @@ enum SwiftContainers {
     }
 
     /// - Parameter head: `nil` if the container does not exist.
-    private static func validate(_ update: MetadataUpdate, against head: TableHead?, _ request: ProxyRequest) throws {
+    private static func validate(_ update: MetadataUpdate, against head: TableHead?, _ permit: BucketPermit) throws {
+        let request = permit.request
         let stored = head?.items ?? []
         _ = try update.applied(to: stored, constraints: request.constraints)
         guard head != nil || request.head.method == .put else { throw OperationError(.notFound) }
@@ -134,7 +135,7 @@ enum SwiftContainers {
                     + "feature.")
         }
         try update.problemOfSync(with: stored).check()
-        guard head?.hasRoom(for: update.stored) ?? true else {
+        guard !permit.sharesRoom || head?.hasSharedRoom(for: update.stored) ?? true else {
             throw OperationError(.invalid, "Total metadata too large, with what is set through the S3 API")
         }
         guard !update.changesVersions || head?.lock == nil else {

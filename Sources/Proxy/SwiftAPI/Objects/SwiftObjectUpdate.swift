@@ -28,15 +28,14 @@ enum SwiftObjectUpdate {
     /// Checks a new `X-Object-Manifest` ahead, because the key is updated before its version could refuse it.
     private static func checkManifest(in given: ObjectHeaders, _ permit: ObjectPermit) async throws {
         let (loop, bucket) = (permit.loop, permit.bucket)
-        guard bucket.lock != nil || bucket.encryption != nil,
-            let prefix = given.items.first(where: { $0.name == ObjectMetadata.manifest })?.value
-        else { return }
+        guard let prefix = given.items.first(where: { $0.name == ObjectMetadata.manifest })?.value else { return }
         var object = try await loop.find(permit.target)?.head
         if let version = object?.currentVersion { object = try await loop.find(permit.target.version(version))?.head }
         guard let object, prefix != object.dynamicManifest else { return }
         guard !object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) else {
             throw ObjectRemoval.locked
         }
+        guard bucket.encryption != nil else { return }
         try await permit.request.wait { SegmentEncryption.check(manifest: prefix, in: bucket, loop, then: $0) }.check()
     }
 
@@ -44,18 +43,16 @@ enum SwiftObjectUpdate {
     ///
     /// - Parameter keyExpiry: the new expiry of the key, which its current version records.
     private static func update(
-        _ place: ObjectTarget, with given: ObjectHeaders, keyExpiry: UInt64? = nil, obeysLock: Bool = true,
-        _ permit: ObjectPermit
+        _ place: ObjectTarget, with given: ObjectHeaders, keyExpiry: UInt64? = nil, _ permit: ObjectPermit
     ) async throws -> ObjectHead {
         let (request, loop) = (permit.request, permit.loop)
         var found: ObjectHead?
-        var locked: (object: ObjectHead, written: Timestamp)?
+        var isRefused = false
         let change = { (reply: ObjectReply) -> ObjectHead? in
             guard let object = permit.live(reply) else { return nil }
             found = object
-            let isLocked = obeysLock && object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds)
-            guard let changed = applying(given, to: object, isLocked: isLocked) else {
-                locked = (object, reply.dataTimestamp)
+            guard let changed = applying(given, to: object, isLocked: ObjectRemoval.isLocked(object, loop)) else {
+                isRefused = true
                 return nil
             }
             guard object.currentVersion == nil, permit.bucket.hasVersions else { return changed }
@@ -66,12 +63,7 @@ enum SwiftObjectUpdate {
         }
         if case .unavailable(let failure) = outcome { throw failure }
         if case .stored = outcome, let found { return found }
-        guard let (object, written) = locked else { throw OperationError(.notFound) }
-        let isLockValid = try await request.wait {
-            ObjectRemoval.checkLock(of: object, written: written, place, false, loop, then: $0)
-        }.get()
-        guard !isLockValid else { throw ObjectRemoval.locked }
-        return try await update(place, with: given, keyExpiry: keyExpiry, obeysLock: false, permit)
+        throw isRefused ? ObjectRemoval.locked : OperationError(.notFound)
     }
 
     /// `nil` if the lock forbids the change: a locked object must not expire, or come to stand for other bytes.

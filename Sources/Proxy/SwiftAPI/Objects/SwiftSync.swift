@@ -77,12 +77,11 @@ enum SwiftSync {
         _ = try SwiftObjectDeletion.expectedExpiry(in: request.head)
         guard let time = request.swift.signedTime else { throw invalid }
         let (loop, target) = (permit.loop, permit.target)
-        if target.events != nil {
-            let found = await request.wait { ObjectRemoval.find(loop, target, then: $0) }
-            if case .unavailable(let failure) = found { throw failure }
-            if found.timestamp < time {
-                try await request.wait { ObjectRemoval.announce(loop, target, found, at: time, then: $0) }.check()
-            }
+        let found = await request.wait { ObjectRemoval.find(loop, target, then: $0) }
+        if case .unavailable(let failure) = found { throw failure }
+        if case .found(_, let object) = found, ObjectRemoval.isLocked(object, loop) { throw ObjectRemoval.locked }
+        if target.events != nil, found.timestamp < time {
+            try await request.wait { ObjectRemoval.announce(loop, target, found, at: time, then: $0) }.check()
         }
         switch await request.wait({ ObjectChanges.delete(loop, target, at: time, completion: $0) }) {
         case .stored(let timestamp): return try SwiftObjectDeletion.response(to: request, for: .removed(timestamp))

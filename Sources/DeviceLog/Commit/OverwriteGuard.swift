@@ -1,0 +1,24 @@
+package import NIOCore
+internal import Synchronization
+
+/// Lets a device's user refuse a put because of the metadata of the object that it would replace.
+///
+/// Only an object whose metadata was updated after its body is read for that, so other puts cost nothing more.
+package final class OverwriteGuard: Sendable {
+    /// Whether the put is refused. It runs on the commit stream.
+    package typealias Rule = @Sendable (_ old: ByteBuffer, _ new: ByteBuffer) -> Bool
+
+    private let rule = Mutex<Rule?>(nil)
+
+    package static func install(on log: DeviceLog, _ rule: @escaping Rule) {
+        log.stream.overwrites.rule.withLock { $0 = rule }
+    }
+
+    /// A damaged record protects nothing, or it could never be replaced.
+    func refuses(_ new: ByteBuffer, over old: ObjectEntry, _ reader: RecordReader, _ batch: BatchBuffer) -> Bool {
+        guard old.kind == .live, old.timestamp != old.dataTimestamp, let rule = rule.withLock({ $0 }),
+            let stored = batch.metadata(at: old.record) ?? (try? reader.metadata(at: old.record, mayBlock: true).1)
+        else { return false }
+        return rule(stored, new)
+    }
+}
