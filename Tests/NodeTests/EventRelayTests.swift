@@ -90,6 +90,27 @@ final class EventRelayTests {
         #expect(try waiting().isEmpty)
     }
 
+    @Test func aRequestsEventIsStoredWithoutWaitingForTheBus() throws {
+        bus.accept(10)
+        let relay = try open()
+        #expect(relay.enqueue(event("a")))
+        #expect(bus.ids.isEmpty)
+        relay.leases.close()
+        try open().catchUp(.bus) { true }
+        #expect(bus.ids == ["a"])
+    }
+
+    @Test func signInsLeaveHalfOfTheBacklogToChanges() throws {
+        let relay = try open()
+        try Database(path: backlog.path, migrations: EventRelay.migrations).write {
+            try $0.run("INSERT INTO backlog VALUES ('bus', 1, '{}'), ('bus', 50001, '{}')")
+        }
+        #expect(relay.enqueue(["event_type": "identity.authenticate"]))
+        #expect(try waiting().count == 2)
+        #expect(relay.enqueue(event("a")))
+        #expect(try waiting().count == 3)
+    }
+
     @Test func anInterruptedDeliveryContinuesAfterARestartWithoutRepeats() throws {
         let relay = try open()
         for id in ["a", "b", "c"] { #expect(relay.offer(event(id), to: [.bus])) }

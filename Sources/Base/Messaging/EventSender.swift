@@ -30,7 +30,7 @@ package final class EventSender: Sendable {
     /// Longer than the time between two attempts.
     private static let failureLifetime = Duration.seconds(20)
     /// They tell of no change, and anybody can cause any number of them: they push no others out.
-    private static let reports: Set = ["identity.authenticate", "image.send"]
+    package static let reports: Set = ["identity.authenticate", "image.send"]
     /// The queues that listeners of oslo.messaging have, by the priority.
     static let (queue, errorQueue) = ("notifications.info", "notifications.error")
     /// By what `publisher_id` begins with. Others have oslo.messaging's own, `openstack`.

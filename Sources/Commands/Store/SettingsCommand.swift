@@ -83,6 +83,9 @@ struct SettingsCommand: ParsableCommand {
                             "earlier releases do not start while \(name) is set: run `ringfort upgrade finish` first")
                     }
                 }
+                if name == Setting.cloudBrokerCommands.rawValue, try client.map().formats < .release1Point1 {
+                    throw CommandError("release 1.0 does not start while \(name) is set: run `ringfort upgrade finish` first")
+                }
                 if ["audit.", "s3.kms-keys", "sign-in.", "metrics.", TrafficRules.settingPrefix].contains(where: { name.hasPrefix($0) }) {
                     try client.checkWire(.version11, know: name)
                 }

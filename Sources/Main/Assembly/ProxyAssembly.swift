@@ -169,6 +169,7 @@ final class ProxyAssembly: Sendable {
 
     /// Who hears what OpenStack's services do.
     var cloudBroker: BrokerAddress? { settings.withLock { $0.settings?.cloudBroker } }
+    var cloudBrokerCarriesCommands: Bool { settings.withLock { $0.settings?.cloudBrokerCarriesCommands ?? false } }
     var cloudVirtualIP: String? { settings.withLock { $0.settings?.cloudVirtualIP } }
     var cloudBalancesServers: Bool { settings.withLock { $0.settings?.cloudBalancesServers ?? false } }
     var cloudUsesCommonCPU: Bool { settings.withLock { $0.settings?.cloudUsesCommonCPU ?? true } }

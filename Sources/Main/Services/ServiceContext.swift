@@ -18,7 +18,7 @@ final class ServiceContext: Sendable {
     let machine: HostAssembly
     /// Where each service serves what hosts ask of it.
     let calls: CallTable
-    /// Events and calls between nodes.
+    /// Where notifications go.
     let events: EventPost
     let logger: Logger
     let world: World

@@ -122,9 +122,11 @@ class CloudEventTests(unittest.TestCase):
         self.cloud.image.download_image(image)
         sent = self.expect("image.send")[0]["payload"]
         self.assertEqual((sent["bytes_sent"], sent["image_id"], sent["receiver_tenant_id"]), (1000, image.id, "admin"))
-        # Who is away hears of it later.
+        # Events outlast an outage of the broker, and a crash of the node during it.
         self.broker.stop()
         self.cloud.image.delete_image(image)
+        self.store.kill()
+        self.store.start()
         self.broker.start()
 
         def deleted():

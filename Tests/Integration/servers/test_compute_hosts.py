@@ -114,7 +114,7 @@ class OwnControlPlaneTests(TwoHosts, JoinTestCase):
 
 
 class SiteServicesTests(TwoHosts, JoinTestCase):
-    def test_servers_move_on_the_sites_database_and_broker(self):
+    def test_servers_move_on_the_sites_database_while_its_broker_is_down(self):
         database = PostgreSQL()
         self.addCleanup(database.remove)
         database.start()
@@ -126,7 +126,20 @@ class SiteServicesTests(TwoHosts, JoinTestCase):
         url = database.url(database.make_database())
         self.api, self.other_api = (self.serve(node, "--cloud-database", url) for node in (self.first, self.second))
         self.image = self.api.public_image()
-        self.check_events(self.move_servers(self.api.new_volume()))
+        self.broker.stop()
+        server = self.move_servers(self.api.new_volume())
+        self.broker.start()
+        self.check_events(server)
+        self.check_commands_on_request(server)
+
+    def check_commands_on_request(self, server):
+        def has_queue():
+            return self.broker.run("get", "--queue", "compute-agent.one").returncode != 1
+
+        self.assertFalse(has_queue())
+        ringfort("settings", "set", "--data", self.first.data, "cloud.broker-commands", "yes")
+        eventually(has_queue, "the host takes commands at the broker")
+        self.other_api.do(server, "pause", "PAUSED")
 
     def check_events(self, server):
         seen = []

@@ -2,17 +2,16 @@ package import AMQP
 import Daemon
 package import JSON
 package import Logging
-package import Messaging
+import Messaging
 package import PlatformKit
 import Synchronization
 
-/// Brings what services tell of their changes to who listens: at a message broker where one is set, or else in this process.
+/// Brings the services' notifications to metering, and to the message broker if one is set.
 package final class EventPost: Sendable {
     private let host: String
     private let world: World
     private let broker: @Sendable () -> BrokerAddress?
-    private let local: LocalBus
-    private let distant: BrokerBus
+    private let bus: BrokerBus
     private let route = Mutex(Route())
 
     /// Weak, because the relay refers to the services, and they refer to this.
@@ -25,53 +24,33 @@ package final class EventPost: Sendable {
         host: String, world: World, logger: Logger, broker: @escaping @Sendable () -> BrokerAddress?,
         queues: @escaping @Sendable () -> BrokerQueueType
     ) throws {
-        let durability: @Sendable () -> BrokerBus.Durability = {
-            switch queues() {
-            case .transient: .transient
-            case .durable: .durable
-            case .quorum: .replicated
-            }
-        }
         self.host = host
         self.world = world
         self.broker = broker
-        local = LocalBus(logger: logger)
-        distant = try BrokerBus(durability: durability(), logger: logger, broker)
-    }
-
-    /// The bus for a call made now. The broker can be set or removed while the node runs.
-    package var bus: any MessageBus { broker() == nil ? local : distant }
-
-    package var hasBroker: Bool { broker() != nil }
-
-    /// Serves a topic in this process and at the broker, whenever there is one. The caller closes the servers.
-    package func serve(_ topic: Topic, as name: String, threads: Int, _ endpoints: [Endpoint]) throws
-        -> [any MessageServer]
-    {
-        let own = try local.serve(topic, as: name, threads: threads, endpoints)
-        do { return [own, try distant.serve(topic, as: name, threads: threads, endpoints)] } catch {
-            own.close()
-            throw error
-        }
+        bus = try BrokerBus(durability: queues().durability, logger: logger, broker)
     }
 
     /// Whether the broker, if one is set, is reachable and takes events.
     package var healthCheck: HealthCheck {
         let failure = Finding.problem(
             "broker-unavailable", "The message broker of cloud.broker cannot be used",
-            fix: "Start the broker or end its alarm, or correct the setting cloud.broker. Events wait meanwhile, and "
-                + "servers on other hosts cannot be changed.")
-        return HealthCheck("broker", failure: failure) { [distant] outcome in
-            if let problem = distant.examine() { outcome.findings = [failure.because(problem)] }
+            fix: "Start the broker or end its alarm, or correct the setting cloud.broker. Events wait meanwhile. "
+                + "If cloud.broker-commands is set, unset it, or servers can neither move nor be changed.")
+        return HealthCheck("broker", failure: failure) { [bus] outcome in
+            if let problem = bus.examine() { outcome.findings = [failure.because(problem)] }
         }
     }
 
     /// Sends notifications through a relay from now on.
     package func use(_ relay: EventRelay) { route.withLock { $0.relay = relay } }
 
+    /// For a service without an outbox. It runs within a request, so it stores the event and never waits for the broker.
     package func tell(_ event: Event, of service: String) {
         let notification = event.notification(from: "\(service).\(host)", in: world)
-        _ = route.withLock { $0.relay }?.offer(notification, to: [.metering])
+        let relay = route.withLock { $0.relay }
+        _ = relay?.offer(notification, to: [.metering])
+        guard broker() != nil, relay?.enqueue(notification) != true else { return }
+        // Without the database, it can only wait in memory.
         bus.notify(notification)
     }
 
@@ -80,15 +59,8 @@ package final class EventPost: Sendable {
         route.withLock { $0.relay }?.offer(notification, to: [.metering, .bus]) ?? send(notification)
     }
 
-    /// Blocks until the broker has confirmed the notification. False if it has not.
-    package func send(_ notification: JSONValue) -> Bool {
-        guard broker() == nil else { return distant.publish(notification) }
-        local.notify(notification)
-        return true
-    }
+    /// Blocks until the broker, if one is set, has confirmed the notification. False if it has not.
+    package func send(_ notification: JSONValue) -> Bool { broker() == nil || bus.publish(notification) }
 
-    package func close() {
-        local.close()
-        distant.close()
-    }
+    package func close() { bus.close() }
 }

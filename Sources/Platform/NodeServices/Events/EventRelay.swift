@@ -1,5 +1,6 @@
 package import JSON
 package import Logging
+import Messaging
 package import Metering
 package import PlatformKit
 import SQL
@@ -25,7 +26,8 @@ package final class EventRelay: Sendable {
             PRIMARY KEY (consumer, number));
         """,
     ]
-    /// Beyond this the bus loses its oldest events, and those for metering stay in the services' outboxes.
+    /// Beyond this the bus loses its oldest events, and those for metering stay in the services' outboxes. Sign-ins and
+    /// downloads are dropped from half of it on.
     private static let capacity: [Consumer: Int64] = [.metering: 1_000_000, .bus: 100_000]
     private static let batchSize = 100
 
@@ -47,11 +49,16 @@ package final class EventRelay: Sendable {
         self.send = send
     }
 
+    /// Stores a notification for the bus without trying to deliver it. Returns false if the database has failed.
+    func enqueue(_ notification: JSONValue) -> Bool { offer(notification, to: [.bus], triesAtOnce: false) }
+
     /// Returns whether every consumer has the notification or will get it.
-    func offer(_ notification: JSONValue, to consumers: [Consumer]) -> Bool {
+    func offer(_ notification: JSONValue, to consumers: [Consumer], triesAtOnce: Bool = true) -> Bool {
         do {
             for consumer in consumers where consumer == .bus || metering.concerns(notification) {
-                if try waiting(for: consumer, limit: 1).isEmpty, (try? hand(notification, to: consumer)) != nil {
+                if triesAtOnce, try waiting(for: consumer, limit: 1).isEmpty,
+                    (try? hand(notification, to: consumer)) != nil
+                {
                     continue
                 }
                 let isKept = try database.write(locking: [consumer.rawValue]) {
@@ -111,8 +118,11 @@ package final class EventRelay: Sendable {
             try rows.row("SELECT \(function)(number) AS n FROM backlog WHERE consumer = ?", [name])?.integer("n") ?? 0
         }
         let number = try end("max") + 1
-        let excess = number - (Self.capacity[consumer] ?? 0)
-        if try excess >= end("min") {
+        let (capacity, oldest) = (Self.capacity[consumer] ?? 0, try end("min"))
+        let isReport = EventSender.reports.contains(notification["event_type"]?.string ?? "")
+        if consumer == .bus, isReport, number - oldest > capacity / 2 { return true }
+        let excess = number - capacity
+        if excess >= oldest {
             guard consumer == .bus else { return false }
             try drop(through: .integer(excess), of: consumer, in: rows)
         }

@@ -63,7 +63,7 @@ package enum StoreState {
 
     private static let ofTheCloud: Set<Setting> = [
         .auditDays, .auditProjectRate, .auditRequests, .auditSync, .bucketDomains, .cloudBackupDays,
-        .cloudBackupImages, .corsOrigins,
+        .cloudBackupImages, .cloudBrokerCommands, .corsOrigins,
         .cloudBalanceServers, .cloudBrokerQueues, .cloudCommonCPU, .cloudRestartServers, .crossDomain, .emails,
         .hostNamesDomains, .imageCache, .kmsKeys, .lifecycleDay, .logSeconds, .measuredBuckets, .nameCheckForbidden,
         .nameCheckLongest, .nameCheckPattern, .openExpired, .quotedETags, .rateLimitAccount, .rateLimitContainer,

@@ -49,6 +49,7 @@ package final class ProxySettings: Sendable {
     /// Who hears what OpenStack's services do; `nil`: nobody.
     package let cloudBroker: BrokerAddress?
     package let cloudBrokerQueues: BrokerQueueType
+    package let cloudBrokerCarriesCommands: Bool
     package let cloudVirtualIP: String?
     package let cloudRestartsServers, cloudBalancesServers, cloudUsesCommonCPU: Bool
     package let cloudBackupDays: Int
@@ -114,6 +115,7 @@ package final class ProxySettings: Sendable {
             throw values.wrong(.cloudBrokerQueues)
         }
         cloudBrokerQueues = queueType
+        cloudBrokerCarriesCommands = try values.flag(.cloudBrokerCommands)
         guard ManagedKeyUse(rawValue: values.text(.kmsKeys).lowercased()) != nil else { throw values.wrong(.kmsKeys) }
         let virtualIP = values.text(.cloudVirtualIP)
         cloudVirtualIP = virtualIP.isEmpty ? nil : virtualIP

@@ -41,6 +41,7 @@ package enum Setting: String, CaseIterable, Sendable {
     case imageCatalog = "images.catalog"
     case cloudBroker = "cloud.broker"
     case cloudBrokerQueues = "cloud.broker-queues"
+    case cloudBrokerCommands = "cloud.broker-commands"
     case cloudVirtualIP = "cloud.virtual-ip"
     case cloudRestartServers = "cloud.restart-servers"
     case cloudBalanceServers = "cloud.balance-servers"
@@ -160,6 +161,8 @@ package enum Setting: String, CaseIterable, Sendable {
             (.broker, "", "The message broker for OpenStack notifications. Shows the password.")
         case .cloudBrokerQueues:
             (.queueType, "transient", "The type of new queues at cloud.broker. Durable where transient is refused.")
+        case .cloudBrokerCommands:
+            (.flag, "no", "Commands to other hosts go through cloud.broker, and failover stops while it is down.")
         case .cloudVirtualIP:
             (.ipv4, "", "An unused address that one of the nodes with OpenStack services always serves.")
         case .cloudRestartServers:

@@ -5,7 +5,7 @@ import NIOPosix
 package import StorageWire
 import Synchronization
 
-/// Carries commands to the agents of other hosts, in a cloud without a message broker.
+/// Carries commands to the agents of other hosts, through the nodes' own tunnel.
 package final class AgentChannel: Sendable {
     private static let timeout = TimeAmount.seconds(10)
 
