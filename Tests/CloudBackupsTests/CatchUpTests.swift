@@ -222,7 +222,7 @@ import VirtualDisk
 
     @Test func theChangeMarkFollowsTheRowsAndNotTheirOrder() throws {
         func mark() throws -> String {
-            try database.changeMark(ofQueries: ["SELECT * FROM person"])
+            try database.changeMark()
         }
         try run("INSERT INTO person VALUES ('bob', 'Bob', 1)")
         let before = try mark()

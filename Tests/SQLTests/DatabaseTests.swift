@@ -21,6 +21,35 @@ final class DatabaseTests {
         #expect(rows[0]["other"] == .null)
     }
 
+    @Test func theDigestFollowsEveryTableAndColumnThatIsNotIgnored() throws {
+        let more = "CREATE TABLE user (name TEXT, seen INTEGER); CREATE TABLE log (line TEXT)"
+        let database = try Database(path: path, migrations: [Self.tables, more])
+        func digest(after statement: String) throws -> String {
+            try database.write { try $0.run(statement) }
+            return try database.digest(ignoring: ["log", "user.seen"])
+        }
+        let changes = [
+            "INSERT INTO a VALUES ('x', 1, NULL), ('y', 2, NULL)", "UPDATE a SET n = 3 - n", "UPDATE a SET n = NULL",
+            "UPDATE a SET b = CAST('' AS BLOB)", "INSERT INTO user VALUES ('ann', 0)", "UPDATE user SET name = 'bob'",
+            "DELETE FROM a WHERE id = 'x'",
+        ]
+        let digests = try changes.map(digest)
+        #expect(Set(digests).count == changes.count)
+        #expect(try digest(after: "UPDATE user SET seen = 1") == digests.last)
+        #expect(try digest(after: "INSERT INTO log VALUES ('up')") == digests.last)
+        let again = try digest(after: "INSERT INTO a VALUES ('x', NULL, CAST('' AS BLOB))")
+        #expect(again == digests[5], "the order of the rows does not count")
+    }
+
+    @Test func theDigestOfAFileFollowsOtherProcesses() throws {
+        let database = try Database(path: path, migrations: [Self.tables])
+        // A server announces changes a moment later.
+        guard !database.isOnServer else { return }
+        let before = try database.digest(ignoring: [])
+        try Database(path: path, migrations: [Self.tables]).write { try $0.run("INSERT INTO a VALUES ('x', 1, NULL)") }
+        #expect(try database.digest(ignoring: []) != before)
+    }
+
     @Test func whatThrowsChangesNothing() throws {
         struct Stop: Error {}
         let database = try Database(path: path, migrations: [Self.tables])

@@ -102,6 +102,7 @@ package final class Database: Sendable {
     private let urgent: Place
     private let turn = Atomic<UInt64>(0)
     private let failedWrites = Atomic(0)
+    private let lastDigest = Mutex<(revision: UInt64, fileVersion: Int64?, ignored: Set<String>, text: String)?>(nil)
 
     private static let readerCount = 4
     private static let furtherWriters = 2
@@ -180,6 +181,23 @@ package final class Database: Sendable {
             if failure.kind == .unreachable || failure.kind == .busy { failedWrites.add(1, ordering: .relaxed) }
             throw failure
         }
+    }
+
+    /// A hash of the rows of every table, except for the `ignored` names of tables and `TABLE.COLUMN`.
+    ///
+    /// The rows are read again only after a write that did not keep the revision, or one of another process.
+    package func digest(ignoring ignored: Set<String>) throws -> String {
+        let revision = revision
+        // To the connection that writes, only other processes change the file's version.
+        let fileVersion = try isOnServer ? nil : writer.use(.read) { try ($0.engine as? SQLiteConnection)?.version() }
+        if let last = lastDigest.withLock({ $0 }), last.revision == revision, last.fileVersion == fileVersion,
+            last.ignored == ignored
+        {
+            return last.text
+        }
+        let text = try read { try $0.digest(ignoring: ignored) }
+        lastDigest.withLock { $0 = (revision, fileVersion, ignored, text) }
+        return text
     }
 
     /// How many writes have failed because the database was unreachable, full or locked.

@@ -120,7 +120,7 @@ final class SQLiteConnection: SQLEngineConnection {
     }
 
     /// Of what this transaction sees.
-    private func version() throws(SQLFailure) -> Int64? {
+    func version() throws(SQLFailure) -> Int64? {
         try execute("PRAGMA data_version", []).rows.first?.integer("data_version")
     }
 
@@ -154,6 +154,27 @@ final class SQLiteConnection: SQLEngineConnection {
             }
             rows.append(SQLRow(names: names, values: (0..<Int32(names.count)).map { Self.value(statement, $0) }))
         }
+    }
+
+    func sumOfHashes(of columns: String, in table: String) throws(SQLFailure) -> String {
+        let (statement, names) = try prepared("SELECT \(columns) FROM \(table)")
+        defer { sqlite3_reset(statement) }
+        var sum: UInt64 = 0
+        while case let code = sqlite3_step(statement), code != SQLITE_DONE {
+            guard code == SQLITE_ROW else { throw Self.failure(code, handle) }
+            var hash = RowHash()
+            for column in 0..<Int32(names.count) {
+                hash.add(UInt8(truncatingIfNeeded: sqlite3_column_type(statement, column)))
+                guard var next = sqlite3_column_blob(statement, column) else { continue }
+                let end = next + Int(sqlite3_column_bytes(statement, column))
+                while next < end {
+                    hash.add(next.load(as: UInt8.self))
+                    next += 1
+                }
+            }
+            sum &+= hash.value
+        }
+        return String(sum)
     }
 
     var changes: Int { Int(sqlite3_total_changes(handle)) }

@@ -259,7 +259,7 @@ final class CloudAssembly: Sendable {
     /// For `ringfort workers`.
     var tasks: [PeriodicTask] { [directorySync] + accountTasks + assemblies.flatMap(\.tasks) }
 
-    /// Changes whenever a server, a volume, an image, a key or an access right does.
+    /// Changes whenever a service's rows do.
     func changeMark() throws -> String {
         let marks = try [identity.changeMark(), images.changeMark()] + assemblies.map { try $0.changeMark() }
         return marks.filter { !$0.isEmpty }.joined(separator: " ")

@@ -19,6 +19,9 @@ final class StoreAdministration: ServiceAssembly {
     private let auditRecords: AuditRecordHandlers
     private let commands: AdminRoutes
 
+    /// It has no database.
+    func changeMark() -> String { "" }
+
     init(_ context: ServiceContext, parts: Parts) throws {
         let traffic = TrafficHistory()
         self.context = context

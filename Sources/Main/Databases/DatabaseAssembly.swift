@@ -41,5 +41,7 @@ final class DatabaseAssembly: ServiceAssembly {
     }
 
     var holdings: ProjectHoldings { databases.holdings }
+
+    func changeMark() throws -> String { try databases.changeMark() }
     var healthChecks: [HealthCheck] { databases.healthChecks }
 }

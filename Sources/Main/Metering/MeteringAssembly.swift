@@ -82,6 +82,8 @@ final class MeteringAssembly: ServiceAssembly {
 
     var holdings: ProjectHoldings { metering.holdings }
 
+    func changeMark() throws -> String { try metering.changeMark() }
+
     private static func record(_ requests: AccountTally, in metering: MeteringService) throws {
         try requests.collect { accounts in
             let prefix = "AUTH_".utf8

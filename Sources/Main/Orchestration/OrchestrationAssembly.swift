@@ -39,6 +39,8 @@ final class OrchestrationAssembly: ServiceAssembly {
     }
 
     var holdings: ProjectHoldings { orchestration.holdings }
+
+    func changeMark() throws -> String { try orchestration.changeMark() }
     var healthChecks: [HealthCheck] { orchestration.healthChecks }
 
     /// Makes one request of this node's Swift API, through a loopback listener that lasts as long as the request.

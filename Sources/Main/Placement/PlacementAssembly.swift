@@ -9,14 +9,17 @@ final class PlacementAssembly: ServiceAssembly {
     let services: [Service]
     let catalog = [CatalogEntry(type: "placement", name: "placement", path: "/placement")]
     let tasks: [PeriodicTask] = []
-    let holdings: ProjectHoldings
+    private let placement: PlacementService
 
     init(_ context: ServiceContext, parts: Parts) throws {
         let path = context.database(Self.database)
-        let placement = try PlacementService(database: path, world: context.world, caller: context.caller)
-        holdings = placement.holdings
+        placement = try PlacementService(database: path, world: context.world, caller: context.caller)
         var service = placement.service
         service.workers = try parts.start("requests", pool: WorkerPool(named: "placement", threads: 3))
         services = [service]
     }
+
+    var holdings: ProjectHoldings { placement.holdings }
+
+    func changeMark() throws -> String { try placement.changeMark() }
 }

@@ -30,13 +30,12 @@ protocol ServiceAssembly: Sendable {
     /// For `ringfort project delete`.
     var holdings: ProjectHoldings { get }
 
-    /// Changes whenever the rows change that stand for guests, stored data or access to them.
+    /// That of its database: see `Database.changeMark`. It has no default, so that no service goes without backups.
     func changeMark() throws -> String
 }
 
 extension ServiceAssembly {
     var healthChecks: [HealthCheck] { [] }
-    func changeMark() throws -> String { "" }
 }
 
 /// A service in the catalog.

@@ -334,10 +334,10 @@ class PostgreSQLRestoreTests(RestoreTests):
         admin = self.admin
         server = admin.boot(self.image, networks=[{"uuid": admin.network()}])
         eventually(lambda: self.cloud("backups")["backups"], "the node takes a backup", DEADLINE_SECONDS)
-        count, volume = len(self.cloud("backups")["backups"]), admin.new_volume()
+        earlier, volume = self.cloud("backups")["backups"], admin.new_volume()
 
         def has_the_volume():
-            return len(self.cloud("backups")["backups"]) > count and not self.restore("latest", "--dry-run")
+            return self.cloud("backups")["backups"] != earlier and not self.restore("latest", "--dry-run")
 
         eventually(has_the_volume, "a change is followed by a backup", DEADLINE_SECONDS)
         self.node.stop()

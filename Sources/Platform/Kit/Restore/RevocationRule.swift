@@ -114,22 +114,3 @@ extension ServiceTables {
         return tables
     }
 }
-
-extension Database {
-    /// A text that changes with the results of some queries, whatever the order of their rows.
-    package func changeMark(ofQueries queries: [String]) throws -> String {
-        try read { rows in
-            var sum: UInt64 = 0
-            for query in queries {
-                for row in try rows.rows(query) {
-                    let texts = [query] + row.names.map { row.text($0) ?? String(row.integer($0) ?? -1) }
-                    // FNV-1a, because every node must compute the same.
-                    sum &+= texts.joined(separator: "\n").utf8.reduce(0xCBF2_9CE4_8422_2325 as UInt64) {
-                        ($0 ^ UInt64($1)) &* 0x100_0000_01B3
-                    }
-                }
-            }
-            return String(sum, radix: 16)
-        }
-    }
-}

@@ -27,14 +27,11 @@ package struct ServiceTables: Sendable {
 }
 
 extension Database {
-    /// A text that changes when a row is added to these tables, is removed, or gets a later `updated_at`.
-    package func changeMark(of tables: String...) throws -> String {
-        try read { rows in
-            try tables.map { table in
-                let row = try rows.row(
-                    "SELECT count(*) AS n, max(ifnull(updated_at, created_at)) AS last FROM \(table)")
-                return "\(row?.integer("n") ?? 0)-\(row?.integer("last") ?? 0)"
-            }.joined(separator: " ")
-        }
+    /// A text that changes with any row of any table, and so prompts a backup of the cloud's databases.
+    ///
+    /// - Parameter selfChanging: the tables and `TABLE.COLUMN` that change while no user does anything, such as
+    ///   heartbeats and measurements. They wait for the next backup.
+    package func changeMark(ignoring selfChanging: Set<String> = []) throws -> String {
+        try digest(ignoring: selfChanging.union(["workflow", "lease", "outbox"]))
     }
 }

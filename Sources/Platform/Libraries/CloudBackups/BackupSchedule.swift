@@ -2,7 +2,7 @@ import Daemon
 package import PlatformKit
 import Synchronization
 
-/// Takes a backup every hour, soon after servers, volumes, images, keys or access rights have changed, and at a stop.
+/// Takes a backup every hour, soon after any change by a user, and at a stop.
 ///
 /// Every node with the services runs it. They do not coordinate: the newest backup says whether one is due.
 package final class BackupSchedule: Sendable {
@@ -106,8 +106,10 @@ package final class BackupSchedule: Sendable {
         }
         do {
             let mark = try changeMark()
-            // Looking for changes takes at most a hundredth of the time, unless that delays it beyond the usual pause.
-            let until = began + min((uptime - began) * 100, Pace.usualPause * 1000)
+            // Looking for changes takes a hundredth of the time, or up to a thirtieth to stay within the usual pause.
+            // The limit is for a look that was slow only because the database had stalled.
+            let spent = min(uptime - began, 2000)
+            let until = began + max(min(spent * 100, Pace.usualPause * 1000), spent * 30)
             rest.withLock { $0 = (until, nil) }
             try backUp(mark, isLast: false)
         } catch {

@@ -17,11 +17,11 @@ extension BlockStorageService {
         return tables
     }
 
-    /// Changes whenever a volume, a snapshot or a backup does, or the access to a type.
+    /// Changes whenever a backup is due.
     package func changeMark() throws -> String {
-        try context.database.changeMark(
-            of: Volume.table, Snapshot.table, Backup.table, RestorePoint.table, ServerWindow.table)
-            + context.database.changeMark(ofQueries: Self.accessQueries)
+        try context.database.changeMark(ignoring: [
+            "host_service.updated_at", "rewind_history.bytes", "garbage", "archive_lock",
+        ])
     }
 }
 

@@ -27,9 +27,4 @@ extension BlockStorageService {
         ]
         try restoration.apply([defaults] + lasting.map { $0.with(.alwaysKept) }, in: merge)
     }
-
-    /// What those rules compare, besides volumes.
-    static let accessQueries = [
-        "SELECT * FROM default_type", "SELECT * FROM type_access", "SELECT id, is_public, encryption FROM volume_type",
-    ]
 }

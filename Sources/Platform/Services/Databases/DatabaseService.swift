@@ -56,6 +56,11 @@ package final class DatabaseService: Sendable {
         context = try Context(configuration, logger: logger)
     }
 
+    /// Changes whenever a backup is due.
+    package func changeMark() throws -> String {
+        try context.database.changeMark(ignoring: ["instance.health", "instance.probed_at"])
+    }
+
     /// The routes and how errors look.
     package var service: Service {
         var service = Service(

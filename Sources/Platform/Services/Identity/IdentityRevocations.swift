@@ -12,23 +12,12 @@ extension IdentityService {
         try restoration.apply(IdentityRevocations.all, in: merge)
     }
 
-    /// Changes whenever a user, a project, a right or a credential does.
-    package func changeMark() throws -> String { try database.changeMark(ofQueries: IdentityRevocations.watched) }
+    /// Changes whenever a backup is due. Anybody can cause a failed sign-in.
+    package func changeMark() throws -> String { try database.changeMark(ignoring: ["failure"]) }
 }
 
 private enum IdentityRevocations {
     static var all: [RevocationRule] { accounts + credentials + rights + federation }
-
-    /// Users are summed up, because a directory can have very many. A new password or a lock-out raises `tokens_since`.
-    static let watched = [
-        "SELECT count(*) AS n, sum(enabled) AS e, sum(tokens_since) AS t, sum(length(options)) AS o FROM user",
-        "SELECT count(*) AS n, max(expires) AS e FROM revocation", "SELECT id, enabled, tokens_from FROM project",
-        "SELECT * FROM assignment", "SELECT * FROM membership", "SELECT * FROM implied_role",
-        "SELECT id, project_id, blob FROM credential", "SELECT id FROM application_credential", "SELECT id FROM trust",
-        "SELECT id FROM oauth_token", "SELECT id FROM consumer", "SELECT id, enabled FROM identity_provider",
-        "SELECT id, rules FROM mapping", "SELECT * FROM federation_protocol", "SELECT * FROM openid_client",
-        "SELECT * FROM federated_user", "SELECT * FROM password_rule",
-    ]
 
     static func keepTokensInvalid(_ merge: TableMerge, _ restoration: Restoration) throws {
         let tokens = RevocationRule(

@@ -41,10 +41,6 @@ extension ImagesService {
         restoration.needed.formUnion(try merge.texts("SELECT DISTINCT owner FROM image WHERE is_deleted = 0"))
     }
 
-    /// Changes whenever an image does, or its members.
-    package func changeMark() throws -> String {
-        // A recovery gives an image its data without changing `updated_at`.
-        let awaited = try images.database.read { try $0.rows("SELECT id FROM image WHERE \(ImageRecovery.isAwaited)") }
-        return try images.database.changeMark(of: "image", "member") + (awaited.isEmpty ? "" : "+\(awaited.count)")
-    }
+    /// Changes whenever a backup is due.
+    package func changeMark() throws -> String { try images.database.changeMark() }
 }

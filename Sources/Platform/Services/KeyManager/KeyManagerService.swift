@@ -84,10 +84,8 @@ package struct KeyManagerService: Sendable {
         database = context.database
     }
 
-    /// Changes whenever a key or a secret does, and with the root key.
-    package func changeMark() throws -> String {
-        try database.changeMark(ofQueries: Self.accessQueries + ["SELECT wrapped FROM storage_key"])
-    }
+    /// Changes whenever a backup is due.
+    package func changeMark() throws -> String { try database.changeMark() }
 }
 
 /// The body of an error.

@@ -28,13 +28,6 @@ extension KeyManagerService {
         try merge.take("destroyed_key")
     }
 
-    /// What those rules compare.
-    static let accessQueries = [
-        "SELECT count(*) AS n, max(updated_at) AS last FROM secret",
-        "SELECT count(*) AS n, max(updated_at) AS last FROM container",
-        "SELECT project_id FROM quota WHERE \(EncryptionRequirements.isMark)",
-    ]
-
     /// Gives each key the state of its copy in the store if that is newer, and starts the waiting periods again.
     package static func afterLoss(_ copies: KeyCopies) -> ServiceTables.Step {
         { merge, restoration in

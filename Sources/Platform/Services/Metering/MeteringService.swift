@@ -68,6 +68,15 @@ package struct MeteringService: Sendable {
     /// What a project has in this service.
     package var holdings: ProjectHoldings { archive.holdings }
 
+    /// Changes whenever a backup is due.
+    package func changeMark() throws -> String {
+        try archive.database.changeMark(ignoring: [
+            "batch", "chunk", "usage_span", "tally", "garbage", "seen_event", "counter", "job_round", "delivery",
+            "alarm.signals", "metric.newest", "metric.archived_until", "metric.batches", "metric.buffered",
+            "metric.backlog",
+        ])
+    }
+
     /// The projects whose accounts had buckets at the last sample.
     package func projectsWithBuckets() throws -> [String] {
         try archive.database.read { try UsageSpan.all(where: "item = 'objects' AND ended_at IS NULL", in: $0) }

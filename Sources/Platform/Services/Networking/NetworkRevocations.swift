@@ -7,12 +7,10 @@ extension NetworkingService {
         try restoration.apply(NetworkRevocations.all, in: merge)
     }
 
-    /// Changes whenever a firewall or a share does.
+    /// Changes whenever a backup is due.
     package func changeMark() throws -> String {
-        try context.database.changeMark(ofQueries: [
-            "SELECT count(*) AS n, max(created_at) AS last FROM security_group_rule",
-            "SELECT count(*) AS n, sum(revision_number) AS r FROM port", "SELECT id, target_tenant FROM rbac_policy",
-            "SELECT id, addresses FROM address_group", "SELECT id, allowed_cidrs FROM listener",
+        try context.database.changeMark(ignoring: [
+            "agent.heartbeat", "balancer_process", "listener_traffic", "pending",
         ])
     }
 }

@@ -65,6 +65,9 @@ package final class OrchestrationService: Sendable {
         return try engine.chores.start(logger: engine.logger)
     }
 
+    /// Changes whenever a backup is due.
+    package func changeMark() throws -> String { try engine.store.database.changeMark() }
+
     /// Operations that are stuck.
     package var healthChecks: [HealthCheck] { [engine.healthCheck, .writes(of: "stack", to: engine.store.database)] }
 

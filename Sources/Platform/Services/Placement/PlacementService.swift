@@ -20,6 +20,7 @@ package struct PlacementService: Sendable {
     package let service: Service
     /// What a project has in this service.
     package let holdings: ProjectHoldings
+    private let database: Database
 
     /// `database` is the path of a file or the URL of a PostgreSQL schema.
     package init(
@@ -27,7 +28,7 @@ package struct PlacementService: Sendable {
     )
         throws
     {
-        let database = try Database(path: path, migrations: Schema.migrations)
+        database = try Database(path: path, migrations: Schema.migrations)
         holdings = .allocations(in: database)
         let routes = Routes(database: database, world: world).all
         var service = Service(
@@ -37,6 +38,9 @@ package struct PlacementService: Sendable {
         service.versions = Microversions(of: "placement", Microversion(1, 0)...Self.newest)
         self.service = service
     }
+
+    /// Changes whenever a backup is due.
+    package func changeMark() throws -> String { try database.changeMark() }
 
     /// Checks the media types before a handler, and adds what every response has in the client's microversion.
     static func respond(to call: Call, method: String, _ world: World, _ handler: Route.Handler) throws -> Reply {

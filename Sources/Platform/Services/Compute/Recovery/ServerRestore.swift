@@ -17,10 +17,12 @@ extension ComputeService {
         return tables
     }
 
-    /// Changes whenever a server does, or the access to a flavor.
+    /// Changes whenever a backup is due.
     package func changeMark() throws -> String {
-        try context.database.changeMark(of: Server.table)
-            + context.database.changeMark(ofQueries: ["SELECT * FROM flavor_access"])
+        try context.database.changeMark(ignoring: [
+            "host_vote", "console_token", "compute_host.updated_at", "compute_host.lost_at", "compute_host.cpu_percent",
+            "compute_host.used_ram",
+        ])
     }
 }
 
