@@ -8597,6 +8597,7 @@ components:
         adminPass: {type: string}
         "OS-DCF:diskConfig": {type: string, enum: [MANUAL, AUTO]}
         security_groups: {type: array, items: {$ref: "#/components/schemas/GroupName"}}
+        restore: {anyOf: [{$ref: "#/components/schemas/ServerRestoreView"}, {type: "null"}]}
       required: [id, links, adminPass, "OS-DCF:diskConfig", security_groups]
       additionalProperties: false
     DiagnosticsView:
@@ -9300,7 +9301,12 @@ components:
       additionalProperties: false
     RestoreDiskRequest.request:
       type: object
-      properties: {device: {type: string}, name: {type: [string, "null"]}, volume_type: {type: [string, "null"]}, skip_damaged: {type: [boolean, "null"]}}
+      properties:
+        device: {type: string}
+        name: {type: [string, "null"]}
+        volume_type: {type: [string, "null"]}
+        skip_damaged: {type: [boolean, "null"]}
+        project_id: {type: [string, "null"]}
       required: [device]
       additionalProperties: false
     RestorePointDisk.request:
@@ -9314,6 +9320,8 @@ components:
         server: {$ref: "#/components/schemas/CreateServerRequest.update"}
         "os:scheduler_hints": {anyOf: [{$ref: "#/components/schemas/SchedulerHints.request"}, {type: "null"}]}
         "OS-SCH-HNT:scheduler_hints": {anyOf: [{$ref: "#/components/schemas/SchedulerHints.request"}, {type: "null"}]}
+        project_id: {type: [string, "null"]}
+        copy_volumes: {type: [array, "null"], items: {type: string}, maxItems: 64}
       required: [server]
       additionalProperties: {}
     RestoredDiskView: {type: object, properties: {id: {type: string}}, required: [id], additionalProperties: false}
@@ -9569,6 +9577,20 @@ components:
         port_state: {type: string}
         fixed_ips: {type: array, items: {$ref: "#/components/schemas/PortView.FixedIP"}}
       required: [port_id, net_id, mac_addr, port_state, fixed_ips]
+      additionalProperties: false
+    ServerRestoreView:
+      type: object
+      properties:
+        project_id: {type: string}
+        surviving_volumes: {type: array, items: {$ref: "#/components/schemas/ServerRestoreView.Volume"}}
+        missing_security_groups: {type: array, items: {type: string}}
+        message: {type: string}
+      required: [project_id, surviving_volumes, missing_security_groups, message]
+      additionalProperties: false
+    ServerRestoreView.Volume:
+      type: object
+      properties: {device: {type: string}, volume_id: {type: string}, attached: {type: boolean}}
+      required: [device, volume_id, attached]
       additionalProperties: false
     ServerSummary:
       type: object

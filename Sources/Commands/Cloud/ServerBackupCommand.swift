@@ -39,10 +39,11 @@ struct ServerBackupCommand: ParsableCommand {
 
         @Argument(help: "A server's name or id. Defaults to all of the project.", completion: .names(.server))
         var server: String?
+        @OptionGroup var projects: ProjectScopeOptions
         @OptionGroup var cloud: CloudAccessOptions
 
         func run() throws {
-            try cloud.run { try RestorePointClient($0, .backup).list(of: server) }
+            try cloud.run { try RestorePointClient($0, .backup, in: projects.scope(in: $0)).list(of: server) }
         }
     }
 
@@ -67,7 +68,7 @@ struct ServerBackupCommand: ParsableCommand {
 
         func run() throws {
             try cloud.run {
-                try options.restore(name, of: server, with: RestorePointClient($0, .backup), skipsDamage: skipDamaged)
+                try options.restore(.backup, name, of: server, in: $0, skipsDamage: skipDamaged)
             }
         }
     }

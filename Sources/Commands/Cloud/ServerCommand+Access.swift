@@ -11,9 +11,10 @@ extension ServerCommand {
             abstract: "List the project's servers.",
             discussion: "Example: ringfort server list")
 
+        @OptionGroup var projects: ProjectScopeOptions
         @OptionGroup var cloud: CloudAccessOptions
 
-        func run() throws { try cloud.run { try ServerReports($0).list() } }
+        func run() throws { try cloud.run { try ServerReports($0).list(in: projects.scope(in: $0)) } }
     }
 
     struct Show: ParsableCommand {

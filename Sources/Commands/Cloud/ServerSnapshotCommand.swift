@@ -33,10 +33,11 @@ struct ServerSnapshotCommand: ParsableCommand {
 
         @Argument(help: "A server's name or id. Defaults to all of the project.", completion: .names(.server))
         var server: String?
+        @OptionGroup var projects: ProjectScopeOptions
         @OptionGroup var cloud: CloudAccessOptions
 
         func run() throws {
-            try cloud.run { try RestorePointClient($0, .snapshot).list(of: server) }
+            try cloud.run { try RestorePointClient($0, .snapshot, in: projects.scope(in: $0)).list(of: server) }
         }
     }
 
@@ -53,7 +54,7 @@ struct ServerSnapshotCommand: ParsableCommand {
         @OptionGroup var cloud: CloudAccessOptions
 
         func run() throws {
-            try cloud.run { try options.restore(name, of: server, with: RestorePointClient($0, .snapshot)) }
+            try cloud.run { try options.restore(.snapshot, name, of: server, in: $0) }
         }
     }
 

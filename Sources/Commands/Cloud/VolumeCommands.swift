@@ -6,9 +6,10 @@ struct VolumeListCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "List the project's volumes.", discussion: "Example: ringfort volume list")
 
+    @OptionGroup var projects: ProjectScopeOptions
     @OptionGroup var cloud: CloudAccessOptions
 
-    func run() throws { try cloud.run { try ProjectVolumes($0, log: ProgressLog()).list() } }
+    func run() throws { try cloud.run { try ProjectVolumes($0, log: ProgressLog()).list(in: projects.scope(in: $0)) } }
 }
 
 /// `ringfort volume delete`

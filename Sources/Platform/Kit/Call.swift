@@ -15,7 +15,7 @@ package struct Call: Sendable {
     /// The body, where the route takes it while it comes.
     package let pipe: Inbox?
     /// `nil` on routes that are open to everybody.
-    package let caller: Caller?
+    package private(set) var caller: Caller?
     /// The service as the client reaches it: `http://host:5000/identity`
     package let base: String
     /// What the client is told that this request is called.
@@ -67,6 +67,21 @@ package struct Call: Sendable {
         call.noteUser = noteUser
         call.noteTarget = noteTarget
         call.noteChanges = noteChanges
+        return call
+    }
+
+    /// This request as if its token were for another project. A restore uses it to give its result to the project that
+    /// owns the source, which only an administrator can do. `nil` if that project does not exist.
+    package func acting(in project: String, _ world: World) throws -> Call? {
+        guard caller?.project?.id != project else { return self }
+        guard let caller, caller.isAdmin else { throw Fault(403, "Only an administrator can act in another project.") }
+        guard try world.projectState(project) != .deleted else { return nil }
+        var call = self
+        call.caller = Caller(
+            user: caller.user, domain: caller.domain,
+            scope: .project(Caller.Named(id: project, name: project), domain: caller.domain), roles: caller.roles,
+            program: caller.program, trust: caller.trust, allowedRequests: caller.allowedRequests,
+            credential: caller.credential)
         return call
     }
 

@@ -338,6 +338,14 @@ class DatabaseTests(DatabaseTestCase):
         backups = self.user("GET", "backups")["backups"]
         self.assertEqual([(one["instance_id"], one["status"]) for one in backups], [(instance, "COMPLETED")])
 
+    def test_an_administrators_restore_belongs_to_the_backups_project(self):
+        instance = self.user.create()
+        backup = self.user.back_up(instance)["id"]
+        self.user.remove(instance)
+        restored = self.admin.launch(restorePoint={"backupRef": backup})
+        self.assertEqual(self.user.settle(restored)["tenant_id"], self.user.project)
+        self.assertEqual(self.admin("GET", "instances")["instances"], [])
+
     def test_backups_and_usage(self):
         access = {"allowed_cidrs": ["192.0.2.0/24"]}
         self.admin("POST", "/volume/v3/types", {"volume_type": {"name": "secret"}})

@@ -18,6 +18,10 @@ package struct CreateServerBody: Document {
 package struct RestoreServerBody: Document {
     @Field("server") private var given: Update<CreateServerRequest>
     @Field(.inline) package var scheduling = ServerScheduling()
+    /// The new server's project. Defaults to the one that owns the snapshot or backup.
+    @Field([.omitsNil, .emptyIsNil]) package var projectID: String?
+    /// The devices, or `all`, that get a copy although their volume still exists.
+    @Field([.omitsNil, .maxCount(64)]) package var copyVolumes: [String]?
 
     package init() {}
 

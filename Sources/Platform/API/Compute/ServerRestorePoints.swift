@@ -53,6 +53,28 @@ package struct StartedServerPointView: Document {
     package init() {}
 }
 
+/// Where a restored server is, and how it differs from its snapshot or backup.
+package struct ServerRestoreView: Document {
+    /// A volume of the old server that still exists.
+    package struct Volume: Document {
+        package var device = ""
+        @Field package var volumeID: VolumeID
+        /// Whether the new server gets this volume. Otherwise it gets a copy with the earlier contents.
+        package var attached = false
+
+        package init() {}
+    }
+
+    package var projectID = ""
+    package var survivingVolumes: [Volume] = []
+    /// The names of the groups that the server had and does not get.
+    package var missingSecurityGroups: [String] = []
+    /// The same in sentences. Empty if there is nothing to say.
+    package var message = ""
+
+    package init() {}
+}
+
 /// `POST /servers/{id}/os-snapshots` and `os-backups`.
 package struct CreateServerPointRequest: Document {
     @Field([.emptyIsNil, .printableName]) package var name: String?
@@ -93,6 +115,8 @@ package struct RestoreDiskRequest: Document {
     package var name, volumeType: String?
     /// Writes zeros for damaged chunks instead of failing.
     @Field(.omitsNil) package var skipDamaged: Bool?
+    /// The new volume's project. Defaults to the one that owns the snapshot or backup.
+    @Field([.omitsNil, .emptyIsNil]) package var projectID: String?
 
     package init() {}
 }

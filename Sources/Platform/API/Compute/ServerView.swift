@@ -154,6 +154,8 @@ package struct CreatedServerView: Document {
     @Field("adminPass") package var adminPass = ""
     @Field("OS-DCF:diskConfig") package var diskConfig = ServerDiskConfig.manual
     package var securityGroups: [GroupName] = []
+    /// Only for a server from a snapshot or a backup.
+    @Field(.omitsNil) package var restore: ServerRestoreView?
 
     package init() {}
 }

@@ -85,7 +85,7 @@ package struct ProjectClient {
     }
 
     /// The id of a member's own project, if that is the one. Only administrators can search projects by name.
-    private func ownID(of wanted: String) throws -> String? {
+    func ownID(of wanted: String) throws -> String? {
         guard !session.isAdministrator else { return nil }
         guard wanted != session.project else { return wanted }
         let own: Named = try session.send(.identity, "GET", "/projects/\(session.project)").decoded("project")

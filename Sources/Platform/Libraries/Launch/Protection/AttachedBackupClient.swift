@@ -27,7 +27,8 @@ package struct AttachedBackupClient {
             return device
         }
         guard
-            let id = try reader.map(session.serverID) ?? session.ifFound({ try session.server(id: point.serverID).id })
+            let id = try reader.map({ try session.serverID($0) })
+                ?? session.ifFound({ try session.server(id: point.serverID).id })
         else { throw LaunchError("the server of \(kind) \(point.name) no longer exists; name another with --to") }
         return try attach(point.id.text, devices: disks.isEmpty ? all : devices, to: id)
     }

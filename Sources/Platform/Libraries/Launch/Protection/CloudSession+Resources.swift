@@ -33,13 +33,15 @@ extension CloudSession {
         return first.id
     }
 
-    func servers(named name: String) throws -> [ServerSummary] {
-        try get([ServerSummary].self, .compute, "/servers", LaunchCompute.query(for: name)).filter { $0.name == name }
+    func servers(named name: String, in scope: ProjectScope = .own) throws -> [ServerSummary] {
+        var query = LaunchCompute.query(for: name)
+        query.look(in: scope)
+        return try get([ServerSummary].self, .compute, "/servers", query).filter { $0.name == name }
     }
 
-    func serverID(_ server: String) throws -> ServerID {
+    func serverID(_ server: String, in scope: ProjectScope = .own) throws -> ServerID {
         guard !UUIDText.isOne(server) else { return ServerID(server.lowercased()) }
-        return try Self.choose(server, among: servers(named: server).map { ($0.id, $0.name) }, "server")
+        return try Self.choose(server, among: servers(named: server, in: scope).map { ($0.id, $0.name) }, "server")
     }
 
     func volumeID(_ volume: String) throws -> VolumeID {
@@ -93,7 +95,8 @@ extension CloudSession {
             return volume.view.condition == .busy ? nil : volume
         }
         guard volume.view.condition == .failed else {
-            return CommandResult(volume.document, "Created volume \(volume.view.name ?? "") (\(id)).")
+            let place = try mention(volume.view.projectID)
+            return CommandResult(volume.document, "Created volume \(volume.view.name ?? "") (\(id))\(place).")
         }
         let query = VolumeMessageQuery { $0.resourceUUID = [id.text] }
         let messages = try get([VolumeMessageView].self, .volume, "/messages", query)

@@ -6,9 +6,12 @@ package import ServiceAPI
 package struct RestorePointClient {
     private let session: CloudSession
     private let kind: RestorePointKind
+    private let scope: ProjectScope
     private let log = ProgressLog()
 
-    package init(_ session: CloudSession, _ kind: RestorePointKind) {
+    /// - Parameter scope: where it looks for servers and their snapshots or backups.
+    package init(_ session: CloudSession, _ kind: RestorePointKind, in scope: ProjectScope = .own) {
+        self.scope = scope
         self.session = session
         self.kind = kind
     }
@@ -46,12 +49,23 @@ package struct RestorePointClient {
                 + more
         }
         let notes = points.compactMap { point in point.failReason.map { "\(point.name): \($0)" } }
-        return CommandResult(.array(received.map(\.document)), table: [headings] + rows, notes: notes)
+        let table = try session.table([headings] + rows, ownedBy: points.map(\.projectID), in: scope)
+        return CommandResult(.array(received.map(\.document)), table: table, notes: notes)
     }
 
     /// Without a name, the newest that has been completed. If that is damaged, the user has to choose.
-    package func find(_ name: String?, of server: String) throws -> ServerPointView {
+    ///
+    /// - Parameter orElsewhere: whether an administrator's search goes on in all projects if their own lacks the server.
+    package func find(_ name: String?, of server: String, orElsewhere: Bool = false) throws -> ServerPointView {
+        if orElsewhere, scope == .own, session.isAdministrator, try !isKnown(server) {
+            return try RestorePointClient(session, kind, in: .all).find(name, of: server)
+        }
         let points = try points(of: server).map(\.view)
+        let projects = Set(points.map(\.projectID))
+        guard projects.count <= 1 || name.map(UUIDText.isOne) == true else {
+            let names = try projects.map(session.projectName).sorted().joined(separator: ", ")
+            throw LaunchError("several projects have \(kind)s of \(server); choose one with --project: \(names)")
+        }
         let servers = Set(points.map(\.serverID.text)).sorted()
         guard name != nil || servers.count <= 1 else {
             throw LaunchError(
@@ -82,20 +96,35 @@ package struct RestorePointClient {
         return try RewindClient(session).rollBack(point.serverID, to: request, named: point.name, disks: disks)
     }
 
-    /// The new server gets a floating IP if the old one had one.
+    /// The new server gets a floating IP if the old one had one. The result's first line names it.
+    ///
+    /// - Parameters:
+    ///   - copying: the devices, or `all`, that get a copy although their volume still exists.
+    ///   - project: a name or an id. Defaults to the owner of `point`.
     package func createServer(
-        from point: ServerPointView, name: String, flavor: String?, networks: [String], macAddress: String? = nil
+        from point: ServerPointView, name: String, flavor: String? = nil, networks: [String] = [],
+        macAddress: String? = nil, copying: [String] = [], project: String? = nil
     ) throws -> CommandResult {
         let flavors = FlavorChoice(session: session, log: log)
         var body = RestoreServerBody()
         body.server.name = name
+        if !copying.isEmpty { body.copyVolumes = copying }
+        if let project { body.projectID = try projectID(project) }
         if let flavor { body.server.flavorRef = try flavors.flavor(named: flavor).id.text }
         if let macAddress { body.server.hardware = ServerHardwareRequest { $0.macAddress = macAddress } }
         if !networks.isEmpty {
-            body.server.networks = try networks == ["none"] ? .second(.unconnected) : .first(networkRequests(networks))
+            let known = LaunchNetwork(session: session, log: log, owner: body.projectID ?? point.projectID)
+            body.server.networks =
+                try networks == ["none"]
+                ? .second(.unconnected)
+                : .first(networks.compactMap(known.find).map { CreateServerRequest.Network(uuid: $0.id) })
         }
-        let created: CreatedServerView = try session.submit(.compute, "POST", "\(path)/\(point.id)/servers", body)
-            .view()
+        let created: CreatedServerView
+        do {
+            created = try session.submit(.compute, "POST", "\(path)/\(point.id)/servers", body).view()
+        } catch let refusal as CloudSession.Refusal where refusal.status == 409 {
+            throw LaunchError(refusal.description.replacing("copy_volumes", with: "--copy-volume"))
+        }
         log.step("Creating server \(name) from \(kind) \(point.name).")
         let server = try session.wait { () -> ServerView? in
             let server = try session.server(id: created.id)
@@ -107,18 +136,22 @@ package struct RestorePointClient {
         }
         let address = ServerAddressing(of: server, session, log: log).follow(point.serverID)
         let place = address.map { " with the floating IP \($0)" } ?? ""
-        return CommandResult(
-            ["id": server.id.stored, "name": server.name.stored, "address": address.stored],
-            "Created server \(name) (\(server.id))\(place).")
+        let document: JSONValue = [
+            "id": server.id.stored, "name": server.name.stored, "address": address.stored,
+            "project_id": server.projectID.stored, "restore": created.restore.stored,
+        ]
+        let first = "Created server \(name) (\(server.id))\(try session.mention(server.projectID))\(place)."
+        return CommandResult(document, lines: [first, created.restore?.message ?? ""].filter { !$0.isEmpty })
     }
 
-    package func createVolume(from point: ServerPointView, disk: String, name: String, skipsDamage: Bool = false) throws
-        -> CommandResult
-    {
+    package func createVolume(
+        from point: ServerPointView, disk: String, name: String, skipsDamage: Bool = false, project: String? = nil
+    ) throws -> CommandResult {
         var request = RestoreDiskRequest()
         request.device = disk
         if skipsDamage { request.skipDamaged = true }
         request.name = name
+        if let project { request.projectID = try projectID(project) }
         let response = try session.submit(.compute, "POST", "\(path)/\(point.id)/volumes", request)
         log.step("Creating volume \(name) from \(kind) \(point.name).")
         let id = try response.view(RestoredDiskView.self).id
@@ -218,16 +251,33 @@ package struct RestorePointClient {
 
     /// Newest first. A backup outlives its server, so a name also stands for the servers that once had it.
     func points(of server: String?) throws -> [Received<ServerPointView>] {
-        guard let server else { return try pages { $0.allTenants = false } }
+        guard let server else { return try pages { $0.allTenants = scope != .own } }
         guard kind == .backup, !UUIDText.isOne(server) else {
-            return try pages { $0.serverID = [try session.serverID(server)] }
+            return try pages { $0.serverID = [try session.serverID(server, in: scope)] }
         }
-        let present = try session.servers(named: server).map(\.id)
-        let former = try pages { $0.serverName = [server] }.filter { !present.contains($0.view.serverID) }
+        let present = try session.servers(named: server, in: scope).map(\.id)
+        let former = try points(ofServersNamed: server).filter { !present.contains($0.view.serverID) }
         guard !present.isEmpty || !former.isEmpty else {
-            throw LaunchError("there is no server \(server), and no backup of one")
+            let hint = scope == .own && session.isAdministrator ? " in the project; see --project" : ""
+            throw LaunchError("there is no server \(server), and no backup of one\(hint)")
         }
         return try present.flatMap { id in try pages { $0.serverID = [id] } } + former
+    }
+
+    private func points(ofServersNamed name: String) throws -> [Received<ServerPointView>] {
+        try pages {
+            $0.serverName = [name]
+            $0.allTenants = scope != .own
+        }
+    }
+
+    /// Whether a server has or had this name. An id is looked up in every project anyway.
+    private func isKnown(_ server: String) throws -> Bool {
+        try UUIDText.isOne(server) || !session.servers(named: server).isEmpty || !points(ofServersNamed: server).isEmpty
+    }
+
+    private func projectID(_ project: String) throws -> String {
+        try session.scope(project: project).projectID ?? session.project
     }
 
     private func pages(where filter: (inout ServerPointQuery) throws -> Void) throws -> [Received<ServerPointView>] {
@@ -239,15 +289,10 @@ package struct RestorePointClient {
             all += page
             query.marker = page.count == Self.pageSize ? page.last?.view.id.text : nil
         } while query.marker != nil
-        return all
+        return all.filter { scope.includes($0.view.projectID) }
     }
 
     private static let pageSize = 1000
-
-    private func networkRequests(_ names: [String]) throws -> [CreateServerRequest.Network] {
-        let all: [(NetworkID, String?)] = try session.all(NetworkView.self).map { ($0.id, $0.name) }
-        return try names.map { CreateServerRequest.Network(uuid: try CloudSession.choose($0, among: all, "network")) }
-    }
 }
 
 extension ServerPointView {

@@ -28,8 +28,16 @@ extension ServerView {
             "flavor_disk_gib": basics.flavor.disk.stored, "image_id": imageID.stored,
             "key_name": extensions.keyName.stored, "tags": basics.tags.stored,
             "created": basics.created.text(.secondsWithZone).stored,
-            "host": extensions.host.stored, "fault": JSONValue(basics.fault?.message),
+            "project_id": basics.projectID.stored, "host": extensions.host.stored,
+            "fault": JSONValue(basics.fault?.message),
         ]
+    }
+}
+
+extension ServerQuery {
+    mutating func look(in scope: ProjectScope) {
+        if scope != .own { allTenants = true }
+        if let id = scope.projectID { projectID = id }
     }
 }
 
@@ -43,18 +51,19 @@ extension CloudSession {
 
     func server(id: ServerID) throws -> ServerView { try get(ServerView.self, .compute, "/servers/\(id)") }
 
-    /// The project's servers, by name.
-    func allServers() throws -> [ServerView] {
+    /// By name.
+    func allServers(in scope: ProjectScope = .own) throws -> [ServerView] {
         var servers: [ServerView] = []
         while servers.count <= Self.maxListedServers {
             var query = ServerQuery()
+            query.look(in: scope)
             query.page.limit = Self.serversPerPage
             query.page.marker = servers.last?.id.text
             let page = try get([ServerView].self, .compute, "/servers/detail", query)
             servers += page
             if page.count < Self.serversPerPage { return servers.sorted { ($0.name, $0.id) < ($1.name, $1.id) } }
         }
-        throw LaunchError("the project has more than \(Self.maxListedServers) servers")
+        throw LaunchError("there are more than \(Self.maxListedServers) servers")
     }
 
     /// Sends a request that starts an action on a server, and returns the action's id.

@@ -6,6 +6,10 @@ import ServiceAPI
 struct LaunchNetwork {
     let session: CloudSession
     let log: ProgressLog
+    /// The project whose networks and addresses it uses, if that is not the session's.
+    var owner: String?
+
+    private var project: String { owner ?? session.project }
 
     static let groupName = "ssh-access"
     /// The group's description until it has its rules.
@@ -31,7 +35,7 @@ struct LaunchNetwork {
         }
         let routed = try externalNetworks()
         let own = try session.all(NetworkView.self) {
-            $0.projectID = session.project
+            $0.projectID = project
             $0.adminStateUp = true
         }
         let usable = own.filter { routed[$0.id] != nil }
@@ -49,7 +53,7 @@ struct LaunchNetwork {
     /// Has the networking service create the project's automatic network and its router.
     func create() throws -> NetworkView {
         log.step("Creating a network and a router")
-        let path = "/v2.0/auto-allocated-topology/\(session.project)"
+        let path = "/v2.0/auto-allocated-topology/\(project)"
         let network = try session.network(session.get(AutomaticTopologyView.self, .network, path).id)
         guard try externalNetworks()[network.id] != nil else {
             throw LaunchError(
@@ -62,7 +66,7 @@ struct LaunchNetwork {
     /// Administrators see every project's networks, and a name must not put a server on one of those.
     private func networks(named name: String) throws -> [NetworkView] {
         let listed = try session.all(NetworkView.self) { $0.name = name }
-        let own = listed.filter { $0.projectID == session.project }
+        let own = listed.filter { $0.projectID == project }
         guard own.isEmpty else { return own }
         return listed.filter { $0.isExternal || $0.shared }
     }
@@ -71,7 +75,7 @@ struct LaunchNetwork {
     private func externalNetworks() throws -> [NetworkID: NetworkID] {
         var reached: [NetworkID: NetworkID] = [:]
         let routers = try session.all(RouterView.self) {
-            $0.projectID = session.project
+            $0.projectID = project
             $0.adminStateUp = true
         }
         for router in routers {
@@ -93,7 +97,7 @@ struct LaunchNetwork {
     /// if the user has made it, its rules stay as they are.
     func securityGroup() throws -> SecurityGroupID {
         let known = try session.all(SecurityGroupView.self) {
-            $0.projectID = session.project
+            $0.projectID = project
             $0.name = Self.groupName
         }
         let group = try known.first ?? createSecurityGroup()
@@ -197,7 +201,7 @@ struct LaunchNetwork {
         -> String
     {
         let own = try session.all(FloatingIPView.self) {
-            $0.projectID = session.project
+            $0.projectID = project
             $0.floatingNetworkID = external
         }
         let earlier =
@@ -213,6 +217,7 @@ struct LaunchNetwork {
         var fields = FloatingIPView()
         fields.floatingNetworkID = external
         fields.portID = port
+        fields.projectID = project
         fields.description = Self.description
         return try session.create(fields).address.description
     }

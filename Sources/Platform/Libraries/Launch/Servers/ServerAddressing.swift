@@ -13,7 +13,7 @@ package struct ServerAddressing {
     private let session: CloudSession
     private let log: ProgressLog
     private let server: ServerView
-    private var networking: LaunchNetwork { LaunchNetwork(session: session, log: log) }
+    private var networking: LaunchNetwork { LaunchNetwork(session: session, log: log, owner: server.projectID) }
 
     package init(of server: String, _ session: CloudSession, log: ProgressLog) throws {
         self.init(of: try session.server(server), session, log: log)

@@ -35,7 +35,9 @@ package struct ServerChanges {
                 log.step("Warning: the snapshot \(point.name) of \(server.name) could not be deleted: \(error)")
             }
         }
-        return try snapshots.createServer(from: point, name: name, flavor: nil, networks: [])
+        // That a clone has copies of the volumes goes without saying.
+        let result = try snapshots.createServer(from: point, name: name)
+        return CommandResult(result.document, lines: Array(result.lines.prefix(1)))
     }
 
     /// A running or paused guest moves live, unless `restarting`. A stopped one stays stopped.

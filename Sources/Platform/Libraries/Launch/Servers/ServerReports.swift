@@ -8,9 +8,9 @@ package struct ServerReports {
 
     package init(_ session: CloudSession) { self.session = session }
 
-    /// A row for each of the project's servers.
-    package func list() throws -> CommandResult {
-        let servers = try session.allServers()
+    /// A row for each server.
+    package func list(in scope: ProjectScope) throws -> CommandResult {
+        let servers = try session.allServers(in: scope)
         let hardware = try session.hardware(of: servers.map(\.id))
         let rows = servers.map { server -> [String] in
             let addresses = [server.addresses(.floating).first ?? "-", server.addresses(.fixed).first ?? "-"]
@@ -20,7 +20,8 @@ package struct ServerReports {
         }
         let headings = ["NAME", "STATUS", "FLOATING IP", "FIXED IP", "CPUS", "MEMORY", "DISK", "ID"]
         let documents = servers.map { $0.document(with: hardware[$0.id]) }
-        return CommandResult(["servers": .array(documents)], table: [headings] + rows, notes: [])
+        let table = try session.table([headings] + rows, ownedBy: servers.map(\.projectID), in: scope)
+        return CommandResult(["servers": .array(documents)], table: table, notes: [])
     }
 
     /// One server, with its volumes and CDs.

@@ -17,9 +17,10 @@ package struct ProjectVolumes {
     }
 
     /// By name. The disks that come with a flavor are no volumes of the project.
-    package func list() throws -> CommandResult {
-        let volumes = try all().sorted { ($0.name ?? "", $0.id) < ($1.name ?? "", $1.id) }
-        let servers = volumes.contains { $0.serverID != nil } ? try session.allServers() : []
+    package func list(in scope: ProjectScope) throws -> CommandResult {
+        let volumes = try all(in: scope).filter { $0.projectID != VolumeClient.serverDiskProject }
+            .sorted { ($0.name ?? "", $0.id) < ($1.name ?? "", $1.id) }
+        let servers = volumes.contains { $0.serverID != nil } ? try session.allServers(in: scope) : []
         let names = Dictionary(servers.map { ($0.id, $0.name) }) { first, _ in first }
         let rows = volumes.map { volume -> [String] in
             let server = volume.serverID.map { names[$0] ?? $0.text } ?? "-"
@@ -29,10 +30,13 @@ package struct ProjectVolumes {
             [
                 "id": volume.id.stored, "name": volume.name.stored, "status": volume.status.rawValue.stored,
                 "size_gib": volume.size.stored, "server_id": volume.serverID.stored,
+                "project_id": (volume.projectID ?? session.project).stored,
             ]
         }
-        return CommandResult(
-            ["volumes": .array(views)], table: [["NAME", "STATUS", "SIZE", "SERVER", "ID"]] + rows, notes: [])
+        let table = try session.table(
+            [["NAME", "STATUS", "SIZE", "SERVER", "ID"]] + rows,
+            ownedBy: volumes.map { $0.projectID ?? session.project }, in: scope)
+        return CommandResult(["volumes": .array(views)], table: table, notes: [])
     }
 
     /// Finds and checks every volume before it calls `confirm`.
@@ -71,17 +75,19 @@ package struct ProjectVolumes {
         }
     }
 
-    private func all() throws -> [VolumeView] {
+    private func all(in scope: ProjectScope) throws -> [VolumeView] {
         var volumes: [VolumeView] = []
         while volumes.count <= Self.maxListed {
             var query = VolumeQuery()
+            if scope != .own { query.list.allTenants = true }
+            if let id = scope.projectID { query.projectID = [id] }
             query.list.page.limit = Self.pageSize
             query.list.page.marker = volumes.last?.id.text
             let page = try session.get([VolumeView].self, .volume, "/volumes/detail", query)
             volumes += page
             if page.count < Self.pageSize { return volumes }
         }
-        throw LaunchError("the project has more than \(Self.maxListed) volumes")
+        throw LaunchError("there are more than \(Self.maxListed) volumes")
     }
 }
 

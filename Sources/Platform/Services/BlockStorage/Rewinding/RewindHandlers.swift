@@ -57,8 +57,8 @@ struct RewindHandlers: Sendable {
         creation.name = request.name
         creation.description = request.description
         return try context.start { change in
-            var (volume, operation) = try VolumeCreation(context: context, call: call, change: change).prepare(
-                creation, image: nil)
+            var (volume, operation) = try VolumeCreation(context: context, call: call, change: change, isRewind: true)
+                .prepare(creation, image: nil)
             operation?.time = time
             return (operation, try VolumeView(volume, call, in: change.rows))
         }

@@ -9,6 +9,8 @@ struct VolumeCreation {
     let context: Context
     let call: Call
     let change: Change
+    /// Whether the source volume is taken back in time, which makes its clone a restore.
+    var isRewind = false
 
     /// What the new volume inherits.
     struct Source {
@@ -26,7 +28,7 @@ struct VolumeCreation {
         volume: Volume, operation: CreateVolume?
     ) {
         var volume = Volume(
-            id: try call.newID(request.id, change), projectID: try call.projectID, userID: call.userID,
+            id: try call.newID(request.id, change), projectID: try project(for: request), userID: call.userID,
             name: request.name,
             description: request.description,
             size: 0, status: .creating, typeID: .blank, metadata: request.metadata ?? [:],
@@ -81,6 +83,20 @@ struct VolumeCreation {
             try change.save(backup, event: "restore.start")
         }
         return (volume, operation)
+    }
+
+    /// What an administrator restores belongs to the project that owns its source. A service chooses the project itself.
+    private func project(for request: NewVolume) throws -> String {
+        guard call.isAdmin, !call.isByService else { return try call.projectID }
+        let owners = [
+            try request.snapshotID.flatMap { try Snapshot.find($0, in: change)?.projectID },
+            try request.backupID.flatMap { try Backup.find($0, in: change)?.projectID },
+            try request.sourceVolumeID.flatMap { try isRewind ? Volume.find($0, in: change)?.projectID : nil },
+        ]
+        guard let owner = owners.compactMap(\.self).first, owner != VolumeClient.serverDiskProject else {
+            return try call.projectID
+        }
+        return try (call.acting(in: owner, context.world) ?? call).projectID
     }
 
     /// A flavor's disk is encrypted if its project's default is, or if its server has such a disk already.

@@ -116,7 +116,17 @@ struct RestorePointHandlers: Sendable {
     private func createServer(_ call: Call, _ body: Deferred<RestoreServerBody>) throws -> ServerCreation.Response {
         let point = try find(call)
         try point.requireReadable()
-        return try ServerOrigin(point, body.decode(), context, call).createServer()
+        let body = try body.decode()
+        return try ServerOrigin(point, body, context, restoring(point, to: body.projectID, call)).createServer()
+    }
+
+    /// The request in the project that gets the result: the named one, the owner, or the caller's if the owner is gone.
+    private func restoring(_ point: RestorePointView, to project: String?, _ call: Call) throws -> Call {
+        guard let project else { return try call.acting(in: point.projectID, context.world) ?? call }
+        guard let acting = try call.acting(in: project, context.world) else {
+            throw Fault.invalid("project_id", "There is no such project.")
+        }
+        return acting
     }
 
     private func createVolume(_ call: Call, _ request: RestoreDiskRequest) throws -> RestoredDiskView {
@@ -128,7 +138,8 @@ struct RestorePointHandlers: Sendable {
             volumeType: request.volumeType)
         if request.skipDamaged == true, kind == .backup { volume.metadata = [BackupProperty.skipDamaged: "true"] }
         volume.restorePoint = RestorePointDisk(pointID: point.id, volumeID: disk.volumeID)
-        return try RestoredDiskView { $0.id = try volumes(call).ensure(volume).id }
+        let client = try volumes(restoring(point, to: request.projectID, call))
+        return try RestoredDiskView { $0.id = try client.ensure(volume).id }
     }
 }
 

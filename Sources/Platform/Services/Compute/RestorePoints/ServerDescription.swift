@@ -1,3 +1,4 @@
+import Addressing
 import JSON
 import PlatformKit
 import SQL
@@ -29,6 +30,9 @@ struct ServerDescription: StoredValue {
         let groups: [Group]
         /// `nil` if 0.11 or earlier has made it.
         var networkName: String?
+        /// `nil` if 1.0 or earlier has made it. The addresses are without those that follow from the MAC address.
+        var macAddress: String?
+        var addresses: [String]?
     }
 
     let flavorName: String
@@ -120,10 +124,14 @@ extension Context {
             let client = networks(requestID)
             return try server.portIDs.compactMap { try client.find(PortView.self, $0) }.map { port in
                 let groups = try port.securityGroups.compactMap { try client.find(SecurityGroupView.self, $0) }
+                let assigned = try port.fixedIPs.filter {
+                    try client.find(SubnetView.self, $0.subnetID)?.ipv6AddressMode ?? .stateful == .stateful
+                }
                 return ServerDescription.Port(
                     networkID: port.networkID, isSecured: port.portSecurityEnabled,
                     groups: groups.map { .init(id: $0.id, name: $0.name) },
-                    networkName: try client.find(NetworkView.self, port.networkID)?.name)
+                    networkName: try client.find(NetworkView.self, port.networkID)?.name,
+                    macAddress: port.macAddress.description, addresses: assigned.map(\.ipAddress.description))
             }
         } catch let fault as Fault where fault.status >= 500 { return nil }
     }

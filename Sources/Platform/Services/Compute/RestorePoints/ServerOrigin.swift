@@ -9,13 +9,28 @@ struct ServerOrigin {
     private let body: RestoreServerBody
     private let context: Context
     private let call: Call
+    private let survivors: SurvivingVolumes
+    /// Whether the server returns to the cloud and project that it was in, where ids still mean what they did.
+    private let isHome: Bool
+    private let isOriginalGone: Bool
 
+    /// - Parameter call: acts in the new server's project.
     init(_ point: RestorePointView, _ body: RestoreServerBody, _ context: Context, _ call: Call) throws {
         self.point = point
-        past = try ServerDescription(of: point)
+        let past = try ServerDescription(of: point)
+        self.past = past
         self.body = body
         self.context = context
         self.call = call
+        let old = try context.read { try Server.find(point.serverID, in: $0) }
+        let original = old?.deletedAt == nil && old?.taskState != .deleting ? old : nil
+        isOriginalGone = original == nil
+        survivors = try SurvivingVolumes(
+            of: point, past, copying: body.copyVolumes ?? [], beside: original, context, call)
+        // The row of a deleted server is not kept forever.
+        let networks = context.networks(call.id)
+        let isSameCloud = try old != nil || past.networks.contains { try networks.find(NetworkView.self, $0) != nil }
+        isHome = try isSameCloud && (old?.projectID ?? point.projectID) == call.projectID
     }
 
     /// The request is that of `POST /servers` without disks. What it leaves out is as the old server had it.
@@ -56,7 +71,7 @@ struct ServerOrigin {
             if let value = past.flavorSpecs?["hw:\(name)"] { server.image.properties["hw_\(name)"] = value }
         }
         server.image.use(diskBus: past.image.diskBus, cdromBus: past.image.cdromBus)
-        server.disks = try past.disks.map(point.copy)
+        server.disks = try past.disks.map(survivors.disk)
         let rootSize = server.flavor.disk
         server.disks.update(where: { $0.isLocal && $0.role == .root }) { $0.size = max($0.size, rootSize) }
         if !past.disks.contains(where: { $0.role == .firmware }) {
@@ -68,6 +83,17 @@ struct ServerOrigin {
         server.keyName = past.keyName
         server.keyType = past.keyType
         server.publicKey = past.publicKey
+    }
+
+    /// What the response says about the restore.
+    func report(missingGroups: [String]) throws -> ServerRestoreView {
+        var view = ServerRestoreView()
+        view.projectID = try call.projectID
+        view.survivingVolumes = survivors.views
+        view.missingSecurityGroups = missingGroups
+        let groups = missingGroups.map { "The security group \($0) is missing, so what it admitted is closed." }
+        view.message = (survivors.notes + groups).joined(separator: " ")
+        return view
     }
 
     /// The one of the same name, or else the smallest that is large enough, with the same extra specs if there is one.
@@ -97,9 +123,14 @@ struct ServerOrigin {
         return .second(past.networks.isEmpty ? .unconnected : .auto)
     }
 
+    /// Away from home, an administrator's rights would leave the server on another project's networks and groups.
+    private var client: NetworkClient {
+        get throws { context.networks(as: try isHome ? call.user : .member(call.userID, of: call.projectID), call.id) }
+    }
+
     /// The same network, or else the only one of that name that the project has or may share.
     private func counterpart(of network: NetworkID) throws -> NetworkID? {
-        let (client, project) = (context.networks(as: try call.user, call.id), try call.projectID)
+        let (client, project) = (try self.client, try call.projectID)
         guard try client.find(NetworkView.self, network) == nil else { return network }
         guard let name = past.ports?.first(where: { $0.networkID == network })?.networkName, !name.isEmpty else {
             return nil
@@ -108,28 +139,48 @@ struct ServerOrigin {
         return named.count == 1 ? named[0].id : nil
     }
 
+    /// Has each new port ask for the addresses of the old port on its network, if the old server is gone.
+    func recallAddresses(_ server: inout Server) {
+        guard isHome, isOriginalGone, var unused = past.ports else { return }
+        for index in server.interfaces.indices where !server.interfaces[index].isPreexisting {
+            let network = server.interfaces[index].networkID
+            guard let found = unused.firstIndex(where: { $0.networkID == network }) else { continue }
+            let old = unused.remove(at: found)
+            server.interfaces[index].formerMAC = old.macAddress
+            server.interfaces[index].formerAddresses = old.addresses
+        }
+    }
+
     /// Gives each new port the groups of the old port on its network, unless the request names groups.
     ///
-    /// A port on another network gets those that all old ports had. A group that the project lacks is left out.
-    func secure(_ server: inout Server) throws {
-        guard !body.server.$securityGroups.isGiven else { return }
+    /// A port on another network gets those that all old ports had. A group that the project lacks is left out, and no
+    /// default takes its place.
+    ///
+    /// - Returns: the names of the groups that it lacks.
+    func secure(_ server: inout Server) throws -> [String] {
+        guard !body.server.$securityGroups.isGiven else { return [] }
         let ports = try pastPorts()
         let secured = ports.filter(\.isSecured)
-        guard !ports.isEmpty else { return }
+        guard !ports.isEmpty else { return [] }
         let shared = secured.first?.groups.filter { group in secured.allSatisfy { $0.groups.contains(group) } } ?? []
         var unused = ports
         var names: Set<String> = []
+        var missing: Set<String> = []
         for index in server.interfaces.indices where !server.interfaces[index].isPreexisting {
             let network = server.interfaces[index].networkID
             let old = try unused.firstIndex { try counterpart(of: $0.networkID) == network }.map {
                 unused.remove(at: $0)
             }
             if old?.isSecured == false { server.interfaces[index].hasPortSecurity = false }
-            let groups = try (old?.groups ?? shared).compactMap(counterpart)
+            var groups: [SecurityGroupView] = []
+            for group in old?.groups ?? shared {
+                if let found = try counterpart(of: group) { groups.append(found) } else { missing.insert(group.name) }
+            }
             server.interfaces[index].securityGroupIDs = Set(groups.map(\.id)).sorted()
             names.formUnion(groups.map(\.name))
         }
         server.securityGroups = names.sorted().map { GroupName(name: $0) }
+        return missing.sorted()
     }
 
     /// An older description has only the groups of all ports together. With several ports or no group, the old
@@ -150,11 +201,12 @@ struct ServerOrigin {
         }
     }
 
-    /// The same group, or else the project's only one of that name.
+    /// The same group. At home a namesake is another group, which may admit more; elsewhere the name is all there is.
     private func counterpart(of group: ServerDescription.Port.Group) throws -> SecurityGroupView? {
-        let (client, project) = (context.networks(as: try call.user, call.id), try call.projectID)
-        if let id = group.id, project == point.projectID, let same = try client.find(SecurityGroupView.self, id) {
-            return same
+        let (client, project) = (try self.client, try call.projectID)
+        if let id = group.id {
+            let same = try client.find(SecurityGroupView.self, id)
+            guard same == nil, !isHome else { return same }
         }
         let named = try client.list(SecurityGroupView.self) {
             $0.projectID = project

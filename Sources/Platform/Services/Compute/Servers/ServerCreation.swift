@@ -44,7 +44,8 @@ struct ServerCreation {
                 hardware: request.hardware ?? ServerHardwareRequest())
         }
         try NetworkPlan(context: context, call: call, project: server.projectID).plan(&server, request)
-        try origin?.secure(&server)
+        let missingGroups = try origin?.secure(&server) ?? []
+        origin?.recallAddresses(&server)
         let isSingle = request.counts.upperBound == 1
         guard isSingle || !server.disks.contains(where: { $0.source == .existing }),
             isSingle || !server.interfaces.contains(where: { $0.isPreexisting || $0.requestedAddress != nil })
@@ -65,6 +66,7 @@ struct ServerCreation {
         view.adminPass = password
         view.diskConfig = server.diskConfig
         view.securityGroups = server.securityGroups
+        view.restore = try origin?.report(missingGroups: missingGroups)
         return Response(.first(view), headers: [("Location", call.location("servers", id.text))])
     }
 

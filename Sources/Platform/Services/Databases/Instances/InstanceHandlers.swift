@@ -62,7 +62,14 @@ struct InstanceHandlers: Sendable {
     }
 
     private func create(_ call: Call, _ request: CreateDatabaseInstanceRequest) throws -> DatabaseInstanceView {
-        try InstanceCreation(context: context, call: call, cloud: context.cloud(call), request: request).run()
+        // A restored instance belongs to the project that owns the backup.
+        let owner = try request.restorePoint.map { point in
+            try context.read {
+                try call.find(Backup.self, DatabaseBackupID(idOrURL: point.backupRef), in: $0).projectID
+            }
+        }
+        let call = try owner.flatMap { try call.acting(in: $0, context.world) } ?? call
+        return try InstanceCreation(context: context, call: call, cloud: context.cloud(call), request: request).run()
     }
 
     private func listOwn(_ call: Call, _ query: ListQuery) throws -> PageView<DatabaseInstanceView> {

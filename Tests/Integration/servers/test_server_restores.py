@@ -1,0 +1,176 @@
+"""What a restored server gets: its project, surviving volumes, security groups and addresses. Guests are simulated."""
+# run.py: level=ci part=cloud
+
+import uuid
+
+from harness.dashboard_client import Visitor
+from harness.ringfort import ringfort, ringfort_json
+from harness.waiting import eventually
+
+from servers.test_compute import ComputeTestCase, mapping
+
+
+class RestoreTestCase(ComputeTestCase):
+    def setUp(self):
+        super().setUp()
+        self.name = f"web-{uuid.uuid4().hex[:8]}"
+        self.addCleanup(self.remove_servers, self.user)
+        self.addCleanup(self.remove_servers, self.admin)
+
+    @staticmethod
+    def remove_servers(api):
+        for server in api("GET", "servers")["servers"]:
+            api.remove(server["id"])
+
+    def command(self, *words, check=True):
+        """As the operator."""
+        return ringfort(*words, "--data", self.store.data, check=check, timeout=300)
+
+    def document(self, *words):
+        return ringfort_json(*words, "--data", self.store.data)
+
+    def backed_up(self, api=None, **fields):
+        """A new server, and its backup."""
+        api = api or self.user
+        server = api.boot(self.image, name=self.name, **fields)
+        return server, self.document("server", "backup", "create", server)["id"]
+
+    def restore(self, backup, api=None, **fields):
+        api = api or self.user
+        created = api("POST", f"os-server-backups/{backup}/servers", {"server": {}, **fields})["server"]
+        return self.admin.settle(created["id"]), created["restore"]
+
+    def visitor(self, user, password):
+        visitor = Visitor(self.store.cloud_port)
+        visitor.submit(visitor.get(""), user=user, password=password)
+        return visitor
+
+
+def attached(server):
+    return [volume["id"] for volume in server["os-extended-volumes:volumes_attached"]]
+
+
+class SurvivingVolumeTests(RestoreTestCase):
+    def setUp(self):
+        super().setUp()
+        self.volume = self.user.new_volume(name="ledger")
+        self.server, self.backup = self.backed_up(block_device_mapping_v2=[mapping("volume", self.volume)])
+        self.by_command = ("server", "backup", "restore", self.name, "--new-server", "again")
+
+    def test_the_survivor_is_attached_or_the_user_chooses(self):
+        beside, report = self.restore(self.backup)
+        self.assertNotEqual(attached(beside), [self.volume])
+        self.assertEqual(
+            report["surviving_volumes"], [{"device": "/dev/vdb", "volume_id": self.volume, "attached": False}]
+        )
+        for server in (self.server, beside["id"]):
+            self.user.remove(server)
+
+        self.assertIn(f"the surviving volume ledger ({self.volume})", self.command(*self.by_command).stdout)
+        (restored,) = self.user("GET", "servers/detail")["servers"]
+        self.assertEqual(attached(restored), [self.volume])
+
+        path = f"os-server-backups/{self.backup}/servers"
+        self.refused(409, "POST", path, {"server": {}}, says="is in-use")
+        self.refused(400, "POST", path, {"server": {}, "copy_volumes": ["vdx"]}, says="There is no disk vdx")
+        self.assertIn("--copy-volume", self.command(*self.by_command, check=False).stderr)
+        self.user.remove(restored["id"])
+        copy = self.document(*self.by_command, "--copy-volume", "vdb")["id"]
+        self.assertEqual(len(set(attached(self.user.server(copy))) - {self.volume}), 1)
+        self.assertEqual(self.user.volume(self.volume)["status"], "available")
+
+    def test_a_server_boots_from_its_surviving_root_volume(self):
+        root = mapping("image", self.image, boot_index=0, volume_size=1)
+        server = self.user.settle(self.user.launch("", block_device_mapping_v2=[root]))
+        backup = self.document("server", "backup", "create", server["id"])["id"]
+        self.user.remove(server["id"])
+        self.assertEqual(attached(self.restore(backup)[0]), attached(server))
+
+    def test_the_dashboard_says_which_it_is(self):
+        self.user.remove(self.server)
+        visitor = self.visitor(self.user.name, "secret")
+        for entered, says in (({}, "the surviving volume ledger"), ({"copy_volumes": "/dev/vdb"}, "is a copy")):
+            page = visitor.do(visitor.get("server-backups", id=self.backup), "Restore as a new server", **entered)
+            self.assertIn(says, str(page.body))
+        servers = [self.user.settle(one["id"]) for one in self.user("GET", "servers")["servers"]]
+        self.assertCountEqual([attached(server) == [self.volume] for server in servers], [True, False])
+
+
+class OwnerTests(RestoreTestCase):
+    def groups(self, server):
+        return [set(port["security_groups"]) for port in self.admin.ports(f"device_id={server}")]
+
+    def test_the_operator_restores_a_server_for_its_project(self):
+        user, network = self.user, self.user.network()
+        web, gone = (user.neutron("security_group", name=name)["id"] for name in ("web", "gone"))
+        user("POST", "os-keypairs", {"keypair": {"name": "team"}})
+        fields = {"key_name": "team", "security_groups": [{"name": "web"}, {"name": "gone"}]}
+        server, backup = self.backed_up(networks=[{"uuid": network, "fixed_ip": "10.1.0.20"}], **fields)
+        addresses = user.server(server)["addresses"]
+        user.remove(server)
+        user("DELETE", f"/networking/v2.0/security-groups/{gone}")
+        user.neutron("security_group", name="gone")
+
+        said = self.command("server", "backup", "restore", self.name, "--new-server", self.name).stdout
+        self.assertIn(f"in the project {user.name}", said)
+        self.assertIn("The security group gone is missing", said)
+        (restored,) = user("GET", "servers/detail")["servers"]
+        self.assertEqual((restored["key_name"], restored["addresses"]), ("team", addresses))
+        self.assertEqual(self.groups(restored["id"]), [{web}])
+
+        # The addresses are taken now, and without any group the server is closed.
+        user("POST", f"servers/{restored['id']}/action", {"removeSecurityGroup": {"name": "web"}})
+        user("DELETE", f"/networking/v2.0/security-groups/{web}")
+        second, report = self.restore(backup, self.admin)
+        self.assertEqual((report["project_id"], report["missing_security_groups"]), (user.project, ["gone", "web"]))
+        self.assertEqual(self.groups(second["id"]), [set()])
+        self.assertNotEqual(second["addresses"]["private"][0]["addr"], "10.1.0.20")
+
+        path = f"os-server-backups/{backup}/servers"
+        self.admin("PUT", f"os-quota-sets/{user.project}", {"quota_set": {"instances": 2}})
+        self.refused(403, "POST", path, {"server": {}}, user=self.admin, says="Quota exceeded")
+        self.refused(403, "POST", path, {"server": {}, "project_id": self.admin.project}, says="administrator")
+        self.refused(400, "POST", path, {"server": {}, "project_id": "none"}, user=self.admin, says="no such project")
+
+        own = self.admin.network("own", "10.9.0.0/24")
+        words = ("server", "backup", "restore", self.name, "--new-server", "mine", "--to-project", "admin")
+        (port,) = self.admin.ports(f"device_id={self.document(*words)['id']}")
+        self.assertEqual((port["project_id"], port["network_id"]), (self.admin.project, own))
+
+    def test_the_operator_looks_into_projects(self):
+        other = self.admin.new_user()
+        self.addCleanup(self.remove_servers, other)
+        volume, (server, backup) = self.user.new_volume(), self.backed_up()
+        self.backed_up(other)
+        for words, item in ((["server"], server), (["volume"], volume), (["server", "backup"], self.name)):
+            self.assertNotIn(item, self.command(*words, "list").stdout)
+            _, row = self.command(*words, "list", "--project", self.user.name).stdout.splitlines()
+            self.assertIn(item, row)
+            self.assertRegex(self.command(*words, "list", "--all-projects").stdout, rf"{self.user.name} .*{item}")
+        self.assertNotIn("server-disks", self.command("volume", "list", "--all-projects").stdout)
+        restore = ("server", "backup", "restore", self.name)
+        self.assertIn("--project", self.command(*restore, check=False).stderr)
+        restore += ("--disk", "vda", "--new-volume", "root")
+        self.assertIn("several projects", self.command(*restore, check=False).stderr)
+        self.command(*restore, "--project", other.project)
+        self.assertEqual([one["name"] for one in other.volumes()], ["root"])
+
+        visitor = self.visitor("admin", self.store.credentials()["ST_KEY"])
+        self.assertIn(backup, str(visitor.get("server-backups", all="1").body))
+        visitor.do(visitor.get("server-backups", id=backup), "Restore as a new server")
+        self.assertEqual(len(self.user("GET", "servers")["servers"]), 2)
+
+    def test_the_operator_restores_volumes_for_their_project(self):
+        user, volume = self.user, self.user.new_volume()
+
+        def make(kind):
+            made = user("POST", f"/volume/v3/{kind}s", {kind: {"volume_id": volume}})[kind]["id"]
+            eventually(lambda: user("GET", f"/volume/v3/{kind}s/{made}")[kind]["status"] == "available", kind)
+            return made
+
+        snapshot, backup = make("snapshot"), make("backup")
+        restored = [self.admin.new_volume(snapshot_id=snapshot), self.admin.new_volume(backup_id=backup)]
+        restored.append(
+            self.admin("POST", f"/volume/v3/backups/{backup}/restore", {"restore": {}})["restore"]["volume_id"]
+        )
+        self.assertCountEqual([one["id"] for one in user.volumes()], [volume, *restored])
