@@ -66,6 +66,8 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     /// Nobody waits any longer for those that would not be needed.
     private var isLate = false
     private var attempt = 0
+    private var attemptStart = NIODeadline.distantFuture
+    private var renewals = 0
     private var place = Place.outside
     private var lastFailure = StorageFailure(.unreachable)
     private let lastChance: NIODeadline
@@ -81,6 +83,10 @@ package final class ObjectReservation: DeadlineQueue.Entry {
     var takesTurns = false
 
     private static let patience = TimeAmount.seconds(5)
+    /// A replica gives its reservation up after 3 s, also while another one's disk pauses. An attempt that has taken
+    /// half of that is repeated, so that the write has the other half.
+    private static let maxAttemptTime = TimeAmount.milliseconds(1500)
+    private static let maxRenewals = 2
     /// The next in the queue waits at most this long for the holder's `release`.
     private static let maxTurn = TimeAmount.milliseconds(50)
 
@@ -107,6 +113,7 @@ package final class ObjectReservation: DeadlineQueue.Entry {
             timestamp = .never
             return finish(.unavailable(StorageFailure(.busy, "another write came first")))
         }
+        attemptStart = loop.eventLoop.now
         failed = excluded
         lasting = excluded.count
         persisting = nil
@@ -228,6 +235,11 @@ package final class ObjectReservation: DeadlineQueue.Entry {
             // Each further one may take the place of one that fails at the write itself.
             let far = awaited.isEmpty || persisting != nil ? nil : farReservations()
             guard awaited.isEmpty || isLate || far != nil else { return }
+            if replicas.count > 1, renewals < Self.maxRenewals, loop.eventLoop.now - attemptStart > Self.maxAttemptTime
+            {
+                renewals += 1
+                return tryAgain()
+            }
             if let far { fanOut.take()?.detach { far.receive($0, from: $1) } }
             let meetsCondition = condition?(newest) ?? true
             if meetsCondition, persisting == nil, mayIgnoreVersion || mayPrecedeOlderDeletion {
