@@ -88,9 +88,17 @@ struct NodeCommand: ParsableCommand {
                 if !force, map.nodes.contains(where: { [$0.name, $0.id].contains(name) && $0.controlRole == .member }) {
                     try checkDatabaseRemains(client)
                 }
+                if !force { try storeAuditRecords(of: map.nodes.filter { [$0.name, $0.id].contains(name) }, client) }
                 return try client.change(change, force: force) { try confirmation.ask("Remove \(name)?") }
             }
             result.print("\(name) is removed", json: options.json)
+        }
+
+        /// A node that has been removed can no longer store the records that wait in its journal.
+        private func storeAuditRecords(of nodes: [MapNode], _ client: ClusterClient) throws {
+            for warning in try AuditClient(client, in: ClusterDirectory(options.data)).flush(nodes).warnings {
+                Terminal.say("Warning: audit log: \(warning)")
+            }
         }
 
         private func checkDatabaseRemains(_ client: ClusterClient) throws {
