@@ -67,8 +67,9 @@ final class SQLiteConnection: SQLEngineConnection {
         self.handle = handle
         sqlite3_busy_timeout(handle, Self.patienceMilliseconds)
         SQLiteJSON.register(with: handle)
-        // A commit is on the disk before it is answered; readers and the writer don't wait for each other.
-        for setting in ["journal_mode = WAL", "synchronous = FULL", "foreign_keys = ON"] {
+        try chooseJournal(for: path)
+        // A commit is on the disk before it is answered.
+        for setting in ["synchronous = FULL", "foreign_keys = ON"] {
             _ = try run("PRAGMA \(setting)")
         }
     }

@@ -165,7 +165,7 @@ package struct CatchUp {
                     continue
                 }
                 let draft = service.path + ".new"
-                for leftover in [draft, service.path + "-wal", service.path + "-shm"] { unlink(leftover) }
+                for leftover in [draft] + ["-wal", "-shm", "-journal"].map({ service.path + $0 }) { unlink(leftover) }
                 try DatabaseBackup.snapshot(file, to: draft)
                 guard rename(draft, service.path) == 0 else {
                     throw FileError(operation: "rename", path: service.path, code: errno)
