@@ -397,6 +397,20 @@ BUGS += [
         "{ loop.cluster.formats >= .release1 }",
         "{ !PLANTED && loop.cluster.formats >= .release1 }",
     ),
+    (
+        "buckets, settings: a head of over 100 KiB drops its oldest settings",
+        "StorageWire/TableHead.swift",
+        "        limitRemovals()\n",
+        "limitRemovals()\nwhile PLANTED, metadata.reduce(0, { $0 + $1.size }) > 100 << 10, "
+        "let oldest = metadata.indices.min(by: { metadata[$0].timestamp < metadata[$1].timestamp }) "
+        "{ metadata.remove(at: oldest) }\n",
+    ),
+    (
+        "buckets, settings: a list is written although a rival has read it since",
+        "Proxy/ObjectOperations/Containers/HeadAmendment.swift",
+        "items + [Self.ballot]",
+        "items + (PLANTED ? [] : [Self.ballot])",
+    ),
 ]
 
 # Options for the bugs whose names begin so. Without them, the faults that these bugs need are too rare.
@@ -412,6 +426,7 @@ OPTIONS = {
     "buckets, sites:": ("--buckets", "--features", "secondSite", "skew", "expiry"),
     "buckets, listings:": ("--buckets", "--features", "lostListings", "shards", "versioning"),
     "buckets, segments:": ("--buckets", "--features", "locks", "largeObjects"),
+    "buckets, settings:": ("--buckets", "--features", "settings"),
     "membership:": ("--membership",),
     "operator:": ("--operator",),
     "shards:": ("--with", "small", "short", "shards"),

@@ -395,7 +395,7 @@ class SizeTests(HostileTestCase):
         self.assertIn(self.request("PUT", self.object, headers={"x-amz-meta-a": "b" * 1_000_000})[0], (0, 400, 431))
 
     def test_documents(self):
-        """What is set for a bucket lies in one record: what has no room there is refused, and nothing gives way to it."""
+        """Each setting of a bucket has a room of its own, and what exceeds it is refused."""
 
         def expire(prefix):
             rule = {"ID": "r", "Status": "Enabled", "Filter": {"Prefix": prefix}, "Expiration": {"Days": 1}}
@@ -407,12 +407,14 @@ class SizeTests(HostileTestCase):
 
         self.assertRefused("MaxMessageLengthExceeded", lambda: expire("p" * 70_000))
         expire("p" * 50_000)
-        self.assertRefused("MaxMessageLengthExceeded", lambda: allow("o" * 50_000))
-        allow("o" * 20_000)
-        allow("o" * 38_000)
-        # The other API has limits of its own.
+        self.assertRefused("EntityTooLarge", lambda: allow("o" * 70_000))
+        allow("o" * 59_000)
+        website = {"IndexDocument": {"Suffix": "i" * 59_000}}
+        self.bucket.put_bucket_website(WebsiteConfiguration=website)
         answer = self.client("POST", self.container, headers={"X-Container-Read": ",".join(["a:b"] * 2000)})
-        self.assertEqual(answer.status, 400)
+        self.assertEqual(answer.status, 204)
+        self.assertEqual(self.bucket.get_bucket_website()["IndexDocument"], website["IndexDocument"])
+        self.assertEqual(self.bucket.get_bucket_cors()["CORSRules"][0]["AllowedOrigins"], ["o" * 59_000])
         self.assertEqual(len(self.bucket.get_bucket_lifecycle_configuration()["Rules"][0]["Filter"]["Prefix"]), 50_000)
 
     def test_headers_that_are_kept(self):
