@@ -29,7 +29,7 @@ package enum StoreState {
             "volumes": .withTable("volume"), "volume-backups": .withTable("backup"), "images": .withTable("image"),
             "metrics": .withTable("metric"), "keys": .withTable("secret"), "audit": .part("audit-log"),
             "buckets": .part("buckets"), "cloud-backups": .madeAgain, "health": .madeAgain, "inventory": .madeAgain,
-            "left-segments": .madeAgain, "replication": .madeAgain, "transfers": .madeAgain,
+            "events": .madeAgain, "left-segments": .madeAgain, "replication": .madeAgain, "transfers": .madeAgain,
         ]
     ]
 
