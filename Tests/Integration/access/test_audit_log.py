@@ -49,6 +49,28 @@ ssize_t pwrite(int file, const void *bytes, size_t count, off_t offset) {
 }
 """
 
+# Keeps a copy of what each sync of a journal has made durable, beside the data directory.
+SYNCED_JOURNAL = r"""
+#include <stdio.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+int fdatasync(int file) {
+    char link[64], path[4096] = {0};
+    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+    if (readlink(link, path, sizeof path - 32) > 0 && strstr(path, "/audit/") && strstr(path, ".log")) {
+        FILE *journal = fopen(path, "r");
+        strcpy(strstr(path, "/audit/"), "/../synced");
+        FILE *copy = fopen(path, "a");
+        for (int byte; (byte = fgetc(journal)) != EOF;) fputc(byte, copy);
+        fclose(journal);
+        fclose(copy);
+    }
+    return syscall(SYS_fdatasync, file);
+}
+"""
+
 
 def search(node, **filters):
     options = [word for name, value in filters.items() for word in (f"--{name.replace('_', '-')}", value)]
@@ -548,13 +570,24 @@ class FaultTests(unittest.TestCase):
         self.assertEqual([record["action"] for record in search(store, service="node")].count("node:stop"), 1)
         self.assertEqual(verify(store)["problems"], [])
 
+    def start_with(self, source):
+        library = self.store.scratch / "preloaded.so"
+        build = ["clang", "-shared", "-fPIC", "-x", "c", "-", "-o", library]
+        subprocess.run(build, input=source, text=True, check=True)
+        self.store.prefix = ("env", f"LD_PRELOAD={library}")
+        return self.store.start()
+
+    @unittest.skipUnless(shutil.which("clang"), "needs clang")
+    def test_a_change_is_acknowledged_only_when_its_record_is_on_disk(self):
+        swift = self.start_with(SYNCED_JOURNAL).client()
+        for number in range(10):
+            self.assertEqual(swift("PUT", f"/durable{number}").status, 201)
+            self.assertIn(f"durable{number}", (self.store.data.parent / "synced").read_text())
+
     @unittest.skipUnless(shutil.which("clang"), "needs clang")
     def test_queued_changes_share_the_writes_of_a_slow_journal(self):
-        store, library = self.store, self.store.scratch / "slow.so"
-        build = ["clang", "-shared", "-fPIC", "-x", "c", "-", "-o", library]
-        subprocess.run(build, input=SLOW_JOURNAL, text=True, check=True)
-        store.prefix = ("env", f"LD_PRELOAD={library}")
-        swift = store.start().client()
+        store = self.start_with(SLOW_JOURNAL)
+        swift = store.client()
         swift("PUT", "/busy")
         headers = {"X-Auth-Token": swift.token}
         paths = ["/v1/AUTH_admin", "/v1/AUTH_admin/busy"] * 14
@@ -642,3 +675,12 @@ class ClusterTests(JoinTestCase):
         self.assertRegex(verify(two, "--against", checkpoint)["problems"][0], "was removed")
         three.kill()
         self.assertRegex(verify(one)["problems"][0], "The newest records of three may be missing")
+
+    def test_a_removed_node_leaves_its_last_records(self):
+        one = self.nodes[0]
+        leaving = self.node("leaving").join(one.token("--role", "proxy"))
+        with contextlib.closing(leaving.client()) as client:
+            eventually(lambda: client("PUT", "/last").status < 300, "the new proxy serves")
+        ringfort("node", "remove", "leaving", "--data", one.data)
+        leaving.kill()
+        self.assertEqual(search(one, resource="last")[0]["node"], "leaving")

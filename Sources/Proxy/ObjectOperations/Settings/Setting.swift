@@ -177,7 +177,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case .auditRequests: (.flag, "yes", "The audit log records API requests. Commands are always recorded.")
         case .auditDays: (.days, "365", "How long audit records are kept; 0 keeps them forever.")
         case .auditSync:
-            (.flag, "no", "A change is acknowledged only when its audit record would survive a power loss.")
+            (.flag, "yes", "A change is acknowledged only when its audit record would survive a power loss.")
         case .auditForward: (.destination, "", "Where audit records are also sent. Shows the token.")
         case .auditProjectRate:
             (.count, "64", "MiB of audit records an hour on each node, beyond which a project has to wait; 0 for any.")
