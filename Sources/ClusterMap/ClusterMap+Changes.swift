@@ -19,8 +19,7 @@ extension ClusterMap {
         guard mustRebalance else { return .unmoved(next) }
         let now = next.previous?.restingTime(in: next.builders) ?? now
         try next.applyClasses(now: now)
-        let mayRest = next.previous != nil
-        let resting = next.builders.map { mayRest ? $0.restingPartitions(now: now) : 0 }
+        let resting = next.builders.map { next.previous != nil ? $0.restingPartitions(now: now) : 0 }
         try next.checkErasureCoding(before: self)
         let moved: PerRing<Int>
         // Devices recognize an undone step by the rings before it.

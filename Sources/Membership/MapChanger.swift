@@ -21,7 +21,7 @@ package struct MapChanger {
 
     /// - Parameter checked: the version of the map for which the change was found to be safe. Any other refuses it.
     /// - Throws: `MapRefusal` in words for who asked.
-    package func change(_ change: MapChange, checked: UInt64? = nil) throws -> ChangeResult {
+    package func change(_ change: MapChange, checked: Int? = nil) throws -> ChangeResult {
         let id = String(decoding: ByteText.hex(try surroundings.random.bytes(8)), as: UTF8.self)
         let began = surroundings.uptime.nanoseconds
         var end = began + UInt64(Self.patience * 1e9)
@@ -71,8 +71,8 @@ package struct MapChanger {
     }
 
     /// An older map is about to be overtaken, and is checked again then.
-    private func require(_ checked: UInt64?, in map: ClusterMap) throws {
-        if map.version > checked ?? .max { throw MapRefusal.overtaken }
+    private func require(_ checked: Int?, in map: ClusterMap) throws {
+        if Int(clamping: map.version) > checked ?? .max { throw MapRefusal.overtaken }
     }
 
     /// Refuses a device of this node that could not be served.
@@ -105,7 +105,7 @@ package struct MapChanger {
     // MARK: Without a majority
 
     /// The map without nodes that are lost is decided here, and told to those that are left.
-    private func forget(_ names: [String], _ id: String, checked: UInt64?) throws -> ChangeResult {
+    private func forget(_ names: [String], _ id: String, checked: Int?) throws -> ChangeResult {
         let answering = try hearNewest()
         guard let map = service.map else { throw MapRefusal("this node has no cluster map") }
         guard map.node(service.nodeID) != nil else { throw MapRefusal("this node is not in the cluster any more") }

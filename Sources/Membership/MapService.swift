@@ -319,8 +319,7 @@ package final class MapService: Sendable {
                 guard let json = try? JSONValue(parsing: bytes), let change = MapChange(json: json) else {
                     throw MapRefusal("this version does not support the change")
                 }
-                let result = try MapChanger(service).change(
-                    change, checked: json["checked"]?.integer.map { UInt64(clamping: $0) })
+                let result = try MapChanger(service).change(change, checked: json["checked"]?.integer)
                 return .mapChanged(ByteBuffer(bytes: result.json.encoded))
             }
         case .putObject, .openUpload, .chunk, .commitUpload, .readObject, .readBody, .deleteObject, .updateObject,

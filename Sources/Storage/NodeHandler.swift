@@ -146,7 +146,9 @@ package final class NodeHandler: StorageHandler {
         if statistics.isIndexDamaged { return "index damaged" }
         if statistics.isFull { return "full" }
         if log.reservationFile.isUnsaved { return "reservations unsaved" }
+        if log.lostRecords.condition == .unaccepted { return "records lost" }
         if log.isBehind { return "behind" }
+        if log.lostRecords.condition == .repairing { return "repairing" }
         if log.auditCheckpoint.map({ clock.seconds - $0.since > Auditor.period }) == true { return "audit overdue" }
         return log.indexHome.isMisplaced ? "index misplaced" : "ok"
     }

@@ -165,6 +165,12 @@ package final class StorageServices: Sendable {
                     Set(rings.now.objects[0].devices.compactMap { $0.map { UInt16(truncatingIfNeeded: $0.id) } })
                 },
                 settledSince: { [updater] in updater.settledSince }),
+            objects: { policy, account, container, object in
+                let rings = rings.now
+                guard Int(policy) < rings.objects.count, !rings.isEventual(policy) else { return nil }
+                let hash = rings.hasher.hash(account: account, container: container, object: object)
+                return ObjectPlace(hash: hash, primaries: rings.objects[Int(policy)].devices(of: hash))
+            },
             now: { Timestamp(ticks: clock.earliestTicks) },
             ringsVersion: { rings.now.version }
         ) {

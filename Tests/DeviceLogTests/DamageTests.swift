@@ -78,10 +78,32 @@ struct DamageTests {
         let again = try Self.open(fileSystem, MemoryIndex())
         #expect(try again.text(1) == "deleted")
         for number in 1...3 as ClosedRange<UInt64> { #expect(again.standing(of: key(number)) == .behind(source: nil)) }
-        again.noteTablesCompared()
-        again.forgetLosses()
+        again.lostRecords.noteTablesCompared()
+        again.lostRecords.noteObjectsCompared(on: again)
         #expect(again.standing(of: key(1)) == .full && !again.isUncertain)
         again.close()
+    }
+
+    @Test func aSingleReplicaServesAtOnceAndReportsItsLossUntilThatIsAccepted() throws {
+        let (fileSystem, index) = (FaultyFileSystem(seed: 1), MemoryIndex())
+        let log = try Self.open(fileSystem, MemoryIndex())
+        log.put(1, at: 10, "lost")
+        let lost = try #require(try log.catalog.object(key(1))).record
+        log.put(2, at: 30, "later")
+        log.close()
+        let segment = try #require(fileSystem.contents().first { $0.path.hasSuffix(".segment") })
+        #expect(fileSystem.flipBit(segment.path, at: Int(lost.offset), bit: 0))
+        for expected in [LostRecords.Condition.unaccepted, .unaccepted, .none] as [LostRecords.Condition] {
+            let again = try Self.open(fileSystem, index)
+            again.lostRecords.place(someRingsAreSingle: true, allRingsAreSingle: true)
+            again.lostRecords.noteObjectsCompared(on: again)
+            #expect(again.lostRecords.condition == expected && !again.isUncertain && !again.mayLackRows)
+            #expect(try again.version(of: key(1)).kind == .absent && again.text(2) == "later")
+            // Not at the first start.
+            if try again.version(of: key(3)).kind == .live { try again.lostRecords.accept(on: again) }
+            again.put(3, at: 40, "new")
+            again.close()
+        }
     }
 
     /// Where more than one bit changed, the very end of the log passes for a write that was under way when the power failed.

@@ -55,6 +55,14 @@ struct DeviceLocatorTests {
         #expect(places == ["awaited", "awaited", "awaited"])
     }
 
+    @Test mutating func anEmptyPathDoesNotTakeThePlaceOfALastCopy() {
+        put(0, at: "/0")
+        locator.contents["/2"] = .newDisk
+        locator.holdsLastReplicas = true
+        #expect(locator.missing.map(\.id) == [1, 2])
+        #expect(places == ["/0", "awaited", "/2"])
+    }
+
     @Test mutating func aReplacedDiskIsNotTakenBack() {
         put(0, at: "/0")
         locator.devices[0] = NodeDevice(id: 0, name: "d0", directory: "/new")

@@ -45,8 +45,15 @@ struct AcceptLossCommand: ParsableCommand {
             let losses = try LossHealth(client, in: ClusterDirectory(store.data), nodes: try NodeView.all(map, client))
             let discarded = try losses.discard(on: found, of: node)
             if !store.json { for name in discarded { print("Gave up \(name).") } }
-            let reports = try ListingRepairRun(client, data: store.data, waiting: Self.backfillTime).run { _ in true }
-                .reports
+            let reports: [ListingRepair.Report]
+            do {
+                reports = try ListingRepairRun(client, data: store.data, waiting: Self.backfillTime).run { _ in true }
+                    .reports
+            } catch {
+                let next = status.state == "records lost" ? "this command again" : "`ringfort bucket repair --all`"
+                throw CommandError(
+                    "the listings are not repaired yet (\(error)). Once the cluster has settled, run \(next)")
+            }
             // Last, so that `doctor` reports the loss until the listings match the objects.
             try losses.acceptLostRecords(on: found, of: node)
             return (discarded, reports.filter { $0.removed > 0 || !$0.losses.isEmpty })

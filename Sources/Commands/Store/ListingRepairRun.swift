@@ -13,7 +13,7 @@ struct ListingRepairRun {
 
     private static let progressInterval = Duration.seconds(5)
 
-    /// - Parameter waiting: how long it waits for all devices to be in sync.
+    /// - Parameter waiting: how long it waits for a rebalance to end.
     init(_ client: ClusterClient, data: String, waiting: Duration = .zero) {
         self.client = client
         self.data = data
@@ -29,7 +29,7 @@ struct ListingRepairRun {
 
     private func repair(_ isWanted: (BucketName) -> Bool) throws -> (reports: [ListingRepair.Report], damaged: Int) {
         let deadline = ContinuousClock.now + waiting
-        while ContinuousClock.now < deadline, (try? readyRings()) == nil { usleep(500_000) }
+        while ContinuousClock.now < deadline, try client.map().previous != nil { usleep(500_000) }
         let rings = try readyRings()
         var isScanConfirmed = false
         var lastMessage = ContinuousClock.now

@@ -40,8 +40,15 @@ extension ContainerServer {
             log.submit(write, isPatient: isPatient, reserveAccess: reserveAccess, completion: completion)
         case .behind(let source?):
             submit(write, to: log, at: table, after: source, isPatient: isPatient, call: call, completion: completion)
-        case .foreign: call.reply(.failed(StorageFailure(.busy, "the partition is not this device's")))
+        case .foreign: call.reply(.failed(Self.notOwn))
         }
+    }
+
+    fileprivate static let notOwn = StorageFailure(.busy, "the partition is not this device's")
+
+    /// Whether the table has gone to another device during a commit. That one may have caught up without the write.
+    fileprivate func hasLeft(_ table: TableAddress) -> Bool {
+        devices[table.device]?.standing(table.kind.space, table.hash) == .foreign
     }
 
     func updateTable(_ update: UpdateTable, call: ServerCall) {
@@ -236,6 +243,7 @@ private final class RowWrite: WriteCompletion, @unchecked Sendable {
 
     func completed(_ outcome: WriteOutcome) {
         switch outcome {
+        case .stored where server.hasLeft(put.table): call.reply(.failed(ContainerServer.notOwn))
         case .fenced: server.forward(put, call: call)
         case .stored where mayBeFenced, .superseded where mayBeFenced: server.forward(put, call: call)
         case .stored:
@@ -283,6 +291,7 @@ private final class TableChange: WriteCompletion, @unchecked Sendable {
 
     func completed(_ outcome: WriteOutcome) {
         switch outcome {
+        case .stored where server.hasLeft(table): call.reply(.failed(ContainerServer.notOwn))
         case .stored:
             server.noteChange(of: table)
             call.reply(.tableStored(created: created))

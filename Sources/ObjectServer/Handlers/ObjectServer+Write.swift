@@ -94,7 +94,8 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     private let row: ContainerRow
     private var position: LogPosition?
     private var hasReplied = false
-    private var device: UInt16 = 0
+    private var isListedHere = false
+    private var address: ObjectAddress?
     private var reservationWait = ReservationWait()
     /// It had been stored by somebody else, who read it elsewhere: a body that came with it belongs to no object.
     private(set) var wasReplaced = false
@@ -118,7 +119,7 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
 
     /// Writes to the device of `log`. One that is behind asks the others first: whoever writes is told of what is newer, and writes again above that.
     func submit(_ write: consuming Write, at address: ObjectAddress) {
-        device = address.device
+        self.address = address
         guard log.isUncertain, case .wanted = row,
             case .behind(let source) = log.standing(of: ObjectKey(policy: address.policy, hash: address.hash))
         else { return submit(write) }
@@ -133,7 +134,7 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     }
 
     private func submit(_ write: consuming Write) {
-        if case .wanted(let put) = row, put.table.device == device,
+        if case .wanted(let put) = row, put.table.device == address?.device,
             let both = server.rowsBeside?.write(write, put, log)
         {
             return log.submit(both, isPatient: isPatient, reserveAccess: reserveAccess, completion: self)
@@ -148,6 +149,7 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
             updateRow()
         case .listed(let position):
             self.position = position
+            isListedHere = true
             if case .wanted(let put) = row { server.rowsBeside?.stored(put.table) }
             confirm()
             reply(.stored(rowStored: true))
@@ -206,6 +208,13 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
         }
     }
 
+    /// Whether the partition has gone to another device during the commit. That one may have caught up without the write.
+    private var hasLeft: Bool {
+        guard case .wanted(let put) = row, let address else { return false }
+        return log.standing(.objects(address.policy), address.hash) == .foreign
+            || isListedHere && log.standing(.containers, put.table.hash) == .foreign
+    }
+
     private func confirm() {
         if let position { log.confirm(position) }
     }
@@ -213,6 +222,8 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     private func reply(_ reply: StorageReply) {
         guard !hasReplied else { return }
         hasReplied = true
+        var reply = reply
+        if case .stored = reply, hasLeft { reply = .failed(StorageFailure(.busy, "the partition is not this device's")) }
         if let onReply { onReply(reply) } else { call.reply(reply) }
     }
 }

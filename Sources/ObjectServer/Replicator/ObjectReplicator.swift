@@ -448,30 +448,36 @@ extension ObjectServer {
         guard let desk = fetchers.withLock({ $0 }) else {
             return call.reply(.failed(StorageFailure(.closing, "no replicator is running")))
         }
-        let ring = Fragment.isSpace(fetch.policy) ? nil : desk.rings()[fetch.policy]
+        desk.serve(fetch, for: log, call: call)
+    }
+}
+
+extension FetchDesk {
+    fileprivate func serve(_ fetch: FetchObjects, for log: DeviceLog, call: ServerCall) {
+        let ring = Fragment.isSpace(fetch.policy) ? nil : rings()[fetch.policy]
         let foreign = fetch.hashes.filter { ring?.primaries(of: $0).contains(Int(fetch.device)) == false }
-        guard !foreign.isEmpty else { return self.fetch(fetch, at: desk, call: call) }
+        guard !foreign.isEmpty else { return bring(fetch, call: call) }
         // The caller has newer rings. This device would hand the objects back, and then both would drop them.
         log.workers.run(on: call.eventLoop, inBackground: false) {
             try foreign.allSatisfy { try log.version(of: ObjectKey(policy: fetch.policy, hash: $0)).kind != .absent }
-        }.whenComplete { [self] hasThem in
-            if case .success(true) = hasThem { return self.fetch(fetch, at: desk, call: call) }
+        }.whenComplete { hasThem in
+            if case .success(true) = hasThem { return bring(fetch, call: call) }
             call.reply(.failed(StorageFailure(.busy, "the partition is not this device's")))
         }
     }
 
-    private func fetch(_ fetch: FetchObjects, at desk: FetchDesk, call: ServerCall) {
-        desk.eventLoop.execute {
+    private func bring(_ fetch: FetchObjects, call: ServerCall) {
+        eventLoop.execute {
             let versions = fetch.hashes.map {
                 ReplicaVersion(hash: $0, timestamp: Timestamp(rawValue: .max), kind: .live)
             }
             // The repair of a read asks for one object.
             let batches = versions.parts(of: ObjectsQuery.maximumHashes).map {
-                desk.fetcher.fetch(
+                fetcher.fetch(
                     $0, policy: fetch.policy, to: fetch.device, from: fetch.source, reserveAccess: fetch.reserveAccess,
- isAwaited: versions.count == 1)
+                    isAwaited: versions.count == 1)
             }
-            EventLoopFuture.whenAllSucceed(batches, on: desk.eventLoop).whenComplete { result in
+            EventLoopFuture.whenAllSucceed(batches, on: eventLoop).whenComplete { result in
                 let flags = ((try? result.get()) ?? []).joined().map { outcome in
                     if case .stored = outcome { true } else { false }
                 }

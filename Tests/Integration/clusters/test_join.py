@@ -237,6 +237,26 @@ class ChangeTests(JoinTestCase):
 
 
 class LostMajorityTests(JoinTestCase):
+    def test_the_last_of_three_has_one_disk(self):
+        self.grow("two", "three")
+        one, two, three = self.nodes
+        self.objects_everywhere("before")
+        ringfort("rebalance", "status", "--data", two.data, "--watch", "--timeout", 120, timeout=130)
+        one.kill()
+        three.kill()
+        self.assertIn("may lose their latest writes", ringfort("node", "forget", "--data", two.data, "one", "three").stderr)
+        self.assertIn("ringfort device add", ringfort("doctor", "--data", two.data, check=False).stdout)
+        for name in "xy":
+            (self.scratch / name).mkdir()
+            ringfort("device", "add", "--data", two.data, self.scratch / name)
+        ringfort("rebalance", "status", "--data", two.data, "--watch", "--timeout", 120, timeout=130)
+        client = two.client()
+        self.addCleanup(client.close)
+        for index in range(3):
+            self.assertEqual(client.names(f"/before-{index}"), ["0", "1", "2", "3"])
+            for number in range(4):
+                self.assertEqual(client("GET", f"/before-{index}/{number}").body, f"before {index} {number}".encode() * 1000)
+
     def test_one_of_two_is_lost(self):
         """The other can't decide anything, until it is told that the first won't come back."""
         self.grow("two")

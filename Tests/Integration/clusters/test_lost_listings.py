@@ -86,6 +86,7 @@ class LostListingTests(JoinTestCase):
             if device.name != survivor:
                 shutil.rmtree(device)
                 device.mkdir()
+                (device / "new-disk").touch()
         node.start()
 
     def test_listings_gain_replicas_and_survive_what_their_objects_do(self):

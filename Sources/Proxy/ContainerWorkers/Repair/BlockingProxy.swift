@@ -101,10 +101,12 @@ struct BlockingProxy {
     }
 
     /// Visits each page of a listing.
-    func forEachPage(of table: TableTarget, _ visit: (TablePage) throws -> Void) throws {
+    func forEachPage(of table: TableTarget, includesDeleted: Bool = false, _ visit: (TablePage) throws -> Void) throws {
         var next: [UInt8]? = []
         while let marker = next {
-            let page: TablePage = try run { TablePage.read($0, table, after: marker, limit: 1_000, completion: $1) }
+            let page: TablePage = try run {
+                TablePage.read($0, table, after: marker, limit: 1_000, includesDeleted: includesDeleted, completion: $1)
+            }
             try visit(page)
             next = page.next
         }

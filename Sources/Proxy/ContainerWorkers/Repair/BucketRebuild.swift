@@ -131,9 +131,10 @@ final class BucketRebuild {
         try protect(head)
         let counted = try proxy.now()
         var isLive = false
-        try proxy.forEachPage(of: before.target) { page in
+        try proxy.forEachPage(of: before.target, includesDeleted: true) { page in
             isLive = page.state.isLive
-            try prune(page.rows, policy: head.policy)
+            try prune(page.rows.filter { !$0.deleted }, policy: head.policy)
+            try revive(page.rows.filter(\.deleted), policy: head.policy)
         }
         guard isLive else { return nil }
         if !report.losses.isEmpty || before.accountRow == nil { try listInAccount(head, at: counted) }
@@ -178,9 +179,32 @@ final class BucketRebuild {
         }
     }
 
+    /// Lists the objects again whose deletion has reached the listing, but no surviving replica.
+    private func revive(_ deleted: [TableRow], policy: UInt8) throws {
+        var rows: [TableRow] = []
+        for case (let row, .success(let stored?)) in zip(deleted, try read(deleted.map(\.name), policy: policy))
+        where stored.timestamp < row.timestamp {
+            rows.append(
+                TableRow(
+                    object: stored.head, policy: row.policy, timestamp: row.timestamp.overruled(by: stored.timestamp)))
+        }
+        report.rows += Int64(rows.count)
+        report.objects += rows.reduce(0) { $0 + $1.count }
+        report.bytes += rows.reduce(0) { $0 + $1.bytes }
+        try deliver(rows)
+    }
+
     private func prune(_ rows: [TableRow], policy: UInt8) throws {
         var gone: [TableRow] = []
         var readings = try read(rows.map(\.name), policy: policy)
+        // An older version of an object may have outlived the one that its row describes.
+        var corrected: [[UInt8]: TableRow] = [:]
+        for case (let row, .success(let stored?)) in zip(rows, readings) where stored.timestamp < row.timestamp {
+            var actual = TableRow(object: stored.head, policy: row.policy, timestamp: row.timestamp)
+            guard actual != row else { continue }
+            actual.timestamp = row.timestamp.overruled(by: stored.timestamp)
+            corrected[row.name] = actual
+        }
         // A key is gone with its current version. No older one takes its place unasked.
         let pointers: [(index: Int, version: [UInt8])] = rows.indices.compactMap { index in
             guard case .success(let key?) = readings[index], let id = key.head.currentVersion else { return nil }
@@ -191,16 +215,18 @@ final class BucketRebuild {
         }
         for (row, reading) in zip(rows, readings) {
             if case .success(nil) = reading {
+                corrected[row.name] = nil
                 // Of two rows with one timestamp the deletion wins, and a later write wins over both.
                 gone.append(TableRow(removed: row.name, policy: row.policy, timestamp: row.timestamp))
                 report.noteRemoved(row.name)
             } else {
+                let row = corrected[row.name] ?? row
                 report.rows += 1
                 report.objects += row.count
                 report.bytes += row.bytes
             }
         }
-        try deliver(gone)
+        try deliver(gone + corrected.values)
     }
 
     /// - Parameter time: before the rows were counted, so that any later report or deletion of the bucket wins.

@@ -1,0 +1,119 @@
+import Ring
+import StorageWire
+import Testing
+
+@testable import ClusterMap
+
+struct LastCopiesTests {
+    private static let now = 1_000_000
+
+    private func store(replicas: Int, devices: Int) throws -> ClusterMap {
+        var builder = try RingBuilder(partPower: 9, replicas: Double(replicas), minPartHours: 1)
+        for id in 0..<devices {
+            try builder.add(RingDevice(zone: id, ip: "10.0.0.1", port: 6200, device: "d\(id)", weight: 100))
+        }
+        try builder.rebalance(now: 1)
+        return try ClusterMap.first(
+            clusterID: "c", node: ClusterMapTests.node(ClusterMapTests.first, "a", zone: 1),
+            builders: PerRing(account: builder, container: builder, objects: [builder]))
+    }
+
+    private func adding(_ name: String, to map: ClusterMap, node: String = "a", now: Int = now) throws -> ClusterMap {
+        try map.applying(
+            .addDevice(node: node, NewDevice(name: name, path: "/\(name)", weight: 100)), id: name, now: now
+        ).map
+    }
+
+    private func statuses(_ map: ClusterMap, missing: Set<Int> = [], behind: [Int: Int64] = [:]) -> [String: NodeStatus]
+    {
+        Dictionary(grouping: map.devices.filter { !missing.contains($0.id) }, by: \.node).mapValues { devices in
+            NodeStatus(
+                ringsVersion: map.version,
+                devices: devices.map {
+                    DeviceStatus(
+                        device: UInt16($0.id), name: $0.name, state: "ok", totalBytes: 1, freeBytes: 1, objects: 1,
+                        tombstones: 0, rows: 0, liveBytes: 0, garbageBytes: 0, queueDepth: 0, pendingUpdates: 0,
+                        quarantined: 0, commits: 0, committedRecords: 0, behindPartitions: behind[$0.id] ?? 0,
+                        misplacedObjects: 0, misplacedBytes: 0, misplacedTables: 0, settledVersion: Int64(map.version))
+                })
+        }
+    }
+
+    private func refusal(_ change: MapChange, _ map: ClusterMap, _ statuses: [String: NodeStatus]) -> String? {
+        do { _ = try LastCopies.check(change, in: map, statuses: statuses, force: false) } catch {
+            return error.description
+        }
+        return nil
+    }
+
+    @Test func theOnlyCopyIsReplacedOnlyByForce() throws {
+        let map = try store(replicas: 1, devices: 2)
+        let replace = MapChange.replaceDevice(id: 0, path: "/new")
+        #expect(refusal(replace, map, statuses(map))?.contains("`ringfort device drain a/d0`") == true)
+        #expect(refusal(replace, map, statuses(map, missing: [0]))?.contains("Bring its disk back") == true)
+        let copies = try LastCopies.check(replace, in: map, statuses: statuses(map), force: true)
+        let subjects = ["accounts", "bucket listings", "policy Policy-0"]
+        #expect(copies.lines == subjects.map { "256 of 512 partitions of \($0) lose their last copy" })
+    }
+
+    @Test(arguments: [2, 3]) func aLostDiskIsReplacedWhileAnyReplicaIsInSync(replicas: Int) throws {
+        let map = try store(replicas: replicas, devices: replicas)
+        let replace = MapChange.replaceDevice(id: 0, path: "/new")
+        #expect(try LastCopies.check(replace, in: map, statuses: statuses(map), force: false).lines.isEmpty)
+        let lost = Set(0..<replicas - 1)
+        let copies = try LastCopies.check(replace, in: map, statuses: statuses(map, missing: lost), force: false)
+        #expect(copies.losses.map(\.outdated) == (replicas == 3 ? [512, 512, 512] : []))
+        #expect(refusal(replace, map, statuses(map, missing: lost, behind: [replicas - 1: 1])) != nil)
+    }
+
+    @Test func aFormerHolderHasTheLastCopyUntilItsSuccessorIsInSync() throws {
+        let map = try adding("new", to: store(replicas: 1, devices: 1)).applying(
+            .drainDevice(id: 0), id: "d", now: Self.now
+        ).map
+        func gone(_ statuses: [String: NodeStatus]) throws -> Int? {
+            try LastCopies.check(.removeDevice(id: 0, force: true), in: map, statuses: statuses, force: true).losses
+                .last?.gone
+        }
+        #expect(try gone(statuses(map, behind: [1: 5])) == 512)
+        #expect(try gone(statuses(map)) == nil)
+        // Its node does not know yet that it lacks anything.
+        var early = statuses(map)
+        early[ClusterMapTests.first]?.ringsVersion = 1
+        #expect(try gone(early) == 512)
+        #expect(refusal(.rebalance(settled: true), map, statuses(map, behind: [1: 5]))?.contains("--force") == true)
+    }
+
+    @Test func tooFewFragmentsAreALoss() throws {
+        var map = try store(replicas: 3, devices: 6)
+        map = try map.applying(
+            .addPolicy(MapPolicy(name: "coded", erasure: ErasureScheme("5+1")), replicas: nil), id: "p", now: Self.now
+        ).map
+        let text = refusal(.replaceDevice(id: 0, path: "/new"), map, statuses(map, missing: [0, 1]))
+        #expect(text?.contains("of policy coded lose their last copy") == true)
+        #expect(text?.contains("of policy Policy-0 lose") == false)
+    }
+
+    /// Its next holder would know only the last one, and miss what is still on the first.
+    @Test func aSingleReplicaMovesAgainOnlyAfterItHasSettled() throws {
+        let first = try store(replicas: 1, devices: 1)
+        let moving = try adding("b", to: first)
+        let later = try adding("c", to: moving, now: Self.now + 86_400)
+        let (before, after) = (moving.rings.objects[0], later.rings.objects[0])
+        #expect((0..<512).allSatisfy { !before.primaries(of: $0).contains(1) || after.primaries(of: $0).contains(1) })
+        #expect(later.previous?.objects[0].version == first.rings.objects[0].version)
+    }
+
+    @Test func theLastOfThreeNodesForgetsTheOthersAndGetsNewDisks() throws {
+        var map = try store(replicas: 3, devices: 3)
+        let node = ClusterMapTests.node(ClusterMapTests.second, "bb")
+        let device = NewDevice(name: "d", path: "/d", weight: 100)
+        map = try map.applying(
+            .addNode(node, devices: [device], token: ClusterMapTests.token("t", node: node.id)), id: "j", now: Self.now
+        ).map
+        let forget = MapChange.forgetNodes(names: ["a"])
+        #expect(refusal(forget, map, statuses(map, missing: [0, 1, 2]))?.contains("--force") == true)
+        map = try map.applying(forget, id: "f", now: Self.now).map
+        for name in ["x", "y"] { map = try adding(name, to: map, node: "bb") }
+        #expect(map.rings.all.allSatisfy { $0.partitions(withFewerThan: 3, of: [3, 4, 5]).isEmpty })
+    }
+}

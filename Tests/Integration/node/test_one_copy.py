@@ -1,0 +1,157 @@
+"""A store with one copy: disks that are replaced, late, lost or damaged."""
+# run.py: level=ci part=store
+
+import json
+import shutil
+import unittest
+
+from botocore.exceptions import ClientError
+from harness.nodes import Node
+from harness.operating import run, scratch_directory
+from harness.ringfort import ringfort
+from harness.s3 import connect
+from harness.waiting import eventually
+
+BUCKETS = [f"bucket-{number}" for number in range(12)]
+
+
+class OneCopyTests(unittest.TestCase):
+    def start(self, disks):
+        self.scratch = scratch_directory(self.addCleanup)
+        self.disks = [self.scratch / name for name in disks]
+        options = [word for disk in self.disks for word in ("--device", disk)]
+        for disk in self.disks:
+            disk.mkdir()
+        self.node = Node(self.scratch, "one")
+        self.addCleanup(self.node.kill)
+        self.node.up("--replicas", 1, *options)
+        self.s3 = connect(self.node, retries={"total_max_attempts": 1})
+        self.addCleanup(self.s3.close)
+        for bucket in BUCKETS:
+            self.s3.create_bucket(Bucket=bucket)
+            self.s3.put_object(Bucket=bucket, Key="key", Body=f"body of {bucket}.".encode())
+
+    def command(self, *words):
+        return ringfort(*words, "--data", self.node.data)
+
+    def refusal(self, *words):
+        done = run(*words, "--data", self.node.data)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        return done.stderr
+
+    def settle(self):
+        self.command("rebalance", "status", "--watch", "--timeout", 55)
+
+    def problems(self):
+        findings = json.loads(run("doctor", "--json", "--data", self.node.data).stdout)["findings"]
+        return {one["check"]: one["fix"] for one in findings if one["severity"] == "problem"}
+
+    def read(self, bucket, key="key"):
+        try:
+            return self.s3.get_object(Bucket=bucket, Key=key)["Body"].read().decode()
+        except ClientError as error:
+            return error.response["ResponseMetadata"]["HTTPStatusCode"]
+
+    def listed(self, bucket):
+        return [one["Key"] for one in self.s3.list_objects_v2(Bucket=bucket).get("Contents", [])]
+
+    def assert_whole(self, buckets=BUCKETS):
+        self.assertEqual([self.read(name) for name in buckets], [f"body of {name}." for name in buckets])
+        self.assertEqual([self.listed(name) for name in buckets], [["key"]] * len(buckets))
+        self.assert_writable()
+
+    def assert_writable(self):
+        for number in range(8):
+            self.s3.create_bucket(Bucket=f"new-{number}")
+            self.assertEqual(self.read(f"new-{number}"), 404)
+            self.s3.put_object(Bucket=f"new-{number}", Key="key", Body=b"1", IfNoneMatch="*")
+            self.s3.delete_object(Bucket=f"new-{number}", Key="key")
+
+    def flip(self, bucket, in_header):
+        """Changes one bit of the object's record, while the node is down."""
+        for segment in self.disks[0].glob("log/*.segment"):
+            with open(segment, "r+b") as file:
+                contents = file.read(1 << 20)
+                if (place := contents.find(f"body of {bucket}.".encode())) >= 0:
+                    place = contents.rfind(b"RFDO", 0, place) + 40 if in_header else place
+                    file.seek(place)
+                    return file.write(bytes([contents[place] ^ 1]))
+        self.fail("the record is not in the log")
+
+    def test_replacing_the_only_disk_is_refused_and_the_advice_moves_the_data(self):
+        self.start(["a"])
+        larger = self.scratch / "larger"
+        larger.mkdir()
+        refusal = self.refusal("device", "replace", "a", "--with", larger)
+        self.assertRegex(refusal, r"(?s)partitions of policy Policy-0 lose their last copy.*device add.*device drain")
+        self.command("device", "add", larger)
+        self.command("device", "drain", "a")
+        self.settle()
+        self.command("device", "remove", "a")
+        shutil.rmtree(self.disks[0])
+        self.assert_whole()
+        self.assertEqual(self.problems(), {})
+
+    def test_an_empty_mount_point_waits_for_its_disk_which_then_serves(self):
+        self.start(["a", "b"])
+        self.node.stop()
+        self.disks[1].rename(self.scratch / "unmounted")
+        self.disks[1].mkdir()
+        self.node.start()
+        self.assertEqual({self.read(name) for name in BUCKETS} & {404, 503}, {503})
+        self.assertIn("device-missing", self.problems())
+        self.assertEqual(list(self.disks[1].iterdir()), [])
+        (self.scratch / "unmounted").replace(self.disks[1])
+        eventually(lambda: 503 not in map(self.read, BUCKETS), "the disk serves")
+        self.assert_whole()
+        self.settle()
+        self.assertEqual(self.problems(), {})
+
+    def test_the_rest_is_served_after_a_lost_disk_is_given_up(self):
+        self.start(["a", "b"])
+        self.node.stop()
+        kept = b"".join(segment.read_bytes()[: 1 << 20] for segment in self.disks[0].glob("log/*.segment"))
+        survivors = [name for name in BUCKETS if f"body of {name}.".encode() in kept]
+        shutil.rmtree(self.disks[1])
+        self.node.start()
+        self.assertIn("--force", self.refusal("device", "replace", "b", "--with", self.scratch / "new"))
+        self.assertIn("lose their last copy", self.command("device", "remove", "b", "--force").stderr)
+        self.settle()
+        self.command("bucket", "repair", "--all")
+        for name in survivors:
+            self.s3.create_bucket(Bucket=name)
+        self.assert_whole(survivors)
+        self.assertEqual(self.problems(), {})
+
+    def test_a_record_that_has_lost_its_name_costs_only_itself(self):
+        self.start(["a"])
+        self.node.kill()
+        self.flip(BUCKETS[3], in_header=True)
+        self.node.start()
+        self.assert_whole(BUCKETS[:3] + BUCKETS[4:])
+        self.assertIn("device accept-loss", self.problems()["records-lost"])
+        self.node.stop()
+        self.node.start()
+        self.assertIn("records-lost", self.problems())
+        self.assertRegex(self.command("device", "accept-loss", "a").stdout, rf"(?s){BUCKETS[3]}.*key")
+        self.assertEqual((self.read(BUCKETS[3]), self.listed(BUCKETS[3])), (404, []))
+        self.node.stop()
+        self.node.start()
+        self.assertEqual(self.problems(), {})
+        self.assertIn("no loss", self.refusal("device", "accept-loss", "a"))
+
+    def test_a_damaged_object_holds_up_further_replicas_until_its_loss_is_accepted(self):
+        self.start(["a"])
+        self.node.stop()
+        self.flip(BUCKETS[3], in_header=False)
+        self.node.start()
+        self.assertEqual(self.read(BUCKETS[3]), 503)
+        self.command("policy", "set", "Policy-0", "--replicas", 2)
+        (self.scratch / "b").mkdir()
+        self.command("device", "add", self.scratch / "b")
+        eventually(lambda: "device accept-loss" in self.problems().get("object-lost", ""), "doctor names the command")
+        self.assertIn(f"Gave up AUTH_admin/{BUCKETS[3]}/key.", self.command("device", "accept-loss", "a").stdout)
+        self.settle()
+        self.assertEqual((self.read(BUCKETS[3]), self.listed(BUCKETS[3])), (404, []))
+        self.assert_whole(BUCKETS[:3] + BUCKETS[4:])
+        self.assertEqual(self.problems(), {})
