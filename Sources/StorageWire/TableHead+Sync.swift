@@ -1,3 +1,4 @@
+internal import Glibc
 package import NIOCore
 
 /// What a container that is synced to another one keeps about that, beside its metadata. Clients never see it.
@@ -52,11 +53,16 @@ extension TableHead {
     package static func may(_ encoded: ByteBuffer, have name: [UInt8]) -> Bool {
         encoded.withUnsafeReadableBytes { bytes in
             name.withUnsafeBytes { name in
-                guard bytes.count >= name.count, let last = name.last else { return false }
-                return (name.count - 1..<bytes.count).contains { end in
-                    // The last letter is rarer than the first.
-                    bytes[end] == last && bytes[end + 1 - name.count...end].elementsEqual(name)
+                guard let base = bytes.baseAddress, let wanted = name.baseAddress, let last = name.last else {
+                    return false
                 }
+                var next = name.count - 1
+                // The last letter is rarer than the first.
+                while next < bytes.count, let found = memchr(base + next, Int32(last), bytes.count - next) {
+                    next = UnsafeRawPointer(found) - base + 1
+                    if memcmp(base + next - name.count, wanted, name.count) == 0 { return true }
+                }
+                return false
             }
         }
     }

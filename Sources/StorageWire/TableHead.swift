@@ -113,7 +113,8 @@ package struct TableHead: Equatable, Sendable {
             let present = metadata[index]
             let isNewer =
                 present.timestamp != item.timestamp
-                ? present.timestamp < item.timestamp : present.value.lexicographicallyPrecedes(item.value)
+                ? present.timestamp < item.timestamp
+                : present.value != item.value && present.value.lexicographicallyPrecedes(item.value)
             if isNewer { metadata[index] = item }
         } else {
             metadata.append(item)
