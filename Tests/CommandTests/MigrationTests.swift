@@ -57,6 +57,39 @@ struct MigrationTests {
         #expect(store.values == ["theirs": "x", "changed": "x"])
     }
 
+    @Test func aBucketInUseGetsOnlyUpdatesOfTheMigrationsOwnPolicy() throws {
+        #expect(try sync(store.item("policy", "1"), store.item("lifecycle", "1")) == [])
+        store.values["theirs"] = "x"
+        var items = ["policy", "new", "theirs"].map { store.item($0, "2") }
+        for index in items.indices { items[index].isAlwaysUpdated = true }
+        var held = ItemSync(record, isDryRun: false)
+        var conflicts: [String] = []
+        try held.run(items + [store.item("lifecycle", "2")], objection: { "in use" }) { conflicts.append($0.name) }
+        #expect(conflicts == ["new", "theirs", "lifecycle"])
+        #expect(store.values == ["policy": "2", "lifecycle": "1", "theirs": "x"])
+    }
+
+    @Test func aDenyMustBeInPlaceOrOnItsWay() throws {
+        let (allow, deny) = (#"{"Effect":"Allow","Resource":"*"}"#, #"{"Effect":"Deny","Resource":"secret/*"}"#)
+        func item(_ statements: String) throws -> MigrationItem {
+            let policy = try JSONValue(parsing: #"{"Statement":\#(statements)}"#.utf8)
+            var item = store.item("policy", policy.canonicalPolicy)
+            (item.restrictions, item.isAlwaysUpdated) = (policy.canonicalDenials, true)
+            return item
+        }
+        func lacks(_ statements: String) throws -> Bool {
+            try item(statements).lacksRestriction(recorded: record.entries["policy"])
+        }
+        #expect(try [allow, deny, "[\(allow),\(deny)]"].map(lacks) == [false, true, true])
+        store.values["policy"] = try item(allow).wanted
+        #expect(try lacks(deny))
+        store.values["policy"] = try item("[\(allow),\(deny)]").wanted
+        #expect(try !lacks(deny))
+        store.values = [:]
+        #expect(try sync(item(allow)) == [])
+        #expect(try !lacks(deny))
+    }
+
     @Test func aNamesakeWithAnotherSecretIsNotTakenOver() throws {
         store.values["user"] = "1"
         var user = store.item("user", "1")

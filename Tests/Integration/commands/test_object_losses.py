@@ -146,17 +146,61 @@ class MigrationTests(CommandTestCase):
     def versioning(self):
         return self.bucket.get_bucket_versioning().get("Status")
 
-    def test_settings_do_not_act_on_the_objects_of_others(self):
-        resource = f"arn:aws:s3:::{self.name}/*"
-        public = {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": resource}
-        self.old.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": [public]}))
-        self.old.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule("month", 30)]})
+    def set_policy(self, bucket, **patterns):
+        """Takes the keys that everybody may or may not read, by effect."""
+        reading = {"Principal": "*", "Action": "s3:GetObject"}
+        statements = [
+            {"Effect": effect, "Resource": f"arn:aws:s3:::{self.name}/{pattern}", **reading}
+            for effect, pattern in patterns.items()
+        ]
+        bucket.put_bucket_policy(Policy=json.dumps({"Version": "2012-10-17", "Statement": statements}))
+
+    def encrypt_source(self):
         encryption = {"Rules": [{"ApplyServerSideEncryptionByDefault": {"SSEAlgorithm": "AES256"}}]}
         self.old.put_bucket_encryption(ServerSideEncryptionConfiguration=encryption)
+
+    def assert_needs(self, setting, *options):
+        reason = self.migrate(*options, status=1)["failures"][0]["reason"]
+        self.assertRegex(reason, f"nothing was copied, because that needs the source's {setting}.*--adopt")
+
+    def test_nothing_is_copied_without_its_restrictions(self):
+        self.set_policy(self.old, Deny="secret/*")
+        self.encrypt_source()
+        self.put({"payroll": b"private"})
+        self.assert_needs("policy", "--dry-run")
+        self.assert_needs("policy")
+        self.assert_needs("encryption", "--skip", "policy")
+        self.set_policy(self.bucket, Deny="secret/*")
+        self.assert_needs("encryption")
+        self.assertEqual(list(self.objects()), ["payroll"])
+        self.migrate("--adopt", self.name)
+        self.old.put_object(Key="later", Body=b"2")
+        self.migrate()
+        self.assertEqual(list(self.objects()), ["later", "moved", "payroll"])
+
+    def test_its_own_policy_follows_the_source_into_a_bucket_in_use(self):
+        def status():
+            return call(self.store.port, "GET", f"/{self.name}/moved").status
+
+        self.set_policy(self.old, Allow="*")
+        self.migrate()
+        self.assertEqual(status(), 200)
+        self.put({"payroll": b"private"})
+        self.set_policy(self.old, Allow="*", Deny="mov*")
+        self.migrate()
+        self.assertEqual(status(), 403)
+        self.set_policy(self.old, Allow="public/*")
+        self.encrypt_source()
+        self.assert_needs("encryption")
+        self.assertEqual(call(self.store.port, "GET", f"/{self.name}/payroll").status, 403)
+
+    def test_settings_do_not_act_on_the_objects_of_others(self):
+        self.set_policy(self.old, Allow="*")
+        self.old.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule("month", 30)]})
         self.put({"payroll": b"private"})
         before = self.json("bucket", "show", self.name)
-        self.assertEqual(self.held_back("--dry-run", status=0), ["encryption", "lifecycle", "policy"])
-        self.assertEqual(self.held_back(), ["encryption", "lifecycle", "policy"])
+        self.assertEqual(self.held_back("--dry-run", status=0), ["lifecycle", "policy"])
+        self.assertEqual(self.held_back(), ["lifecycle", "policy"])
         self.assertEqual(self.json("bucket", "show", self.name), before)
         self.assertEqual(self.objects(), {"moved": b"1", "payroll": b"private"})
 

@@ -24,7 +24,7 @@ struct BucketItems {
         case .quota: return try source.isMinIO ? quota() : nil
         case .retention: return try retention()
         case .lifecycle: return try setting(part, "lifecycle", "LifecycleConfiguration", Self.withoutTransitions)
-        case .encryption: return try setting(part, "encryption", "ServerSideEncryptionConfiguration", Self.withKeyNames)
+        case .encryption: return try encryption()
         case .tags: return try setting(part, "tagging", "Tagging")
         case .cors: return try setting(part, "cors", "CORSConfiguration")
         case .website: return try setting(part, "website", "WebsiteConfiguration")
@@ -99,6 +99,12 @@ struct BucketItems {
         try client.send(body.map { request.with(body: $0) } ?? request)
     }
 
+    private func encryption() throws -> MigrationItem {
+        var item = try setting(.encryption, "encryption", "ServerSideEncryptionConfiguration", Self.withKeyNames)
+        item.restrictions = item.wanted.map { [$0] } ?? []
+        return item
+    }
+
     private func policy() throws -> MigrationItem {
         func read(_ client: S3Client) throws -> JSONValue? {
             let request = S3Request("GET", bucket, query: ["policy": ""])
@@ -111,11 +117,15 @@ struct BucketItems {
             guard source.isMinIO else { return policy }
             return try JSONValue(parsing: MinIOPolicy.translate(bucketPolicy: policy.encoded, account: account))
         }
-        return item(.policy, wanted: wanted?.canonicalPolicy) {
+        var policy = item(.policy, wanted: wanted?.canonicalPolicy) {
             try read(client)?.canonicalPolicy
         } write: {
             try put("policy", wanted?.encoded)
         }
+        policy.restrictions = wanted?.canonicalDenials ?? []
+        // Otherwise access that was revoked at the source would remain here.
+        policy.isAlwaysUpdated = true
+        return policy
     }
 
     private func quota() throws -> MigrationItem {

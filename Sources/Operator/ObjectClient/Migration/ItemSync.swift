@@ -17,7 +17,8 @@ struct ItemSync {
 
     /// An item can need only those of an earlier call. Throws if the store here is unreachable.
     ///
-    /// - Parameter objection: says why no item may be written. Those of an earlier run may still be deleted.
+    /// - Parameter objection: says why no item may be written. Those of an earlier run may still be deleted,
+    ///   and updated if they say so.
     mutating func run(
         _ items: [MigrationItem], objection: () throws -> String? = { nil }, onFinding: (ImportFinding) -> Void
     )
@@ -27,7 +28,7 @@ struct ItemSync {
         for item in items where item.wanted != nil || record.entries[item.name] != nil {
             do {
                 guard let exists = try plan(item, onFinding) else { continue }
-                if item.wanted != nil, let reason = try objection() {
+                if item.wanted != nil, !(exists && item.isAlwaysUpdated), let reason = try objection() {
                     report(.conflict, item, reason, onFinding)
                 } else {
                     due.append((item, exists))

@@ -158,8 +158,28 @@ package struct Migration {
         }
         record.buckets[bucket.bucket] = isNew || record.buckets[bucket.bucket] == true
         try record.save()
+        if !isNew { try requireRestrictions(of: bucket) }
         if bucketsHere.contains(bucket) { try prepareVersions(of: bucket, sourceVersioning: versioning) }
         try sync([.encryption], of: bucket)
+    }
+
+    /// The users' grants are moved in any case, so no object is copied without the settings that protect it.
+    private mutating func requireRestrictions(of bucket: S3Location) throws {
+        for part in [Part.policy, .encryption] where !options.skipped.contains(part) {
+            let recorded = record.entries[BucketItems.name(part, of: bucket)]
+            // A setting that cannot be read may be a restriction.
+            if (try? items(of: bucket).item(part)?.lacksRestriction(recorded: recorded)) != false {
+                try requireConsent(to: "the source's \(part.rawValue)", in: bucket)
+            }
+        }
+    }
+
+    /// Throws if the copies need a setting that is held back.
+    private mutating func requireConsent(to setting: String, in bucket: S3Location) throws {
+        guard let cause = try objection(to: bucket) else { return }
+        // The bucket is left out from here on, but a policy of an earlier run still follows the source.
+        try sync([.policy], of: bucket)
+        throw CommandError("nothing was copied, because that needs \(setting). It is \(cause)")
     }
 
     /// Turns on versioning and object lock, and decides whether versioning is suspended afterwards.
@@ -178,9 +198,7 @@ package struct Migration {
         }
         if lacksLock || wanted != present {
             let name = lacksLock ? "object lock" : "versioning"
-            if let cause = try objection(to: bucket) {
-                throw CommandError("nothing was copied, because that needs \(name). It is \(cause)")
-            }
+            try requireConsent(to: name, in: bucket)
             note(ImportFinding(kind: lacksLock || present == .off ? .missing : .outdated, name: "\(bucket) \(name)"))
         }
         guard !isDryRun else { return }

@@ -17,6 +17,10 @@ struct MigrationItem {
     var hasSecret: () throws -> Bool = { true }
     /// The items without which it would have other rights than at the source.
     var needs: [String] = []
+    /// The parts of `wanted` that protect a bucket's objects.
+    var restrictions: [String] = []
+    /// Whether the migration updates what it has written even in a bucket that holds the objects of others.
+    var isAlwaysUpdated = false
 
     enum Step {
         case none, write, conflict
@@ -34,6 +38,15 @@ struct MigrationItem {
         return recorded.source == entry(found: found).source ? .none : .write
     }
 
+    /// Whether one of its restrictions would be missing here if the bucket's settings were held back.
+    func lacksRestriction(recorded: MigrationRecord.Entry?) throws -> Bool {
+        guard !restrictions.isEmpty else { return false }
+        guard let found = try read() else { return true }
+        let next = step(found: found, recorded: recorded)
+        if next == .none || next == .write && isAlwaysUpdated { return false }
+        return !restrictions.allSatisfy { found.contains($0) }
+    }
+
     /// For an item that is up to date.
     func entry(found: String?) -> MigrationRecord.Entry {
         MigrationRecord.Entry(source: Self.digest(wanted.map { "\(name) \($0) \(secret)" }), target: Self.digest(found))
@@ -43,6 +56,13 @@ struct MigrationItem {
 }
 
 extension JSONValue {
+    /// A policy's `Deny` statements, as they appear in `canonicalPolicy`.
+    var canonicalDenials: [String] {
+        guard let statements = self["Statement"] else { return [] }
+        return (statements.array ?? [statements]).filter { $0["Effect"]?.string?.lowercased() == "deny" }
+            .map(\.canonicalPolicy)
+    }
+
     /// The same for policies that differ only in order, in empty members, or in lists of one element.
     var canonicalPolicy: String {
         switch self {
