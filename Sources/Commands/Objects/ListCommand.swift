@@ -26,6 +26,9 @@ struct ListCommand: EndpointCommand {
     func run(_ client: S3Client) throws {
         var count = 0
         func show(_ entry: ObjectEntry, as name: String) {
+            var entry = entry
+            // So that --at with a version's time finds that version.
+            if versions.versions { entry.modified = entry.existsFrom }
             print(access.json ? (count == 0 ? "[" : ",\n") + entry.json.text : row(entry, name), terminator: "")
             count += 1
         }

@@ -3,6 +3,7 @@
 
 import datetime
 import json
+import math
 import os
 import pathlib
 import tempfile
@@ -31,7 +32,7 @@ class AnyEndpoint:
     def checkpoint(self):
         """Returns a time after every write so far, and before any later one."""
         latest = max(row["modified"] for row in self.json("ls", "-r", "--versions", self.url))
-        eventually(lambda: time.time() > datetime.datetime.fromisoformat(latest).timestamp() + 1.05, "a new second")
+        eventually(lambda: time.time() > datetime.datetime.fromisoformat(latest).timestamp() + 0.05, "a new second")
         return latest
 
     def test_list_and_add_up(self):
@@ -446,6 +447,18 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         expiries = [swift("HEAD", f"{base}/{key}").headers["X-Delete-At"] for key in ("expiring", "spared")]
         self.assertEqual(expiries, [later, None])
         self.assertEqual(self.text("bucket", "rewind", self.name, "--to", before), "5 unchanged.\n")
+
+    def test_a_rewind_undoes_the_second_that_follows_its_time(self):
+        self.command("bucket", "set", self.name, "--versioning", "on")
+        self.put({"key": b"old"})
+        self.checkpoint()
+        deleted = self.bucket.delete_object(Key="key")["VersionId"]
+        # The last whole second before the time in the id.
+        second = math.ceil(float(deleted.partition("_")[0])) - 1
+        before = datetime.datetime.fromtimestamp(second, datetime.UTC).isoformat()
+        self.assertEqual(self.text("cat", f"{self.url}/key", "--at", before), "old")
+        self.command("bucket", "rewind", self.name, "--to", before)
+        self.assertEqual(self.objects(), {"key": b"old"})
 
     def test_a_rewind_restores_a_key_that_the_expirer_has_not_removed_yet(self):
         self.command("bucket", "set", self.name, "--versioning", "on")

@@ -32,6 +32,11 @@ package struct ObjectEntry: Sendable {
         return stamp.seconds * 1000 == milliseconds && stamp.ticks > milliseconds * 100
     }
 
+    /// The first whole second at which this version existed. A Ringfort lists the second before it.
+    package var existsFrom: ObjectTime? {
+        modified.map { followsListedSecond ? ObjectTime(seconds: $0.seconds + 1) : $0 }
+    }
+
     static func unquoted(_ etag: String) -> String { etag.utf8.filter { $0 != UInt8(ascii: "\"") }.text }
 
     static func size(_ text: String) throws -> Int64 {
@@ -51,7 +56,7 @@ struct ObjectHistory: Sendable {
 
     /// `nil` if the object was deleted then, or not yet written.
     func version(at time: ObjectTime) -> ObjectEntry? {
-        let earlier = entries.filter { entry in entry.modified.map { $0 <= time } == true }
+        let earlier = entries.filter { entry in entry.existsFrom.map { $0 <= time } == true }
         // Some endpoints list delete markers apart from versions, so the order only breaks ties.
         let newest = earlier.compactMap(\.modified).max()
         let found = earlier.first(where: \.isLatest) ?? earlier.first { $0.modified == newest }

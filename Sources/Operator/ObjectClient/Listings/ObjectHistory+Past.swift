@@ -22,7 +22,9 @@ extension ObjectHistory {
         for (index, entry) in entries.enumerated() where entry.kind == .object {
             guard let seconds = entry.secondsOfID, seconds <= time.seconds, let listed = entry.modified, listed > time
             else { continue }
-            history.entries[index].modified = try stored(entry)?.written ?? listed
+            guard let written = try stored(entry)?.written else { continue }
+            history.entries[index].modified = written
+            history.entries[index].milliseconds = written.seconds &* 1000
         }
         return history
     }
