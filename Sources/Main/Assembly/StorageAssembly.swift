@@ -162,7 +162,12 @@ final class StorageAssembly: Sendable {
                 return nil
             }
         }
-        do throws(SettingError) { services.use(try SettingsInForce(settings).settings, users: users) } catch {
+        do throws(SettingError) {
+            // Also if nothing is set: the workers then know that the last notification target has been removed.
+            var inForce = try SettingsInForce(settings).settings
+            if inForce == nil { inForce = try .init([:], proxies: 1) }
+            services.use(inForce, users: users)
+        } catch {
             logger.error(
                 "Failed to apply the cluster settings to the workers; keeping the previous ones",
                 metadata: ["error": "\(error)"])

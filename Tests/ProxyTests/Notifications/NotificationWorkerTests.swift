@@ -40,11 +40,54 @@ import Testing
         let cluster = try await TestCluster(formats: .current)
         #expect(await cluster.create().isStored)
         await cluster.addEvents(for: "gone")
-        try await cluster.notify(after: 2 * 86_400, nil)
+        let settings = try ProxySettings([:], proxies: 1)
+        try await cluster.notify(after: 2 * 86_400, settings)
         #expect(await cluster.waitingEvents() == 1)
-        try await cluster.notify(after: 4 * 86_400, nil)
+        let error = try await cluster.notify(after: 4 * 86_400, settings)
+        #expect(error.contains("dropped 1 event(s) for the removed target gone"))
         #expect(await cluster.waitingEvents() == 0)
         try await cluster.stop()
+    }
+
+    @Test func aProcessWithoutSettingsKeepsEvents() async throws {
+        let cluster = try await TestCluster(formats: .current)
+        #expect(await cluster.create().isStored)
+        await cluster.addEvents(for: "hook")
+        #expect(try await cluster.notify(after: Self.month, nil).contains("events wait for hook"))
+        #expect(await cluster.waitingEvents() == 1)
+        try await cluster.stop()
+    }
+
+    enum Destination: CaseIterable { case missing, unversioned, createdLater, original }
+
+    @Test(arguments: Destination.allCases)
+    func withoutRulesACopyGoesOnlyToItsOriginalDestination(_ destination: Destination) async throws {
+        try await TestProxy.run { proxy in
+            let cluster = proxy.cluster
+            @discardableResult
+            func send(_ line: String, _ body: String = "") async throws -> TestProxy.Response {
+                try await proxy.send(Door.s3(line, body: body).request(by: .owner))
+            }
+            func create(_ bucket: String, isVersioned: Bool = true) async throws {
+                #expect(try await send("PUT /\(bucket)").status == 200)
+                if isVersioned { #expect(try await send("PUT /\(bucket)?versioning", Door.versioning).status == 200) }
+            }
+            try await create("main")
+            if destination == .original || destination == .unversioned {
+                try await create("other", isVersioned: destination == .original)
+            }
+            #expect(try await send("PUT /main/key", Door.payload).status == 200)
+            let object = ObjectTarget(
+                cluster: cluster.cluster, policy: 0, account: TestProxy.account, container: "main".bytes, object: [1])
+            let order = #"{"key": "key", "version": "", "bucket": "other"}"#
+            await cluster.addEvents(for: ReplicaCopy.target.text, record: order, beside: object)
+            if destination == .createdLater { try await create("other") }
+
+            let table = TableTarget(cluster: cluster.cluster, account: TestProxy.account, container: "main".bytes)
+            #expect(try await cluster.notify(after: 60, nil, in: table) == "")
+            #expect(try await !proxy.contents().contains { $0.contains(ReplicaCopy.target.text) })
+            #expect(try await send("GET /other/key").status == (destination == .original ? 200 : 404))
+        }
     }
 
     @Test func aCopyWaitsForItsDestinationWithoutALimit() async throws {

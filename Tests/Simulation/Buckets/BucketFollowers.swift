@@ -63,9 +63,7 @@ final class BucketFollowers {
             throw Failure(description: "the webhook was notified of a refused write: \(refused)")
         }
         guard cluster.hasKeptSettings else { return }
-        // An event is given up after three days.
-        let since = cluster.days[max(0, cluster.today - 2)]
-        let due = writes.filter { $0.outcome == .done && $0.means != .symlink && $0.began > since }
+        let due = writes.filter { $0.outcome == .done && $0.means != .symlink }
         var missing: [BucketCall] { due.filter { !created.contains($0.content ?? 0) } }
         try cluster.wait(for: "the events of \(missing)") { missing.isEmpty }
     }

@@ -8,7 +8,7 @@ import StorageWire
 package struct LockedKeySearch: Sendable {
     private let proxy: (eventLoop: any EventLoop, proxy: NIOLoopBound<ProxyLoop>)
 
-    /// Of 256 rows each, in all buckets that have object lock.
+    /// Of 256 rows each, in all buckets that have object lock or versions.
     private static let maxPages = 4000
 
     package init(proxy: (eventLoop: any EventLoop, proxy: NIOLoopBound<ProxyLoop>)) { self.proxy = proxy }

@@ -67,7 +67,7 @@ package final class NotificationWorker: @unchecked Sendable {
     /// A pass now, or once more after the one under way.
     package func runPass() -> EventLoopFuture<Void> { walk.run() }
 
-    /// Where events can be sent from now on.
+    /// Where events can be sent from now on. Without settings that is not known, and all events are kept.
     package func use(_ settings: ProxySettings?, subjects: PolicySubjects? = nil) {
         self.settings.withLock { $0 = settings }
         walk.use(subjects)
@@ -134,11 +134,13 @@ package final class NotificationWorker: @unchecked Sendable {
         _ names: [[UInt8]], to name: [UInt8], _ bucket: TableTarget, _ facts: ContainerFacts,
         then: @escaping (Delivery) -> Void
     ) {
-        let target = settings.withLock { $0?.notifications?[name] }
+        let (target, hasSettings) = settings.withLock { ($0?.notifications?[name], $0 != nil) }
         let isCopy = name == ReplicaCopy.target
-        let isUnknown = target == nil && !isCopy
+        let isRemoved = hasSettings && target == nil && !isCopy
         var hasProgressed = false
-        var problem = isUnknown ? "there is no such target in notifications.targets" : nil
+        var dropped = 0
+        var problem = isRemoved ? "there is no such target in notifications.targets" : nil
+        if !hasSettings, !isCopy { problem = "this process has no notification targets" }
         var refusal: String?
         BoundedTasks.run(
             names.count, width: Self.width, on: walk.eventLoop, pause: control.timeToNextStep
@@ -154,9 +156,12 @@ package final class NotificationWorker: @unchecked Sendable {
                 if let failure { walk.note(failure, bucket) }
                 promise.succeed()
             }
-            if isUnknown, time < firstRecentTime {
+            if isRemoved, time < firstRecentTime {
                 hasProgressed = true
-                WaitingEvent.remove(loop, place, then: end)
+                WaitingEvent.remove(loop, place) { failure in
+                    if failure == nil { dropped += 1 }
+                    end(failure)
+                }
             } else if problem == nil {
                 WaitingEvent.read(loop, place) { [self] result in
                     switch result {
@@ -185,7 +190,8 @@ package final class NotificationWorker: @unchecked Sendable {
                             loop.courier.send(record, to: target, then: sent)
                         } else {
                             ReplicaCopy.run(
-                                loop, record, beside: place, known: facts, attempt: process + names[index], then: sent)
+                                loop, record, of: time, beside: place, known: facts, attempt: process + names[index],
+                                then: sent)
                         }
                     }
                 }
@@ -194,14 +200,17 @@ package final class NotificationWorker: @unchecked Sendable {
             }
             return promise.futureResult
         }.assumeIsolated().whenComplete { [self] _ in
-            if let problem = problem ?? refusal {
+            let target = String(decoding: name, as: UTF8.self)
+            if dropped > 0 {
+                control.note(error: "\(bucket.path): dropped \(dropped) event(s) for the removed target \(target)")
+            } else if let problem = problem ?? refusal {
                 control.note(
                     error: isCopy
                         ? "\(bucket.path): objects wait to be copied to another bucket: \(problem)"
-                        : "\(bucket.path): events wait for \(String(decoding: name, as: UTF8.self)): \(problem)")
+                        : "\(bucket.path): events wait for \(target): \(problem)")
             }
             if problem == nil { return then(hasProgressed ? .progressed : .stalled) }
-            then(isUnknown && hasProgressed ? .progressed : .unreachable)
+            then(isRemoved && hasProgressed ? .progressed : .unreachable)
         }
     }
 }

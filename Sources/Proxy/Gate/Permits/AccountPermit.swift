@@ -39,7 +39,7 @@ package struct AccountPermit {
         return false
     }
 
-    /// The name of the first bucket that has object lock.
+    /// The name of the first bucket that has object lock or a locked version.
     package func firstBucketWithLock() async throws -> [UInt8]? {
         var next: [UInt8]? = []
         while let marker = next {
@@ -50,11 +50,30 @@ package struct AccountPermit {
                 try request.checkConnected()
                 let bucket = try await loop.read(
                     TableTarget(cluster: loop.cluster, account: account, container: row.name))
-                if bucket.isLive, bucket.head?.lock != nil { return row.name }
+                guard bucket.isLive else { continue }
+                if bucket.head?.lock != nil { return row.name }
+                if try await hasLockedVersion(row.name) { return row.name }
             }
             next = page.next
         }
         return nil
+    }
+
+    private func hasLockedVersion(_ bucket: [UInt8]) async throws -> Bool {
+        let purge = AccountPurge(loop, account: account)
+        guard try await request.wait({ purge.mayHaveLocks(bucket).assumeIsolated().whenComplete($0) }).get() else {
+            return false
+        }
+        var marker: [UInt8] = []
+        while true {
+            try request.checkConnected()
+            switch try await request.wait({ purge.scan(bucket, after: marker).assumeIsolated().whenComplete($0) }).get()
+            {
+            case .more(let next): marker = next
+            case .locked: return true
+            case .end: return false
+            }
+        }
     }
 
     /// Waits until nobody else changes the account's metadata through this proxy.

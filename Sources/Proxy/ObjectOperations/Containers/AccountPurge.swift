@@ -59,17 +59,13 @@ package struct AccountPurge {
     /// Removes metadata of the account, such as quotas and the keys of temporary URLs.
     package func remove(items: [[UInt8]]) -> EventLoopFuture<Void> { remove(items, of: table(nil)) }
 
-    /// Whether the bucket has object lock, or has lost its settings: then it has versions, but no versioning.
+    /// Whether the bucket has object lock or any version. A replica brings its lock into a bucket without object lock.
     package func mayHaveLocks(_ bucket: [UInt8]) -> EventLoopFuture<Bool> {
         let promise = loop.eventLoop.makePromise(of: Bool.self)
         let table = table(bucket)
         let versions = ListTable(table: table.address(0), limit: 1, marker: UploadName.end, endMarker: VersionName.end)
         TablePage.read(loop, table, versions) { result in
-            promise.completeWith(
-                result.mapError { $0 }.map { page in
-                    let head = page.state.head
-                    return head?.lock != nil || !page.rows.isEmpty && head?.value(of: "X-Versions-Enabled") == nil
-                })
+            promise.completeWith(result.mapError { $0 }.map { $0.state.head?.lock != nil || !$0.rows.isEmpty })
         }
         return promise.futureResult
     }
@@ -86,18 +82,54 @@ package struct AccountPurge {
     /// One of the locks that these rows have now, if any has one.
     package func firstLock(among rows: [TableRow], of bucket: [UInt8]) -> EventLoopFuture<Lock?> {
         var found: Lock?
-        return forEach(rows, of: bucket) { row, target, done in
-            ObjectRemoval.find(loop, target) { outcome in
-                if case .unavailable(let failure) = outcome { return done(failure) }
-                if case .found(_, let object) = outcome,
-                    object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds)
-                {
-                    let key = String(decoding: VersionName.decode(row.name)?.object ?? row.name, as: UTF8.self)
-                    found = Lock(key: key, until: object.isHeld ? nil : object.retention?.until, row: row)
-                }
-                done(nil)
-            }
+        return forEachHead(of: rows, in: bucket) { row, object in
+            guard object.isLocked(bypassing: false, now: loop.timestamps.trustedSeconds) else { return }
+            let key = String(decoding: VersionName.decode(row.name)?.object ?? row.name, as: UTF8.self)
+            found = Lock(key: key, until: object.isHeld ? nil : object.retention?.until, row: row)
         }.assumeIsolated().map { found }.nonisolated()
+    }
+
+    /// Reads the heads of the rows' objects. Of a damaged object it gives those of the intact replicas, if any.
+    private func forEachHead(
+        of rows: [TableRow], in bucket: [UInt8], _ body: @escaping (TableRow, ObjectHead) -> Void
+    ) -> EventLoopFuture<Void> {
+        forEach(rows, of: bucket) { row, target, done in
+            ObjectRemoval.find(loop, target) { outcome in
+                switch outcome {
+                case .found(_, let object):
+                    body(row, object)
+                    done(nil)
+                case .missing: done(nil)
+                case .unavailable(let failure) where failure.reason == .corrupt:
+                    forEachIntactReplica(of: target, { body(row, $0) }, then: done)
+                case .unavailable(let failure): done(failure)
+                }
+            }
+        }
+    }
+
+    /// Fails if a replica does not respond, because that one may have a lock.
+    private func forEachIntactReplica(
+        of target: ObjectTarget, _ body: @escaping (ObjectHead) -> Void, then: @escaping (StorageFailure?) -> Void
+    ) {
+        let devices = target.holders
+        var waiting = devices.count
+        var firstFailure: StorageFailure?
+        var running: FanOut?
+        let fanOut = FanOut(loop) { reply, _ in
+            if case .object(let object) = reply, let head = ObjectHead(live: object, loop) { body(head) }
+            if case .failed(let failure) = reply, failure.reason != .corrupt { firstFailure = firstFailure ?? failure }
+            waiting -= 1
+            guard waiting == 0 else { return }
+            running.take()?.end()
+            then(firstFailure)
+        }
+        running = fanOut
+        for (index, device) in devices.enumerated() {
+            let address = ObjectAddress(device: device, policy: target.policy, hash: target.hash)
+            let read = ReadObject(address: address, wanted: .head, isOwn: target.isEventual)
+            fanOut.ask(.readObject(read), device: device, index: index, timeout: loop.limits.readTimeout)
+        }
     }
 
     /// A page of the account's buckets.
@@ -112,12 +144,8 @@ package struct AccountPurge {
         page(of: table(bucket), after: marker).assumeIsolated().flatMap {
             page -> EventLoopFuture<(LockedKeys, [UInt8]?)> in
             var keys = keys
-            return forEach(page.rows, of: bucket) { _, target, done in
-                ObjectRemoval.find(loop, target) { outcome in
-                    if case .unavailable(let failure) = outcome { return done(failure) }
-                    if case .found(_, let object) = outcome { keys.add(object, now: loop.timestamps.trustedSeconds) }
-                    done(nil)
-                }
+            return forEachHead(of: page.rows, in: bucket) { _, object in
+                keys.add(object, now: loop.timestamps.trustedSeconds)
             }.assumeIsolated().map { (keys, page.next) }.nonisolated()
         }.nonisolated()
     }
@@ -141,9 +169,8 @@ package struct AccountPurge {
     package func empty(_ bucket: TableRow, after marker: [UInt8]) -> EventLoopFuture<Step> {
         page(of: table(bucket.name), after: marker).assumeIsolated().flatMap { page -> EventLoopFuture<Step> in
             if page.rows.isEmpty, marker.isEmpty { return remove(bucket, page.state) }
-            // A version may have been locked since the scan.
-            let lockable = page.state.head?.lock == nil ? [] : page.rows
-            return firstLock(among: lockable, of: bucket.name).assumeIsolated().flatMap {
+            // A version may have been locked since the scan, or a locked replica may have arrived.
+            return firstLock(among: page.rows, of: bucket.name).assumeIsolated().flatMap {
                 lock -> EventLoopFuture<Step> in
                 if let lock { return loop.eventLoop.makeSucceededFuture(.locked(lock)) }
                 return delete(page.rows, of: bucket.name).map { .more(after: page.next ?? []) }

@@ -69,8 +69,9 @@ package final class EventCourier {
             guard copies < Self.mostCopies else { return }
             copies += 1
             let attempt = (0..<16).map { _ in UInt8.random(in: .min ... .max) }
-            return ReplicaCopy.run(loop, event.record, beside: object, known: object.bucket, attempt: attempt) {
-                [self] outcome in
+            return ReplicaCopy.run(
+                loop, event.record, of: event.time, beside: object, known: object.bucket, attempt: attempt
+            ) { [self] outcome in
                 copies -= 1
                 if outcome == .taken { event.remove(loop, beside: object) { _ in } }
             }

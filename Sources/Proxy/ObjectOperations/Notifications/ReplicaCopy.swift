@@ -77,16 +77,18 @@ final class ReplicaCopy {
     }
 
     /// - Parameters:
+    ///   - time: when the copy was ordered.
     ///   - place: of anything in the bucket.
     ///   - known: the bucket as it was read last, so that its rules need not be parsed again.
     ///   - attempt: the same for attempts that follow each other, and never for two at once: they write the same parts, and what is left of one a client may have removed.
     static func run(
-        _ loop: ProxyLoop, _ record: [UInt8], beside place: ObjectTarget, known: ContainerFacts?, attempt: [UInt8],
-        then: @escaping (EventCourier.Outcome) -> Void
+        _ loop: ProxyLoop, _ record: [UInt8], of time: Timestamp, beside place: ObjectTarget, known: ContainerFacts?,
+        attempt: [UInt8], then: @escaping (EventCourier.Outcome) -> Void
     ) {
         // What can't be read nobody will ever read.
         guard let order = Order(record) else { return then(.taken) }
-        ReplicaCopy(loop, order, place.beside(order.key), attempt: attempt, completion: then).findRule(known)
+        ReplicaCopy(loop, order, place.beside(order.key), attempt: attempt, completion: then)
+            .findRule(known, orderedAt: time)
     }
 
     /// The bucket that gets the copy.
@@ -99,7 +101,7 @@ final class ReplicaCopy {
         var isFull: (UInt64) -> Bool
     }
 
-    private func findRule(_ known: ContainerFacts?) {
+    private func findRule(_ known: ContainerFacts?, orderedAt time: Timestamp) {
         let table = TableTarget(cluster: loop.cluster, account: source.account, container: source.container)
         read(table) { [self] state in
             guard state.isLive, let head = state.head else { return completion(.taken) }
@@ -112,22 +114,30 @@ final class ReplicaCopy {
                 if replication.rules.contains(where: { !$0.isEnabled && $0.bucket == order.bucket }) {
                     return completion(.away("the rule is disabled"))
                 }
-                guard let version = order.version else { return completion(.taken) }
-                return note(version, .failed)
+                return giveUp()
             }
-            findBucket(RuleDenials(.replication, of: head, policy: facts.policy, loop))
+            let denials = RuleDenials(.replication, of: head, policy: facts.policy, loop)
+            findBucket(denials, hasRule: facts.replication != nil, orderedAt: time)
         }
     }
 
-    private func findBucket(_ denials: RuleDenials) {
+    private func giveUp() {
+        if let version = order.version { note(version, .failed) } else { completion(.taken) }
+    }
+
+    private func findBucket(_ denials: RuleDenials, hasRule: Bool, orderedAt time: Timestamp) {
         let cluster = loop.cluster
         read(TableTarget(cluster: cluster, account: source.account)) { [self] account in
             let table = TableTarget(cluster: cluster, account: source.account, container: order.bucket)
             read(table) { [self] state in
-                guard state.isLive, let head = state.head, Versioning(head) == .kept else {
-                    return completion(.away("the other bucket is not there, or keeps no versions"))
+                if state.isLive, state.head?.isBeingRecovered == true {
+                    return completion(.away("the other bucket is being recovered"))
                 }
-                guard !head.isBeingRecovered else { return completion(.away("the other bucket is being recovered")) }
+                guard state.isLive, let head = state.head, Versioning(head) == .kept else {
+                    return hasRule ? completion(.away("the other bucket is not there, or keeps no versions")) : giveUp()
+                }
+                // Without a rule, nobody has asked for copies in a later bucket of the same name.
+                guard hasRule || head.created < time else { return giveUp() }
                 let facts = ContainerFacts(destination: table, head: head, loop)
                 guard let target = facts.ownTarget(order.key, in: cluster) else {
                     return completion(.away("the storage policy of the other bucket is not known"))

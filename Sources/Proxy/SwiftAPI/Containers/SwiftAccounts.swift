@@ -77,7 +77,8 @@ enum SwiftAccounts {
         guard state.isLive else { throw OperationError(.notFound) }
         // The reaper keeps locked versions, but in a deleted account nobody could read them or lift their holds.
         if let name = try await permit.firstBucketWithLock().map({ String(decoding: $0, as: UTF8.self) }) {
-            throw OperationError(.conflict, "The container \(name) has object lock. Delete it first.")
+            throw OperationError(
+                .conflict, "The container \(name) has object lock or a locked version. Delete it first.")
         }
 
         let outcome = await request.wait { TableChanges.delete(permit.loop, permit.table, completion: $0) }
