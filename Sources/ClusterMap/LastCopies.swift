@@ -165,7 +165,7 @@ extension MapChange {
 
 extension PerRing<Ring> {
     /// Whether a moving partition can be without a quorum that has its data. A removed policy's ring has one partition.
-    var hasFewReplicas: Bool { all.contains { $0.replicaCount < 3 && $0.partitionCount > 1 } }
+    package var hasFewReplicas: Bool { all.contains { $0.replicaCount < 3 && $0.partitionCount > 1 } }
 }
 
 extension Settling.Device {

@@ -161,7 +161,7 @@ package final class DeviceLog: Sendable {
             reader: reader, space: space, reservationFile: ReservationFile(directory, catalog, logger), logger: logger)
         workers = DeviceWorkers(configuration, stream.scheduler)
         packer = BodyPacker(configuration, stream, isAllowed: directory.holdsPackedBodies)
-        lostRecords = LostRecords(catalog)
+        lostRecords = LostRecords(catalog, in: directory)
         state = Mutex(
             State(
                 lock: lock, unconfirmedAfterRestart: recovered.unconfirmed,

@@ -78,7 +78,7 @@ package struct ClusterRings: Sendable {
         Dictionary(uniqueKeysWithValues: objects.indices.filter { !isRemoved($0) }.map { (UInt8($0), objects[$0]) })
     }
 
-    private func isRemoved(_ policy: Int) -> Bool { policy < policies.count && policies[policy].isRemoved }
+    func isRemoved(_ policy: Int) -> Bool { policy < policies.count && policies[policy].isRemoved }
 
     /// Of the storage policies with erasure coding.
     package var fragments: [UInt8: FragmentPlacement] {

@@ -167,7 +167,7 @@ package final class StorageServices: Sendable {
                 settledSince: { [updater] in updater.settledSince }),
             objects: { policy, account, container, object in
                 let rings = rings.now
-                guard Int(policy) < rings.objects.count, !rings.isEventual(policy) else { return nil }
+                guard Int(policy) < rings.objects.count, !rings.isEventual(policy), !rings.isRemoved(Int(policy)) else { return nil }
                 let hash = rings.hasher.hash(account: account, container: container, object: object)
                 return ObjectPlace(hash: hash, primaries: rings.objects[Int(policy)].devices(of: hash))
             },

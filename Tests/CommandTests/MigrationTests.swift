@@ -61,7 +61,7 @@ struct MigrationTests {
         #expect(try sync(store.item("policy", "1"), store.item("lifecycle", "1")) == [])
         store.values["theirs"] = "x"
         var items = ["policy", "new", "theirs"].map { store.item($0, "2") }
-        for index in items.indices { items[index].isAlwaysUpdated = true }
+        for index in items.indices { items[index].mayUpdateInUse = { true } }
         var held = ItemSync(record, isDryRun: false)
         var conflicts: [String] = []
         try held.run(items + [store.item("lifecycle", "2")], objection: { "in use" }) { conflicts.append($0.name) }
@@ -74,7 +74,8 @@ struct MigrationTests {
         func item(_ statements: String) throws -> MigrationItem {
             let policy = try JSONValue(parsing: #"{"Statement":\#(statements)}"#.utf8)
             var item = store.item("policy", policy.canonicalPolicy)
-            (item.restrictions, item.isAlwaysUpdated) = (policy.canonicalDenials, true)
+            item.restrictions = policy.canonicalDenials
+            item.mayUpdateInUse = { true }
             return item
         }
         func lacks(_ statements: String) throws -> Bool {

@@ -95,12 +95,14 @@ struct DamageTests {
         #expect(fileSystem.flipBit(segment.path, at: Int(lost.offset), bit: 0))
         for expected in [LostRecords.Condition.unaccepted, .unaccepted, .none] as [LostRecords.Condition] {
             let again = try Self.open(fileSystem, index)
-            again.lostRecords.place(someRingsAreSingle: true, allRingsAreSingle: true)
+            // The store gets further replicas after the first start.
+            let isSingle = try again.catalog.object(key(3)) == nil
+            again.lostRecords.place(someRingsAreSingle: isSingle, allRingsAreSingle: isSingle)
+            again.lostRecords.noteTablesCompared()
             again.lostRecords.noteObjectsCompared(on: again)
             #expect(again.lostRecords.condition == expected && !again.isUncertain && !again.mayLackRows)
             #expect(try again.version(of: key(1)).kind == .absent && again.text(2) == "later")
-            // Not at the first start.
-            if try again.version(of: key(3)).kind == .live { try again.lostRecords.accept(on: again) }
+            if !isSingle { try again.lostRecords.accept(on: again) }
             again.put(3, at: 40, "new")
             again.close()
         }

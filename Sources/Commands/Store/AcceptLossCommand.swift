@@ -56,6 +56,9 @@ struct AcceptLossCommand: ParsableCommand {
             }
             // Last, so that `doctor` reports the loss until the listings match the objects.
             try losses.acceptLostRecords(on: found, of: node)
+            if status.quarantined > 0, let left = try losses.findings().first(where: \.isProblem) {
+                throw CommandError("some losses remain. \(left.message) \(left.fix)")
+            }
             return (discarded, reports.filter { $0.removed > 0 || !$0.losses.isEmpty })
         }
         guard !store.json else {

@@ -15,9 +15,15 @@ package final class LostRecords: Sendable {
 
     private let objectsInDoubt: Atomic<Bool>
     private let rowsInDoubt: Atomic<Bool>
-    private let wereLastCopies = Atomic(false)
+    private let wereLastCopies: Atomic<Bool>
+    private let directory: DeviceDirectory
 
-    init(_ catalog: Catalog) {
+    /// Exists while a loss is unaccepted, which may outlast the single replica.
+    private static func marker(in directory: DeviceDirectory) -> String { "\(directory.path)/lost-records" }
+
+    init(_ catalog: Catalog, in directory: DeviceDirectory) {
+        self.directory = directory
+        wereLastCopies = Atomic((try? directory.fileSystem.readFile(Self.marker(in: directory), limit: 64)) != nil)
         let hasLosses = catalog.memory.withLock { $0.counters.unidentifiedLosses } != 0
         objectsInDoubt = Atomic(hasLosses)
         rowsInDoubt = Atomic(hasLosses)
@@ -31,10 +37,17 @@ package final class LostRecords: Sendable {
         return wereLastCopies.load(ordering: .relaxed) ? .unaccepted : .none
     }
 
-    /// Notes which of the rings keep a single replica.
+    /// Reports a loss until it is accepted. Blocks.
+    package func noteLossOfLastCopies() {
+        wereLastCopies.store(true, ordering: .relaxed)
+        // A full disk must still serve. Its log has the damage too, so the next start tries again.
+        try? directory.replace(Self.marker(in: directory), with: Array("1\n".utf8))
+    }
+
+    /// Notes which of the rings keep a single replica. Blocks.
     package func place(someRingsAreSingle: Bool, allRingsAreSingle: Bool) {
         guard mayLackObjects, someRingsAreSingle else { return }
-        wereLastCopies.store(true, ordering: .relaxed)
+        if !wereLastCopies.load(ordering: .relaxed) { noteLossOfLastCopies() }
         guard allRingsAreSingle else { return }
         rowsInDoubt.store(false, ordering: .relaxed)
         objectsInDoubt.store(false, ordering: .relaxed)
@@ -55,6 +68,7 @@ package final class LostRecords: Sendable {
         guard condition == .unaccepted else { return }
         guard forget(on: log) else { throw .refused(reason: "the device cannot be written") }
         try log.flushIndex()
+        do { try directory.fileSystem.removeIfThere(Self.marker(in: directory)) } catch { throw DeviceLogError(error) }
         wereLastCopies.store(false, ordering: .relaxed)
     }
 

@@ -94,6 +94,7 @@ struct DiskRegister: Equatable, Sendable {
         }
         let isOther = knows(device.id) && found != known.generation
         if verdict.age == .behind || known.wasAway || isOther { try log.fallBehind() }
+        if verdict.startsAnew { log.lostRecords.noteLossOfLastCopies() }
         // A copy that stays at the former path is out of date from now on.
         let lastPath = known.foundAt ?? known.path ?? device.path
         let hasMoved = lastPath != device.foundAt ?? device.path

@@ -106,7 +106,7 @@ final class LossSurvey: @unchecked Sendable {
         let key = damaged.key
         guard let ring = rings()[key.policy] else { return eventLoop.makeSucceededFuture(nil) }
         let primaries = ring.primaries(of: key.hash).deviceIDs
-        let held = ask(primaries + ring.keepers(of: key.hash), key, .version)
+        let held = ask(primaries + ring.keepers(of: key.hash) + ring.drainedIDs, key, .version)
         // A primary that is out of sync would say that it lacks what it has not received yet.
         return held.and(ask(primaries, key, .version, isOwn: false)).flatMap { [self] held, witnesses in
             let isReplaceable = held.contains { $0.timestamp >= damaged.timestamp }
@@ -166,7 +166,7 @@ final class LossSurvey: @unchecked Sendable {
     ) -> EventLoopFuture<Bool> {
         let key = damaged.key
         guard let ring = rings()[key.policy] else { return eventLoop.makeSucceededFuture(false) }
-        let others = (ring.primaries(of: key.hash).deviceIDs + ring.keepers(of: key.hash)).filter { $0 != device }
+        let others = ring.deviceIDs.filter { $0 != device }
         return EventLoopFuture.whenAllSucceed(others.map { intactCopy(of: key, on: $0) }, on: eventLoop).flatMap {
             [self] copies in
             let newest = copies.compactMap { $0 }.max { $0.order < $1.order }
@@ -196,4 +196,11 @@ final class LossSurvey: @unchecked Sendable {
             return HeldObject(reply, on: device)
         }
     }
+}
+
+extension Ring {
+    /// They are no handoffs, but may still have a copy.
+    fileprivate var drainedIDs: [UInt16] { deviceIDs.filter { devices[Int($0)]?.weight == 0 } }
+
+    fileprivate var deviceIDs: [UInt16] { devices.compactMap { $0.map { UInt16(truncatingIfNeeded: $0.id) } } }
 }

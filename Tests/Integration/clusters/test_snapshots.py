@@ -143,3 +143,4 @@ class SnapshotTests(unittest.TestCase):
         three.again("up", *QUICK)
         self.assert_served()
         self.assertEqual([finding["severity"] for finding in self.outdated()], ["note"])
+        self.assertIn("records-lost", ringfort("doctor", "--json", "--data", three.data, check=False).stdout)

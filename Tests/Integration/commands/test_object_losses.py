@@ -193,6 +193,9 @@ class MigrationTests(CommandTestCase):
         self.encrypt_source()
         self.assert_needs("encryption")
         self.assertEqual(call(self.store.port, "GET", f"/{self.name}/payroll").status, 403)
+        self.set_policy(self.old, Allow="*")
+        self.assertEqual(self.held_back("--skip", "encryption"), ["policy"])
+        self.assertEqual(call(self.store.port, "GET", f"/{self.name}/payroll").status, 403)
 
     def test_settings_do_not_act_on_the_objects_of_others(self):
         self.set_policy(self.old, Allow="*")

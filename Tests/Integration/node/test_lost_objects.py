@@ -105,6 +105,11 @@ class LostObjectTests(unittest.TestCase):
                     with open(file, "r+b") as disk:
                         disk.write(bytes(48))
                 self.assert_lost(f"/e/{name}")
+                if damaged == 3:
+                    done = ringfort(
+                        "device", "accept-loss", fragments[0].parts[-4], "--data", self.node.data, check=False
+                    )
+                    self.assertEqual((done.returncode, "AUTH_admin/e/all" in done.stderr), (1, True), done.stderr)
                 self.assertEqual(self.client("DELETE", f"/e/{name}").status, 204)
                 eventually(lambda: not self.problems(), "the deletion ends the problem")
                 self.restart()

@@ -124,7 +124,7 @@ struct BucketItems {
         }
         policy.restrictions = wanted?.canonicalDenials ?? []
         // Otherwise access that was revoked at the source would remain here.
-        policy.isAlwaysUpdated = true
+        policy.mayUpdateInUse = { try read(client).flatMap { wanted?.allowsNoMore(than: $0) } ?? false }
         return policy
     }
 

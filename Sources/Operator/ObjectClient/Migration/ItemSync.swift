@@ -28,7 +28,7 @@ struct ItemSync {
         for item in items where item.wanted != nil || record.entries[item.name] != nil {
             do {
                 guard let exists = try plan(item, onFinding) else { continue }
-                if item.wanted != nil, !(exists && item.isAlwaysUpdated), let reason = try objection() {
+                if item.wanted != nil, try !(exists && item.mayUpdateInUse()), let reason = try objection() {
                     report(.conflict, item, reason, onFinding)
                 } else {
                     due.append((item, exists))

@@ -20,7 +20,7 @@ struct MigrationItem {
     /// The parts of `wanted` that protect a bucket's objects.
     var restrictions: [String] = []
     /// Whether the migration updates what it has written even in a bucket that holds the objects of others.
-    var isAlwaysUpdated = false
+    var mayUpdateInUse: () throws -> Bool = { false }
 
     enum Step {
         case none, write, conflict
@@ -43,7 +43,7 @@ struct MigrationItem {
         guard !restrictions.isEmpty else { return false }
         guard let found = try read() else { return true }
         let next = step(found: found, recorded: recorded)
-        if next == .none || next == .write && isAlwaysUpdated { return false }
+        if try next == .none || next == .write && mayUpdateInUse() { return false }
         return !restrictions.allSatisfy { found.contains($0) }
     }
 
@@ -56,11 +56,29 @@ struct MigrationItem {
 }
 
 extension JSONValue {
-    /// A policy's `Deny` statements, as they appear in `canonicalPolicy`.
-    var canonicalDenials: [String] {
+    private func statements(_ effect: String) -> [JSONValue] {
         guard let statements = self["Statement"] else { return [] }
-        return (statements.array ?? [statements]).filter { $0["Effect"]?.string?.lowercased() == "deny" }
-            .map(\.canonicalPolicy)
+        return (statements.array ?? [statements]).filter { $0["Effect"]?.string?.lowercased() == effect }
+    }
+
+    /// A policy's `Deny` statements, as they appear in `canonicalPolicy`.
+    var canonicalDenials: [String] { statements("deny").map(\.canonicalPolicy) }
+
+    /// Whether each `Allow` of this policy is one of the other's, for the same resources or fewer.
+    func allowsNoMore(than other: JSONValue) -> Bool {
+        func resources(_ statement: JSONValue) -> [String] {
+            statement["Resource"].map { ($0.array ?? [$0]).compactMap(\.string) } ?? [""]
+        }
+        func terms(_ statement: JSONValue) -> String {
+            guard case .object(let members) = statement else { return "" }
+            return JSONValue.object(members.filter { !["Resource", "Sid"].contains($0.name) }).canonicalPolicy
+        }
+        return statements("allow").allSatisfy { statement in
+            let present = other.statements("allow").filter { terms($0) == terms(statement) }.flatMap(resources)
+            return resources(statement).allSatisfy { resource in
+                present.contains { $0 == resource || $0.hasSuffix("*") && resource.hasPrefix($0.dropLast()) }
+            }
+        }
     }
 
     /// The same for policies that differ only in order, in empty members, or in lists of one element.

@@ -113,7 +113,12 @@ package struct ClusterHealth {
             return .problem(
                 "index-damaged", "The index of device \(name) is corrupt.",
                 fix: "\(node) rebuilds it as soon as its other devices are healthy.")
-        case "full": return .problem("device-full", "Device \(name) is full (\(free)).", fix: grow)
+        case "full":
+            let isStuck = map.previous?.hasFewReplicas == true
+            let undo =
+                " If a rebalance has filled it, lower its weight and run \(command("node rebalance --settled --force")). "
+                + "Objects can then appear to be missing until they have moved."
+            return .problem("device-full", "Device \(name) is full (\(free)).", fix: grow + (isStuck ? undo : ""))
         case _ where Double(device.freeBytes) < Double(device.totalBytes) * Self.minFreeShare:
             return .problem("device-nearly-full", "Device \(name) is nearly full (\(free)).", fix: grow)
         case "reservations unsaved":
@@ -126,7 +131,7 @@ package struct ClusterHealth {
         case "records lost":
             return .problem(
                 "records-lost",
-                "Damage has destroyed records on device \(name), and no other replica has them. Objects may be missing, "
+                "Device \(name) has lost records that no other replica has, to damage or with an old copy of its disk. Objects may be missing, "
                     + "unlisted or back in an earlier state.",
                 fix: "Run \(command("device accept-loss \(name)")), which names the missing ones. Check the disk.")
         case "repairing":

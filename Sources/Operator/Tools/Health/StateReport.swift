@@ -145,8 +145,10 @@ extension StateReport.OldDisk {
             )
         case (false, true):
             .note(
-                "disk-outdated", message + "It is in use, because it has the last copy of its objects.",
-                fix: "Run `ringfort bucket repair --all`, so that the listings match the objects again.")
+                "disk-outdated", message + "It is in use as the last copy, and lacks all later writes.",
+                fix:
+                    "If you have the newer disk, mount it and rename its `generation` file. Otherwise run `ringfort device accept-loss \(node)/\(name)`."
+            )
         case (false, false):
             .problem(
                 "disk-outdated", message + "It is in use, and no other node has confirmed its age.",
