@@ -91,7 +91,9 @@ package final class TableRead: DeadlineQueue.Entry {
             guard
                 loop.cluster.hasNearQuorum(quorum.majority, of: target.primaries, progress: { quorum.progress(of: $0) })
             else { return }
-            act(on: quorum.receiveSilence())
+            // A read with a floor may still need the far replicas.
+            let next = quorum.receiveSilence()
+            if next != .wait { act(on: next) }
         case .fail:
             if let acceptsMinority {
                 // One that still answers may be enough.
