@@ -88,7 +88,7 @@ class OneCopyTests(unittest.TestCase):
         self.command("device", "drain", "a")
         self.settle()
         self.command("device", "remove", "a")
-        shutil.rmtree(self.disks[0])
+        self.disks[0].rename(self.scratch / "unplugged")
         self.assert_whole()
         self.assertEqual(self.problems(), {})
 

@@ -1,3 +1,4 @@
+import DeviceLog
 import NIOCore
 import StorageWire
 import Synchronization
@@ -22,6 +23,15 @@ struct SlowDiskTests {
         try #require(await cluster.create().isStored)
         _ = await cluster.commits {}
         return cluster
+    }
+
+    /// A write returns before its third replica has it, and a read would then choose other sources.
+    private func putOnAllReplicas(in cluster: TestCluster) async throws {
+        try #require(await cluster.put("large", Self.large, paces: true).isStored)
+        let key = ObjectKey(policy: 0, hash: cluster.target("large").hash)
+        func isEverywhere() throws -> Bool { try cluster.logs.allSatisfy { try $0.version(of: key).kind == .live } }
+        for _ in 0..<6_000 where try !isEverywhere() { try await Task.sleep(for: .milliseconds(10)) }
+        try #require(try isEverywhere())
     }
 
     private func expectRequestsToSucceed(in cluster: TestCluster) async {
@@ -64,7 +74,7 @@ struct SlowDiskTests {
     /// The source turns slow once the download has begun.
     @Test(arguments: [true, false]) func aDownloadLeavesItOnlyForOneThatWorks(othersWork: Bool) async throws {
         let cluster = try await cluster()
-        _ = await cluster.commits { _ = await cluster.put("large", Self.large, paces: true) }
+        try await putOnAllReplicas(in: cluster)
         let primaries = cluster.target("large").primaries.map { Int($0) }
         let opened = Opened()
         for device in primaries {
@@ -84,7 +94,7 @@ struct SlowDiskTests {
 
     @Test func aDownloadReturnsToSourcesThatHaveFailedBefore() async throws {
         let cluster = try await cluster()
-        _ = await cluster.commits { _ = await cluster.put("large", Self.large, paces: true) }
+        try await putOnAllReplicas(in: cluster)
         for node in cluster.nodes { node.fault = .breaksAfterOnePiece }
         #expect(await cluster.get("large") == .body(Self.large))
         try await cluster.stop()
