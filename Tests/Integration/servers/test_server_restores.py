@@ -79,6 +79,15 @@ class SurvivingVolumeTests(RestoreTestCase):
         self.assertEqual(len(set(attached(self.user.server(copy))) - {self.volume}), 1)
         self.assertEqual(self.user.volume(self.volume)["status"], "available")
 
+    def test_a_survivor_in_another_project_is_named(self):
+        self.user.remove(self.server)
+        restored, report = self.restore(self.backup, self.admin, project_id=self.admin.project)
+        self.assertEqual(
+            report["surviving_volumes"], [{"device": "/dev/vdb", "volume_id": self.volume, "attached": False}]
+        )
+        self.assertIn(f"ledger ({self.volume}) may have newer data", report["message"])
+        self.assertNotIn(self.volume, attached(restored))
+
     def test_a_server_boots_from_its_surviving_root_volume(self):
         root = mapping("image", self.image, boot_index=0, volume_size=1)
         server = self.user.settle(self.user.launch("", block_device_mapping_v2=[root]))
@@ -136,6 +145,34 @@ class OwnerTests(RestoreTestCase):
         words = ("server", "backup", "restore", self.name, "--new-server", "mine", "--to-project", "admin")
         (port,) = self.admin.ports(f"device_id={self.document(*words)['id']}")
         self.assertEqual((port["project_id"], port["network_id"]), (self.admin.project, own))
+
+    def test_the_operator_does_not_give_back_what_is_no_longer_shared(self):
+        user, owner = self.user, self.admin.new_user()
+        network, group = owner.network("lent", "10.7.0.0/24"), owner.neutron("security_group", name="lent")["id"]
+        grant = {"action": "access_as_shared", "target_tenant": user.project}
+        shares = [
+            owner("POST", "/networking/v2.0/rbac-policies", {"rbac_policy": {**grant, **what}})["rbac_policy"]["id"]
+            for what in (
+                {"object_type": "network", "object_id": network},
+                {"object_type": "security_group", "object_id": group},
+            )
+        ]
+        server, backup = self.backed_up(networks=[{"uuid": network}], security_groups=[{"name": group}])
+        user.remove(server)
+        restored = self.restore(backup, self.admin)[0]["id"]
+        (port,) = self.admin.ports(f"device_id={restored}")
+        self.assertEqual((port["network_id"], port["security_groups"]), (network, [group]))
+        user.remove(restored)
+        for share in shares:
+            owner("DELETE", f"/networking/v2.0/rbac-policies/{share}")
+
+        own, words = user.network(), ("server", "backup", "restore", self.name, "--new-server", "again")
+        self.assertIn(f"{network}. Name one with --network", self.command(*words, check=False).stderr)
+        self.assertEqual(user("GET", "servers")["servers"], [])
+        made = self.document(*words, "--network", own)
+        (port,) = self.admin.ports(f"device_id={made['id']}")
+        self.assertEqual((port["network_id"], port["security_groups"]), (own, []))
+        self.assertEqual(made["restore"]["missing_security_groups"], ["lent"])
 
     def test_the_operator_looks_into_projects(self):
         other = self.admin.new_user()

@@ -123,7 +123,8 @@ package struct RestorePointClient {
         do {
             created = try session.submit(.compute, "POST", "\(path)/\(point.id)/servers", body).view()
         } catch let refusal as CloudSession.Refusal where refusal.status == 409 {
-            throw LaunchError(refusal.description.replacing("copy_volumes", with: "--copy-volume"))
+            let text = refusal.description.replacing("copy_volumes", with: "--copy-volume")
+            throw LaunchError(text.replacing("one in networks", with: "one with --network"))
         }
         log.step("Creating server \(name) from \(kind) \(point.name).")
         let server = try session.wait { () -> ServerView? in
@@ -133,6 +134,12 @@ package struct RestorePointClient {
         guard server.launchedAt != nil else {
             try session.send(.compute, "DELETE", "/servers/\(server.id)")
             throw LaunchError(server.fault?.message ?? "the server could not be created")
+        }
+        // A node of 1.0 ignores `project_id`, and creates the server in the caller's project.
+        if let asked = body.projectID, server.projectID != asked {
+            throw LaunchError(
+                "server \(name) (\(server.id)) was created in another project than \(try session.projectName(asked)); "
+                    + "delete it, and restore again when all nodes are upgraded")
         }
         let address = ServerAddressing(of: server, session, log: log).follow(point.serverID)
         let place = address.map { " with the floating IP \($0)" } ?? ""

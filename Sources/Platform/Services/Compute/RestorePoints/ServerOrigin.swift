@@ -115,6 +115,12 @@ struct ServerOrigin {
     }
 
     private func networks() throws -> Either<[CreateServerRequest.Network], CreateServerRequest.NetworkChoice>? {
+        for network in past.networks where isHome {
+            guard try client.find(NetworkView.self, network) == nil,
+                try context.networks(as: call.user, call.id).find(NetworkView.self, network) != nil
+            else { continue }
+            throw Fault.conflict("The project cannot use the server's old network \(network). Name one in networks.")
+        }
         let found = try past.networks.compactMap(counterpart)
         guard found.isEmpty || found.count < past.networks.count else {
             return .first(found.map { CreateServerRequest.Network(uuid: $0) })
@@ -123,9 +129,9 @@ struct ServerOrigin {
         return .second(past.networks.isEmpty ? .unconnected : .auto)
     }
 
-    /// Away from home, an administrator's rights would leave the server on another project's networks and groups.
+    /// An administrator's rights would leave the server on another project's networks and groups.
     private var client: NetworkClient {
-        get throws { context.networks(as: try isHome ? call.user : .member(call.userID, of: call.projectID), call.id) }
+        get throws { context.networks(as: try .member(call.userID, of: call.projectID), call.id) }
     }
 
     /// The same network, or else the only one of that name that the project has or may share.
@@ -168,9 +174,10 @@ struct ServerOrigin {
         var missing: Set<String> = []
         for index in server.interfaces.indices where !server.interfaces[index].isPreexisting {
             let network = server.interfaces[index].networkID
-            let old = try unused.firstIndex { try counterpart(of: $0.networkID) == network }.map {
-                unused.remove(at: $0)
+            let position = try unused.firstIndex {
+                try isHome && $0.networkID == network || counterpart(of: $0.networkID) == network
             }
+            let old = position.map { unused.remove(at: $0) }
             if old?.isSecured == false { server.interfaces[index].hasPortSecurity = false }
             var groups: [SecurityGroupView] = []
             for group in old?.groups ?? shared {

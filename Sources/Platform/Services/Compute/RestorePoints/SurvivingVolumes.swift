@@ -1,8 +1,8 @@
 import PlatformKit
 import ServiceAPI
 
-/// The volumes of a snapshot or a backup that the project still has. They hold newer data, so a restored server gets
-/// them instead of copies.
+/// The volumes of a snapshot or a backup that still exist. They hold newer data, so a restored server gets those of
+/// its project instead of copies.
 struct SurvivingVolumes {
     private struct Survivor {
         let disk: ServerDescription.Disk
@@ -30,10 +30,12 @@ struct SurvivingVolumes {
         let kept = original?.disks.map(\.volumeID) ?? []
         let (client, project) = (try context.volumes(as: call.user, call.id), try call.projectID)
         for disk in past.disks where !disk.isLocal && disk.role != .cdrom {
-            guard let volume = try client.find(VolumeView.self, disk.volumeID), volume.projectID == project,
-                volume.status != .deleting
-            else { continue }
-            survivors.append(Survivor(disk: disk, volume: volume, isAttached: !(chosen + kept).contains(volume.id)))
+            guard let volume = try client.find(VolumeView.self, disk.volumeID), volume.status != .deleting else {
+                continue
+            }
+            // Only an administrator sees a volume of another project. It is named, but stays where it is.
+            let isAttached = volume.projectID == project && !(chosen + kept).contains(volume.id)
+            survivors.append(Survivor(disk: disk, volume: volume, isAttached: isAttached))
         }
         let busy = survivors.filter { $0.isAttached && $0.volume.status != .available }
         guard !busy.isEmpty else { return }

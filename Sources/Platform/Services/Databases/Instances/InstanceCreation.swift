@@ -132,17 +132,25 @@ struct InstanceCreation {
     }
 
     private func nic(beside primary: Instance?) throws -> Instance.NIC {
-        let networks = try cloud.networks
+        // An administrator who restores for another project can choose only what its members can.
+        let isForOther = cloud.caller.project?.id != call.projectID
+        let (user, domain) = (cloud.caller.user, cloud.caller.domain)
+        let project = Caller.Named(id: call.projectID, name: call.projectID)
+        let member = Caller(
+            user: user, domain: domain, scope: .project(project, domain: domain), roles: ["member", "reader"])
+        let caller = isForOther ? member : cloud.caller
+        let networks = try Cloud(context: context, caller: caller, requestID: call.id).networks
         let fields = request.nics.first ?? CreateDatabaseInstanceRequest.NIC()
         let subnet = try fields.subnetID.flatMap { try networks.find(SubnetView.self, $0) }
-        let id = try fields.networkID ?? subnet?.networkID ?? primary?.nic.networkID ?? onlyNetwork()
+        let id = try fields.networkID ?? subnet?.networkID ?? primary?.nic.networkID ?? onlyNetwork(in: networks)
         guard let network = try networks.find(NetworkView.self, id) else {
-            throw Fault.invalid("Network \(id.text.prefix(100)) cannot be found.")
+            let place = isForOther ? " in the project that owns the backup" : ""
+            throw Fault.invalid("Network \(id.text.prefix(100)) cannot be found\(place).")
         }
         guard fields.subnetID == nil || subnet?.networkID == network.id else {
             throw Fault.invalid("The subnet cannot be found on network \(id).")
         }
-        let isOwner = call.isAdmin || network.projectID == call.projectID
+        let isOwner = caller.isAdmin || network.projectID == call.projectID
         guard isOwner || network.shared && fields.ipAddress == nil else {
             throw Fault(403, "Another project's network must be shared, and only its owner chooses addresses.")
         }
@@ -155,12 +163,12 @@ struct InstanceCreation {
         return Instance.NIC(networkID: network.id, subnetID: fields.subnetID, ipAddress: fields.ipAddress)
     }
 
-    private func onlyNetwork() throws -> NetworkID {
-        let own = try cloud.networks.list(NetworkView.self) {
+    private func onlyNetwork(in networks: NetworkClient) throws -> NetworkID {
+        let own = try networks.list(NetworkView.self) {
             $0.projectID = call.projectID
             $0.isExternal = false
         }
-        let usable = own.isEmpty ? try cloud.networks.list(NetworkView.self) { $0.shared = true } : own
+        let usable = own.isEmpty ? try networks.list(NetworkView.self) { $0.shared = true } : own
         guard usable.count == 1 else {
             throw Fault.invalid("Name a network in nics: the project has \(usable.isEmpty ? "none" : "several").")
         }

@@ -68,8 +68,8 @@ struct InstanceHandlers: Sendable {
                 try call.find(Backup.self, DatabaseBackupID(idOrURL: point.backupRef), in: $0).projectID
             }
         }
-        let call = try owner.flatMap { try call.acting(in: $0, context.world) } ?? call
-        return try InstanceCreation(context: context, call: call, cloud: context.cloud(call), request: request).run()
+        let acting = try owner.flatMap { try call.acting(in: $0, context.world) } ?? call
+        return try InstanceCreation(context: context, call: acting, cloud: context.cloud(call), request: request).run()
     }
 
     private func listOwn(_ call: Call, _ query: ListQuery) throws -> PageView<DatabaseInstanceView> {
