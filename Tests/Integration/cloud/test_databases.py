@@ -346,6 +346,20 @@ class DatabaseTests(DatabaseTestCase):
         self.assertEqual(self.user.settle(restored)["tenant_id"], self.user.project)
         self.assertEqual(self.admin("GET", "instances")["instances"], [])
 
+    def test_an_administrators_restore_needs_a_network_of_the_backups_project(self):
+        instance = self.user.create()
+        backup = self.user.back_up(instance)["id"]
+        self.user.remove(instance)
+        private = self.admin.cloud.network("operators", "10.9.0.0/24")
+        request = self.admin.request(restorePoint={"backupRef": backup}, nics=[{"network_id": private}])
+        self.refused(400, "POST", "instances", request, user=self.admin, says="in the project that owns the backup")
+
+        visitor = Visitor(self.store.cloud_port)
+        visitor.submit(visitor.get("/dashboard/"), user="admin", password=self.store.credentials()["ST_KEY"])
+        form = visitor.click(visitor.get("/dashboard/database-backups", id=backup), "Restore")
+        self.assertIn(self.network, str(form.body))
+        self.assertNotIn(private, str(form.body))
+
     def test_backups_and_usage(self):
         access = {"allowed_cidrs": ["192.0.2.0/24"]}
         self.admin("POST", "/volume/v3/types", {"volume_type": {"name": "secret"}})
