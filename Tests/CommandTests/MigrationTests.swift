@@ -74,7 +74,7 @@ struct MigrationTests {
         func item(_ statements: String) throws -> MigrationItem {
             let policy = try JSONValue(parsing: #"{"Statement":\#(statements)}"#.utf8)
             var item = store.item("policy", policy.canonicalPolicy)
-            item.restrictions = policy.canonicalDenials
+            item.restrictions = PolicyStatements(policy: policy).denials
             item.mayUpdateInUse = { true }
             return item
         }

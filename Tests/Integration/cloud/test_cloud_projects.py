@@ -310,7 +310,9 @@ class ProjectTests(unittest.TestCase):
 
         self.assertEqual(self.rows(doomed.project), {})
         self.assertNotIn(doomed.project, self.states())
-        self.assertEqual(self.purge(doomed.project)["resources"], [])
+        # The rows of COLLECTED are metering's settings.
+        left = {(one["kind"], one["id"]) for one in self.purge(doomed.project, "--yes")["resources"]}
+        self.assertEqual(left - {("settings", "metering")}, set())
         self.assertNotIn(doomed.project, ringfort("user", "list", "--data", self.store.data).stdout)
         with self.assertRaisesRegex(botocore.exceptions.ClientError, "NoSuchBucket"):
             bucket.client.list_objects_v2(Bucket=crowded.name)

@@ -1,4 +1,3 @@
-import DeviceLog
 import NIOCore
 import StorageWire
 import Synchronization
@@ -28,8 +27,7 @@ struct SlowDiskTests {
     /// A write returns before its third replica has it, and a read would then choose other sources.
     private func putOnAllReplicas(in cluster: TestCluster) async throws {
         try #require(await cluster.put("large", Self.large, paces: true).isStored)
-        let key = ObjectKey(policy: 0, hash: cluster.target("large").hash)
-        func isEverywhere() throws -> Bool { try cluster.logs.allSatisfy { try $0.version(of: key).kind == .live } }
+        func isEverywhere() throws -> Bool { try cluster.isOnAllDevices(cluster.target("large")) }
         for _ in 0..<6_000 where try !isEverywhere() { try await Task.sleep(for: .milliseconds(10)) }
         try #require(try isEverywhere())
     }

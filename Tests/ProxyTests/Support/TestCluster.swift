@@ -218,6 +218,10 @@ final class TestCluster: @unchecked Sendable {
         return settled() - before - logs.count
     }
 
+    func isOnAllDevices(_ target: ObjectTarget) throws -> Bool {
+        try logs.allSatisfy { try $0.version(of: ObjectKey(policy: target.policy, hash: target.hash)).kind == .live }
+    }
+
     /// A device reserves an object for a conditional write of a time, and then gives that up.
     func giveUp(_ target: ObjectTarget, at timestamp: Timestamp, on device: Int) {
         let key = ObjectKey(policy: target.policy, hash: target.hash)

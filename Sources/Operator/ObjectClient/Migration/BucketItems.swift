@@ -122,9 +122,12 @@ struct BucketItems {
         } write: {
             try put("policy", wanted?.encoded)
         }
-        policy.restrictions = wanted?.canonicalDenials ?? []
+        let statements = wanted.map(PolicyStatements.init)
+        policy.restrictions = statements?.denials ?? []
         // Otherwise access that was revoked at the source would remain here.
-        policy.mayUpdateInUse = { try read(client).flatMap { wanted?.allowsNoMore(than: $0) } ?? false }
+        policy.mayUpdateInUse = {
+            try read(client).flatMap { statements?.allowsNoMore(than: PolicyStatements(policy: $0)) } ?? false
+        }
         return policy
     }
 

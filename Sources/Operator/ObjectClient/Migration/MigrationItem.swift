@@ -55,17 +55,20 @@ struct MigrationItem {
     static func digest(_ state: String?) -> String { state.map(Checksum.sha256Hex) ?? "absent" }
 }
 
-extension JSONValue {
+/// The statements of a bucket policy.
+struct PolicyStatements {
+    let policy: JSONValue
+
     private func statements(_ effect: String) -> [JSONValue] {
-        guard let statements = self["Statement"] else { return [] }
+        guard let statements = policy["Statement"] else { return [] }
         return (statements.array ?? [statements]).filter { $0["Effect"]?.string?.lowercased() == effect }
     }
 
     /// A policy's `Deny` statements, as they appear in `canonicalPolicy`.
-    var canonicalDenials: [String] { statements("deny").map(\.canonicalPolicy) }
+    var denials: [String] { statements("deny").map(\.canonicalPolicy) }
 
     /// Whether each `Allow` of this policy is one of the other's, for the same resources or fewer.
-    func allowsNoMore(than other: JSONValue) -> Bool {
+    func allowsNoMore(than other: PolicyStatements) -> Bool {
         func resources(_ statement: JSONValue) -> [String] {
             statement["Resource"].map { ($0.array ?? [$0]).compactMap(\.string) } ?? [""]
         }
@@ -80,7 +83,9 @@ extension JSONValue {
             }
         }
     }
+}
 
+extension JSONValue {
     /// The same for policies that differ only in order, in empty members, or in lists of one element.
     var canonicalPolicy: String {
         switch self {
