@@ -106,10 +106,10 @@ class LostObjectTests(unittest.TestCase):
                         disk.write(bytes(48))
                 self.assert_lost(f"/e/{name}")
                 if damaged == 3:
-                    done = ringfort(
-                        "device", "accept-loss", fragments[0].parts[-4], "--data", self.node.data, check=False
-                    )
-                    self.assertEqual((done.returncode, "AUTH_admin/e/all" in done.stderr), (1, True), done.stderr)
+                    # Damaged fragments leave no quarantined record, so only a deletion gives the object up.
+                    done = ringfort("device", "accept-loss", "d1", "--data", self.node.data, check=False)
+                    self.assertEqual((done.returncode, "no loss to accept" in done.stderr), (1, True), done.stderr)
+                    self.assertIn("AUTH_admin/e/all", self.problems()["object-lost"])
                 self.assertEqual(self.client("DELETE", f"/e/{name}").status, 204)
                 eventually(lambda: not self.problems(), "the deletion ends the problem")
                 self.restart()

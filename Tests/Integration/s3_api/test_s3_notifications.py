@@ -18,11 +18,12 @@ from harness.waiting import eventually
 
 
 class Webhook(http.server.ThreadingHTTPServer):
-    """Keeps what it is sent."""
+    """Keeps what it is sent about one bucket. Events outlive their bucket, so those of an earlier test may arrive."""
 
     daemon_threads = True
 
-    def __init__(self, port=0):
+    def __init__(self, bucket, port=0):
+        self.bucket = bucket
         self.records, self.tests, self.status, self.tokens = [], [], 200, set()
         super().__init__(("127.0.0.1", port), Handler)
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -43,7 +44,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if status == 200:
             self.server.tokens.add(self.headers["Authorization"])
             if "Records" in document:
-                self.server.records += document["Records"]
+                self.server.records += [r for r in document["Records"] if r["s3"]["bucket"]["name"] == self.server.bucket]
             else:
                 self.server.tests.append(document)
         self.send_response(status)
@@ -64,7 +65,7 @@ class NotificationTests(S3TestCase):
 
     def setUp(self):
         super().setUp()
-        self.hook = Webhook()
+        self.hook = Webhook(self.name)
         self.addCleanup(lambda: self.hook.close())
         url = f"http://127.0.0.1:{self.hook.server_port}/hook?to=us"
         ringfort("settings", "set", "--data", self.store.data, "notifications.targets", f"hook={url} token=s3cret")
