@@ -33,7 +33,9 @@ struct MemberRun {
             process.logger.warning("Ignoring an unknown environment variable", metadata: ["name": "\(name)"])
         }
         let audit = try parts.start("audit log") { try AuditService.start(of: member, process: process) } stop: { $0.close() }
+        let afterProxy = parts.reserve()
         try member.serve(places, replication: replication, process: process, parts: parts)
+        if let proxy = member.proxy { try reportRequests(of: proxy, afterProxy) }
         try minio?.applySettings(to: member)
         if let port = member.proxy?.listener.address.port { minio?.createBuckets(on: places, port: port, logger: process.logger) }
         try parts.start("link checks") {
@@ -104,6 +106,16 @@ struct MemberRun {
         let current = try directory.users(member.identity).load()[Array("admin:admin".utf8)]?.key
         guard current != written else { return }
         try ready.writeCredentials(to: directory, firstKey: try current ?? RandomBytes.makeKeyText())
+    }
+
+    private func reportRequests(of proxy: ProxyAssembly, _ parts: Parts) throws {
+        let reporter = try parts.start("request counts") {
+            try RequestReporter(
+                proxy.accountTally, member: member.context, clock: process.clock.forServices, logger: process.logger)
+        } stop: { $0.close() }
+        try parts.startTasks("request reports") {
+            try reporter.chores(everySeconds: MeteringAssembly.requestInterval).start(logger: process.logger)
+        }
     }
 
     private func keepReserve() throws {

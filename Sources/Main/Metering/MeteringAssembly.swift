@@ -15,6 +15,8 @@ final class MeteringAssembly: ServiceAssembly {
     private static let isTest = getenv("RINGFORT_TEST_METERING") != nil
     /// In seconds, between samples.
     static let interval = isTest ? 1 : 60
+    /// In seconds, between two reports of a node's requests.
+    static let requestInterval: UInt64 = isTest ? 1 : 10
 
     let services: [Service]
     let catalog = [
@@ -49,7 +51,6 @@ final class MeteringAssembly: ServiceAssembly {
         }
         self.relay = relay
         self.metering = metering
-        let storeRequests = context.proxy.accountTally
         let intake = NotificationIntake(
             metering: metering, leases: relay.leases, logger: context.logger,
             broker: { [proxy = context.proxy] in proxy.cloudBroker },
@@ -58,12 +59,8 @@ final class MeteringAssembly: ServiceAssembly {
             Chore("metering-backlog", everySeconds: 2) { try relay.catchUp(.metering, goesOn: $0) },
             Chore("broker-backlog", everySeconds: 2) { try relay.catchUp(.bus, goesOn: $0) },
             Chore("notification-intake", everySeconds: 2) { try intake.run(goesOn: $0) },
-            Chore("store-requests", everySeconds: Self.isTest ? 1 : 10) { _ in
-                try Self.record(storeRequests, in: metering)
-            },
         ]
         let requests = try parts.start("requests", pool: WorkerPool(named: "metering", threads: 3))
-        try parts.onStop("store requests") { try? Self.record(storeRequests, in: metering) }
         tasks = try parts.startTasks { try (metering.chores + own).start(logger: context.logger) }
         // A task may be waiting for a webhook.
         try parts.onStop("webhooks", pages.close)
@@ -76,25 +73,18 @@ final class MeteringAssembly: ServiceAssembly {
             try metering.record($0.value.statistics, of: $0.value.server, node: $0.host.nodeID)
             return Nothing()
         }
+        context.calls.serve(RequestReporter.call) {
+            try metering.record(requests: $0)
+            return Nothing()
+        }
         context.events.use(relay)
-        storeRequests.start()
+        // The map may not show this node's cloud yet.
+        context.proxy.accountTally.start()
     }
 
     var holdings: ProjectHoldings { metering.holdings }
 
     func changeMark() throws -> String { try metering.changeMark() }
-
-    private static func record(_ requests: AccountTally, in metering: MeteringService) throws {
-        try requests.collect { accounts in
-            let prefix = "AUTH_".utf8
-            try metering.record(
-                requests: accounts.filter { $0.key.starts(with: prefix) }.map { account, counts in
-                    StoreRequests(
-                        project: String(decoding: account.dropFirst(prefix.count), as: UTF8.self), reads: counts.reads,
-                        writes: counts.writes, receivedBytes: counts.receivedBytes, sentBytes: counts.sentBytes)
-                })
-        }
-    }
 
     private static func usage(of project: String, _ assembly: ProxyAssembly) -> StoreUsage? {
         let (eventLoop, proxy) = assembly.loops[0]

@@ -42,7 +42,7 @@ package struct DataFile: Equatable, Sendable {
         + files(
             .madeAgain, "node.json", "health.json", "clock.json", "state.json", "exports.sock", "remove-guest-*",
             "users.json.lock", DirectoryLock.fileName, "audit/", "cloud/restored-from-*", "device-*.path",
-            "last-used.json", "first-start", StateRecord.voteHoldMark)
+            "last-used.json", "first-start", "request-counts.json", StateRecord.voteHoldMark)
         // Caches, work in progress, and what has been replaced.
         + files(
             .madeAgain, "cloud/cache/", "cloud/scratch/", "cloud/copies/", "cloud/sqlite/", ".backup/",

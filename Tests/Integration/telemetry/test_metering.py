@@ -9,13 +9,15 @@ import random
 import sqlite3
 import statistics
 import time
+import types
 import urllib.parse
 import uuid
 
 from cloud.test_cloud_postgresql import OnPostgreSQL
 from harness.metering_api import START, V1, MeteringTestCase, series
 from harness.mode import full_only
-from harness.ringfort import call
+from harness.nodes import Node
+from harness.ringfort import call, ringfort_json
 from harness.waiting import eventually
 
 from telemetry.metering_bounds import BoundsTests
@@ -347,6 +349,50 @@ class MetricTests(BoundsTests, ChosenIdTests, MeteringTestCase):
 @full_only
 class MetricsOnPostgreSQL(OnPostgreSQL, MetricTests):
     pass
+
+
+class RequestCountTests(MeteringTestCase):
+    def test_a_node_without_the_cloud_counts_each_request_once(self):
+        node = Node(self.store.scratch, "two", types.SimpleNamespace(url=f"http://127.0.0.1:{self.store.port}"))
+        node.prefix = ("env", "RINGFORT_TEST_METERING=1")
+        self.addCleanup(node.kill)
+        node.join(ringfort_json("token", "create", "--data", self.store.data)["token"])
+        user, saved = self.api.new_user(), node.data / "request-counts.json"
+
+        def read_account():
+            response = call(node.port, "HEAD", f"/v1/AUTH_{user.project}", headers={"X-Auth-Token": user.token})
+            self.assertLess(response.status, 300)
+
+        def await_reads(count):
+            eventually(lambda: user.usage().get(("object_requests", "read"), 0) >= count, "the requests are counted")
+            self.assertEqual(user.usage()["object_requests", "read"], count)
+
+        read_account()
+        await_reads(1)
+        eventually(lambda: not saved.exists() or user.project not in saved.read_text(), "the count is acknowledged")
+
+        # While metering cannot write, the count waits on the disk.
+        with contextlib.closing(sqlite3.connect(self.store.data / "cloud/metering.db", 60)) as database:
+            database.execute("BEGIN IMMEDIATE")
+            read_account()
+            eventually(lambda: saved.exists() and user.project in saved.read_text(), "the count is saved")
+            node.kill()
+        unacknowledged = saved.read_bytes()
+        node.again("up")
+        await_reads(2)
+
+        # A node reports when it stops.
+        read_account()
+        node.stop()
+        await_reads(3)
+
+        # As if it had crashed between a delivery and the next save.
+        saved.write_bytes(unacknowledged)
+        node.again("up")
+        read_account()
+        node.stop()
+        self.assertNotIn(user.project, saved.read_text())
+        await_reads(4)
 
 
 class UsageTests(MeteringTestCase):

@@ -101,8 +101,8 @@ package struct MeteringService: Sendable {
         }
     }
 
-    /// Adds requests of the object store to the usage of their projects.
-    package func record(requests: [StoreRequests]) throws { try collector.record(requests) }
+    /// Adds requests of the object store to the usage of their projects. A repeated batch has no effect.
+    package func record(requests: RequestBatch) throws { try collector.record(requests) }
 
     /// The background work, for the caller to start and stop.
     package var chores: [Chore] {

@@ -188,17 +188,23 @@ struct Collector: Sendable {
         }
     }
 
-    func record(_ requests: [StoreRequests]) throws {
+    /// Adds a node's requests, unless it has sent them before.
+    func record(_ batch: RequestBatch) throws {
         let now = world.time
+        let time = min(max(0, batch.hour), now / Int.hour) * Int.hour
         // No other write adds to these tallies.
         try database.write(locking: ["store requests"]) { rows in
-            for counts in requests {
+            let mark = Counter(id: "requests/\(batch.sender)", reading: batch.number, bootedAt: 0, readAt: now)
+            let previous = try Counter.find(mark.id, in: rows)
+            guard previous?.reading ?? 0 < batch.number else { return }
+            if previous == nil { try mark.insert(in: rows) } else { try mark.update(in: rows) }
+            for (project, counts) in batch.byProject {
                 for (amount, item, variant) in [
                     (counts.reads, "object_requests", "read"), (counts.writes, "object_requests", "write"),
                     (counts.receivedBytes, "object_traffic", "incoming"),
                     (counts.sentBytes, "object_traffic", "outgoing"),
                 ] {
-                    try UsageReport.add(amount, item, variant, project: counts.project, at: now, in: rows)
+                    try UsageReport.add(amount, item, variant, project: project, at: time, in: rows)
                 }
             }
         }
@@ -230,7 +236,7 @@ struct Collector: Sendable {
     }
 }
 
-/// The last reading of a guest's counter on one host.
+/// The last reading of a guest's counter on one host, or the number of a sender's last `RequestBatch`.
 private struct Counter: Record {
     static let table = "counter"
 

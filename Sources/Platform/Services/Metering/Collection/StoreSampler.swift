@@ -13,20 +13,6 @@ package struct StoreUsage: Sendable {
     }
 }
 
-/// The requests that a project's account has served.
-package struct StoreRequests: Sendable {
-    let project: String
-    let reads, writes, receivedBytes, sentBytes: Int
-
-    package init(project: String, reads: Int, writes: Int, receivedBytes: Int, sentBytes: Int) {
-        self.project = project
-        self.reads = reads
-        self.writes = writes
-        self.receivedBytes = receivedBytes
-        self.sentBytes = sentBytes
-    }
-}
-
 /// Samples the accounts and images of projects. A sample counts until the next one.
 struct StoreSampler: Sendable {
     let collector: Collector
