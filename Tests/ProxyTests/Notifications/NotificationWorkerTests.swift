@@ -119,6 +119,30 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true])
+    func eventsOutliveTheirAccount(isPurged: Bool) async throws {
+        let cluster = try await TestCluster(formats: .current)
+        let hook = try await Hook(status: 200, on: cluster.eventLoop)
+        try await cluster.fill(["c"], ["o"])
+        await cluster.addEvents(for: "hook", count: 3)
+        if isPurged {
+            let failure: (any Error)? = await cluster.run { loop, done in
+                let purge = AccountPurge(loop, account: "a".bytes)
+                purge.row(of: "c".bytes).unwrap(orError: StorageFailure(.io)).assumeIsolated()
+                    .flatMap { purge.empty($0, after: []) }.map { _ in nil }.recover { $0 }.whenSuccess(done)
+            }
+            #expect(failure == nil)
+        } else {
+            #expect(await cluster.deleteAccount())
+            _ = try await cluster.reapToTheEnd()
+        }
+        #expect(await cluster.waitingEvents() ?? 0 == 0)
+        #expect(await cluster.get("o") == .missing)
+        try await cluster.notify(after: 60, hook.settings, in: cluster.ownEvents)
+        #expect(hook.requests == 3)
+        try await cluster.stop()
+    }
+
     @Test func eventsOutliveATransfer() async throws {
         let cluster = try await TestCluster(formats: .current)
         let hook = try await Hook(status: 200, on: cluster.eventLoop)

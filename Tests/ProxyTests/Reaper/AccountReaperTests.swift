@@ -212,7 +212,7 @@ extension TestCluster {
     fileprivate func account() -> TableTarget { TableTarget(cluster: cluster, account: Array("a".utf8)) }
 
     /// An account with containers that all have objects of these names; the first is not packed into the log.
-    fileprivate func fill(_ containers: [String], _ names: [String]) async throws {
+    func fill(_ containers: [String], _ names: [String]) async throws {
         #expect(await makeAccount().isStored)
         for container in containers {
             guard case .stored(let timestamp) = await create(container) else { throw NotMade() }
@@ -242,7 +242,7 @@ extension TestCluster {
         }
     }
 
-    fileprivate func deleteAccount() async -> Bool {
+    func deleteAccount() async -> Bool {
         await run { loop, done in TableChanges.delete(loop, self.account()) { done(Self.written($0).isStored) } }
     }
 
@@ -279,7 +279,7 @@ extension TestCluster {
     /// In a few passes: a container is left to the next one when two of its replicas have not yet heard that it is empty.
     ///
     /// - Returns: how many objects were removed.
-    fileprivate func reapToTheEnd() async throws -> Int64 {
+    func reapToTheEnd() async throws -> Int64 {
         var done: Int64 = 0
         for _ in 0..<5 {
             done += try await reap().control.status.done

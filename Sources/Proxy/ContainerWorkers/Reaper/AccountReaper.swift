@@ -241,7 +241,7 @@ package final class AccountReaper: @unchecked Sendable {
         guard !passes.isStopped else { return eventLoop.makeSucceededFuture(nil) }
         loop.cluster = source.cluster()
         let target = TableTarget(cluster: loop.cluster, account: account, container: container)
-        return page(of: target, after: marker, limit: Self.objectsPage).flatMap { [self] page in
+        return pageToRemove(of: target, after: marker).flatMap { [self] page in
             guard let page else { return eventLoop.makeSucceededFuture(nil) }
             if page.rows.isEmpty { return eventLoop.makeSucceededFuture(marker.isEmpty ? page.state : nil) }
             var isAnyLeft = isAnyLeft
@@ -257,6 +257,17 @@ package final class AccountReaper: @unchecked Sendable {
                 return isAnyLeft
                     ? eventLoop.makeSucceededFuture(nil) : reapObjects(of: container, account, after: [])
             }.nonisolated()
+        }
+    }
+
+    /// A page whose undelivered events have been moved out of the container; `nil` if that is not possible now.
+    private func pageToRemove(of container: TableTarget, after marker: [UInt8]) -> EventLoopFuture<TablePage?> {
+        page(of: container, after: marker, limit: Self.objectsPage).flatMap { [self] page in
+            AccountPurge(loop, account: container.account).keepEvents(among: page?.rows ?? [], of: container.container)
+                .map { page }
+        }.recover { [self] error in
+            note(error as? StorageFailure ?? StorageFailure(.io, "\(error)"), container)
+            return nil
         }
     }
 

@@ -164,8 +164,8 @@ package struct AccountPurge {
         }.nonisolated()
     }
 
-    /// Deletes a page of rows with their objects: versions, delete markers, parts and queued events alike. Deletes the
-    /// bucket once it has none.
+    /// Deletes a page of rows with their objects: versions, delete markers and parts alike. Undelivered events move
+    /// out first. Deletes the bucket once it has no rows.
     package func empty(_ bucket: TableRow, after marker: [UInt8]) -> EventLoopFuture<Step> {
         page(of: table(bucket.name), after: marker).assumeIsolated().flatMap { page -> EventLoopFuture<Step> in
             if page.rows.isEmpty, marker.isEmpty { return remove(bucket, page.state) }
@@ -173,9 +173,23 @@ package struct AccountPurge {
             return firstLock(among: page.rows, of: bucket.name).assumeIsolated().flatMap {
                 lock -> EventLoopFuture<Step> in
                 if let lock { return loop.eventLoop.makeSucceededFuture(.locked(lock)) }
-                return delete(page.rows, of: bucket.name).map { .more(after: page.next ?? []) }
+                return keepEvents(among: page.rows, of: bucket.name).assumeIsolated()
+                    .flatMap { delete(page.rows, of: bucket.name) }.nonisolated().map { .more(after: page.next ?? []) }
             }.nonisolated()
         }.nonisolated()
+    }
+
+    /// Moves the bucket's undelivered events out of it, if these rows have any. Call it before deleting them.
+    func keepEvents(among rows: [TableRow], of bucket: [UInt8]) -> EventLoopFuture<Void> {
+        guard rows.contains(where: { WaitingEvent.decode($0.name).map { $0.target != ReplicaCopy.target } == true })
+        else { return loop.eventLoop.makeSucceededVoidFuture() }
+        let promise = loop.eventLoop.makePromise(of: Void.self)
+        loop.executor.spawn {
+            do { promise.succeed(try await WaitingEvent.moveOut(of: table(bucket), loop)) } catch {
+                promise.fail(error)
+            }
+        }
+        return promise.futureResult
     }
 
     private func delete(_ rows: [TableRow], of bucket: [UInt8]) -> EventLoopFuture<Void> {
