@@ -158,6 +158,7 @@ struct ServerBackupCommand: ParsableCommand {
         @Argument(help: "The server's name or id.", completion: .names(.server)) var server: String?
         @Argument(help: "The backup's name or id.") var name: String?
         @Option(help: "Forget all of the project's backups at this target.") var target: String?
+        @OptionGroup var projects: ProjectScopeOptions
         @OptionGroup var cloud: CloudAccessOptions
 
         func validate() throws {
@@ -168,7 +169,7 @@ struct ServerBackupCommand: ParsableCommand {
 
         func run() throws {
             try cloud.run { session in
-                let client = RestorePointClient(session, .backup)
+                let client = try RestorePointClient(session, .backup, in: projects.scope(in: session))
                 let named = try server.map { [try client.find(name, of: $0)] }
                 return try client.forget(named ?? target.map(client.all) ?? [])
             }
@@ -178,12 +179,17 @@ struct ServerBackupCommand: ParsableCommand {
     struct Import: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "import",
-            abstract: "For administrators: add the backups that a lost cloud has left at a target to your project.",
-            discussion: "Example: ringfort server backup import offsite")
+            abstract: "For administrators: add the backups that a lost cloud has left at a target.",
+            discussion: """
+                Each backup returns to the project that made it. If this cloud lacks that project, yours gets it.
+
+                Example: ringfort server backup import offsite
+                """)
 
         @Argument(help: "The name of the backup target.") var target: String
-        @Option(help: ArgumentHelp("Only those of this project of the old cloud.", valueName: "id")) var sourceProject:
-            String?
+        @Option(
+            help: ArgumentHelp("Give your project the backups of this old project, and no others.", valueName: "id"))
+        var sourceProject: String?
         @OptionGroup var cloud: CloudAccessOptions
 
         func run() throws {

@@ -146,6 +146,32 @@ class OwnerTests(RestoreTestCase):
         (port,) = self.admin.ports(f"device_id={self.document(*words)['id']}")
         self.assertEqual((port["project_id"], port["network_id"]), (self.admin.project, own))
 
+    def test_an_imported_backup_returns_to_its_project(self):
+        user, network, folder = self.user, self.user.network(), self.store.scratch / "usb"
+        folder.mkdir()
+        target = ("usb", "--folder", folder, "--key-file", self.store.scratch / "key", "--no-cloud-backups")
+        self.command("volume", "backup-target", "add", *target)
+        web = user.neutron("security_group", name="web")["id"]
+        server = user.boot(self.image, name=self.name, networks=[{"uuid": network}], security_groups=[{"name": "web"}])
+        backup = self.document("server", "backup", "create", server, "--target", "usb")["id"]
+        user.remove(server)
+
+        def import_again(*options):
+            self.admin("POST", f"os-server-backups/{backup}/forget")
+            eventually(lambda: self.admin.status("GET", f"os-server-backups/{backup}") == 404, "it is forgotten")
+            self.assertEqual(self.document("server", "backup", "import", "usb", *options)["imported"], [backup])
+            return self.admin("GET", f"os-server-backups/{backup}")["backup"]["project_id"]
+
+        self.assertEqual(import_again("--source-project", user.project), self.admin.project)
+        self.assertIn("other projects have already: 1", self.command("server", "backup", "import", "usb").stderr)
+        self.assertEqual(import_again(), user.project)
+        self.assertNotIn("other projects", self.command("server", "backup", "import", "usb").stderr)
+        self.command("server", "backup", "restore", self.name, "--new-server", self.name)
+        (restored,) = user("GET", "servers")["servers"]
+        self.assertEqual(self.groups(restored["id"]), [{web}])
+        forgotten = self.document("server", "backup", "forget", "--target", "usb", "--all-projects")["forgotten"]
+        self.assertEqual(forgotten, [backup])
+
     def test_the_operator_does_not_give_back_what_is_no_longer_shared(self):
         user, owner = self.user, self.admin.new_user()
         network, group = owner.network("lent", "10.7.0.0/24"), owner.neutron("security_group", name="lent")["id"]

@@ -221,8 +221,8 @@ package struct RestorePointClient {
         } while request.marker != nil
         if !all.inOtherProjects.isEmpty {
             log.step(
-                "Backups that other projects have already: \(all.inOtherProjects.count). To move them here, first run "
-                    + "`ringfort server backup forget` there.")
+                "Backups that other projects have already: \(all.inOtherProjects.count). To move them, first run "
+                    + "`ringfort server backup forget` with --project.")
         }
         all.problems.forEach(log.step)
         guard all.problems.isEmpty else {
@@ -230,7 +230,7 @@ package struct RestorePointClient {
         }
         return CommandResult(
             ["imported": all.imported.stored],
-            "Backups imported: \(all.imported.count). `ringfort server backup list` shows them.")
+            "Backups imported: \(all.imported.count). `ringfort server backup list --all-projects` shows them.")
     }
 
     /// Waits for its operation to end, and throws if that has failed.

@@ -4,7 +4,7 @@ import SQL
 import ServiceAPI
 import VolumeBackups
 
-/// Gives the caller's project the server backups at a target that this cloud does not know. No quota holds that up.
+/// Adds the server backups at a target that this cloud does not know. No quota holds that up.
 struct ServerBackupImport: Sendable {
     /// Records that one request reads.
     private static let pageSize = 100
@@ -27,14 +27,15 @@ struct ServerBackupImport: Sendable {
         for id in ids.map({ RestorePointID($0) }) {
             if let known = try context.read({ try RestorePoint.find(id, in: $0) }) {
                 let isWanted = request.sourceProjectID.map { $0 == known.archive?.project } ?? true
-                if isWanted, try known.projectID != call.projectID { result.inOtherProjects.append(id) }
+                let owner = try owner(madeBy: known.archive?.project ?? known.projectID, request, call)
+                if isWanted, known.projectID != owner { result.inOtherProjects.append(id) }
                 continue
             }
             do {
                 let record = try ServerBackupRecord.read(id, from: records)
                 guard request.sourceProjectID ?? record.projectID == record.projectID else { continue }
                 let lockEnd = try records.lockEnd(of: id.text)
-                try insert(record, at: location(request, project: record.projectID), lockEnd: lockEnd, call)
+                try insert(record, lockEnd: lockEnd, request, call)
                 result.imported.append(id)
             } catch BackupError.damaged(let problem) { result.problems.append(problem) }
         }
@@ -45,12 +46,20 @@ struct ServerBackupImport: Sendable {
         ArchiveLocation(target: request.target, policy: nil, project: project, isEncrypted: true)
     }
 
-    private func insert(_ record: ServerBackupRecord, at archive: ArchiveLocation, lockEnd: Int64?, _ call: Call) throws
+    /// A backup returns to the project that made it. The caller's gets it if that is not in this cloud, or if the
+    /// request asks for that project's backups.
+    private func owner(madeBy project: String, _ request: BackupImportRequest, _ call: Call) throws -> String {
+        try request.sourceProjectID == nil && context.world.projectState(project) != .deleted ? project : call.projectID
+    }
+
+    private func insert(_ record: ServerBackupRecord, lockEnd: Int64?, _ request: BackupImportRequest, _ call: Call)
+        throws
     {
+        let project = try owner(madeBy: record.projectID, request, call)
+        let archive = location(request, project: record.projectID)
         try context.write(expecting: [RestorePoint.lock(record.id)]) { change in
             guard try RestorePoint.find(record.id, in: change) == nil else { return }
-            let point = record.point(
-                of: call.userID, in: try call.projectID, at: archive, lockEnd: lockEnd, now: change.now)
+            let point = record.point(of: call.userID, in: project, at: archive, lockEnd: lockEnd, now: change.now)
             try point.insert(in: change.rows)
             try change.notify("import.end", of: point)
         }
