@@ -231,6 +231,7 @@ class LifecycleTests(unittest.TestCase):
         bucket.create_bucket()
         bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
         versions = [bucket.put_object(Key="o", Body=bytes([48 + n]) * 300_000)["VersionId"] for n in range(3)]
+        [listed] = bucket.list_objects_v2()["Contents"]
         gone = {"Date": datetime.datetime(2020, 1, 1), "StorageClass": "FROZEN"}
         bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule("", Transitions=[gone])]})
 
@@ -238,6 +239,7 @@ class LifecycleTests(unittest.TestCase):
             return {row["VersionId"]: row["StorageClass"] for row in bucket.list_object_versions()["Versions"]}
 
         self.until(classes, dict(zip(versions, ["STANDARD", "STANDARD", "FROZEN"])))
+        self.until(lambda: bucket.list_objects_v2()["Contents"], [{**listed, "StorageClass": "FROZEN"}])
         for number, version in enumerate(versions):
             self.assertEqual(bucket.get_object(Key="o", VersionId=version)["Body"].read(), bytes([48 + number]) * 300_000)
         self.assertEqual(bucket.get_object(Key="o")["StorageClass"], "FROZEN")

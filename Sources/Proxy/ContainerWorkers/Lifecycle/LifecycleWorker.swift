@@ -251,8 +251,8 @@ package final class LifecycleWorker: @unchecked Sendable {
             let old = page.rows.filter { row in
                 turn.rules.expiration(of: LifecycleRules.Item(row), tags: nil).map { $0.date <= turn.now } ?? false
             }
-            let moving = page.rows.filter(\.isMovable).compactMap { row -> Moving? in
-                let object = Moving(name: row.name) {
+            let moving = page.rows.filter { $0.isMovable || $0.isPointer }.compactMap { row -> Moving? in
+                let object = Moving(name: row.name, isPointer: row.isPointer) {
                     turn.rules.storageClass(of: LifecycleRules.Item(row), tags: $0, now: turn.now)
                 }
                 return turn.move(to: object.storageClass(nil), from: row.movedTo, in: loop.cluster).map { _ in object }
@@ -269,12 +269,21 @@ package final class LifecycleWorker: @unchecked Sendable {
     private struct Moving {
         var name: [UInt8]
         var version: VersionID?
+        /// The key of a version, which may have moved without it: a crash can come between the two.
+        var isPointer = false
         /// By its tags, once they are known.
         var storageClass: (TagSet?) -> [UInt8]?
     }
 
     private func move(_ moving: Moving, _ turn: Turn, then: @escaping () -> Void) {
         guard let target = turn.target(moving.name, in: loop.cluster) else { return then() }
+        let updatePointer = { [self] in
+            ObjectMove.updatePointer(loop, target) { [self] failure in
+                if let failure { note(.unavailable(failure), turn) }
+                then()
+            }
+        }
+        guard !moving.isPointer else { return updatePointer() }
         let place = moving.version.map { target.version($0) } ?? target
         ObjectRemoval.find(loop, place) { [self] found in
             guard case .found(let reply, let object) = found, object.isMovable, let tags = object.tagSet,
@@ -287,7 +296,9 @@ package final class LifecycleWorker: @unchecked Sendable {
             confirm(turn, else: then) { [self] in
                 ObjectMove.run(loop, place, reply, object, to: policy) { [self] outcome in
                     switch outcome {
-                    case .moved: _ = control.step(1)
+                    case .moved:
+                        _ = control.step(1)
+                        if moving.version != nil { return updatePointer() }
                     // Looked at again tomorrow.
                     case .passed: break
                     case .unavailable(let failure): note(.unavailable(failure), turn)
@@ -552,6 +563,9 @@ package final class LifecycleWorker: @unchecked Sendable {
 extension TableRow {
     /// The storage policy that the bytes of an object have gone to.
     fileprivate var movedTo: UInt8? { storedType?.policy }
+
+    /// Whether it is a key whose current version has bytes.
+    fileprivate var isPointer: Bool { storedType?.version?.size ?? 0 > 0 }
 
     /// As `ObjectHead.isMovable`, as far as a listing tells.
     fileprivate var isMovable: Bool {

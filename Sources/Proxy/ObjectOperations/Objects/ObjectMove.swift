@@ -196,6 +196,43 @@ final class ObjectMove {
         read?.start()
     }
 
+    /// Gives a key the storage policy of its current version, because listings show the key's.
+    ///
+    /// Like a move, it writes right above the key's last change, so whatever a client does meanwhile wins.
+    static func updatePointer(_ loop: ProxyLoop, _ key: ObjectTarget, then: @escaping (StorageFailure?) -> Void) {
+        func find(_ target: ObjectTarget, _ use: @escaping (ObjectReply, ObjectHead) -> Void) {
+            ObjectRemoval.find(loop, target) { found in
+                switch found {
+                case .found(let reply, let object): use(reply, object)
+                case .missing: then(nil)
+                case .unavailable(let failure): then(failure)
+                }
+            }
+        }
+        let target = key.beside(key.object)
+        find(target) { reply, pointer in
+            guard let id = pointer.currentVersion else { return then(nil) }
+            find(key.version(id)) { _, version in
+                var (head, type) = (pointer, StoredType(pointer.contentType))
+                let policy = StoredType(version.contentType).policy
+                guard type.policy != policy else { return then(nil) }
+                type.policy = policy
+                head.contentType = type.bytes
+                var upload: ObjectUpload?
+                upload = ObjectUpload(
+                    loop, target: target, condition: { $0?.timestamp == reply.timestamp }, expectedLength: 0,
+                    seal: { _, _ in head },
+                    completion: { outcome in
+                        upload = nil
+                        guard case .unavailable(let failure) = outcome else { return then(nil) }
+                        look(loop, target) { _ in then(failure) }
+                    })
+                upload?.repeated = reply.timestamp
+                upload?.finish()
+            }
+        }
+    }
+
     /// Ends a move that was cut off long ago: the object leads to the copies, or they go.
     ///
     /// They only go once the object is newer than the move: as long as it is not, a replica that was away since may bring one back that needs them. Then the move is done again some day.
