@@ -81,6 +81,33 @@ class ResponseTests(StoreTestCase):
         report = self.extract(flipped(gzip.compress(archive([("a", bytes(100))])), -6), "tar.gz")
         self.assertEqual((report["Number Files Created"], self.read("a")), (0, b"good"))
 
+    def test_a_large_damaged_archive_stores_nothing(self):
+        """The first size stays in memory, and the second goes through the store."""
+        for size in (600_000, 5_000_000):
+            files = [(name, random.Random(name).randbytes(size)) for name in "ab"]
+            packed = gzip.compress(archive(files), 0)
+            for what, body in [("flipped", flipped(packed, 2000)), ("truncated", packed[:-3])]:
+                with self.subTest(what, size=size):
+                    self.client("PUT", f"{self.container}/a", b"good")
+                    self.client("DELETE", f"{self.container}/b")
+                    report = self.extract(body, "tar.gz")
+                    self.assertEqual(
+                        (report["Response Status"], report["Number Files Created"]), ("400 Bad Request", 0)
+                    )
+                    self.assertEqual((self.client.names(self.container), self.read("a")), (["a"], b"good"))
+            self.assertEqual(self.extract(packed, "tar.gz")["Number Files Created"], 2)
+            for name, content in files:
+                self.assertTrue(self.read(name) == content, name)
+
+    def test_only_writers_may_send_a_large_compressed_archive(self):
+        guest = add_user(self, self.store.data, self.store.port, "guest:gil", ".admin")
+        guest.account = self.client.account
+        packed = gzip.compress(archive([("a", bytes(4_200_000))]), 0)
+        report = self.extract(packed, "tar.gz", guest)
+        self.assertEqual((report["Response Status"], report["Errors"]), ("403 Forbidden", []))
+        self.client("POST", self.container, headers={"X-Container-Write": "guest:gil"})
+        until(lambda: self.extract(packed, "tar.gz", guest)["Number Files Created"] == 1, "the ACL")
+
     def test_padding_is_limited(self):
         report = self.extract(gzip.compress(archive([("a", b"1")]) + bytes(65 << 20), 1), "tar.gz")
         self.assertIn("too much data follows", report["Response Body"])

@@ -8,12 +8,15 @@ final class ArchiveBody {
     private static let maxPadding = 64 << 20
 
     private let request: ProxyRequest
+    private let nextChunk: () async throws -> ByteBuffer?
     private let decompressor: Decompressor?
     private var reader = TarReader(naming: ArchiveMetadata.headerName)
     private var decompressorNeedsInput = true
 
-    init(_ request: ProxyRequest, _ format: ArchiveFormat) {
+    /// - Parameter nextChunk: yields the body, and `nil` at its end.
+    init(_ request: ProxyRequest, _ format: ArchiveFormat, nextChunk: @escaping () async throws -> ByteBuffer?) {
         self.request = request
+        self.nextChunk = nextChunk
         decompressor = Decompressor(format)
     }
 
@@ -54,9 +57,9 @@ final class ArchiveBody {
     }
 
     private func nextTarData() async throws -> ByteBuffer? {
-        guard let decompressor else { return try await request.nextChunk() }
+        guard let decompressor else { return try await nextChunk() }
         while true {
-            let chunk = decompressorNeedsInput ? try await request.nextChunk() : nil
+            let chunk = decompressorNeedsInput ? try await nextChunk() : nil
             if decompressorNeedsInput, chunk == nil {
                 guard decompressor.isComplete else { throw TarProblem.truncated }
                 return nil

@@ -7,7 +7,8 @@ import Tar
 
 /// PUT with `extract-archive`: each file in a tar archive becomes an object below the path, with its own permit.
 ///
-/// The archive is read while it arrives. Small files are stored many at a time, and larger ones are streamed.
+/// A plain archive is extracted while it arrives, and a compressed one after its checksum, which comes last, has been
+/// verified. Small files are stored many at a time, and larger ones are streamed.
 enum SwiftArchiveUpload {
     /// How many files begin before other connections have their turn.
     private static let filesPerTurn = 32
@@ -23,16 +24,57 @@ enum SwiftArchiveUpload {
         let head = request.head
         let uploads = BulkUpload(request, account: account)
         let response = SlowResponse(request, (try? AcceptHeader.bestFormat(head.value(of: "accept") ?? [])) ?? .text)
+        let spool = format == .tar ? nil : try SpooledBody(request)
         var failure: OperationError?
         do {
             guard head.isChunked || head.contentLength != nil else { throw OperationError(.lengthRequired) }
-            try await extract(ArchiveBody(request, format), to: uploads, request)
+            if let spool { try await verify(request, format, keepingIn: spool) }
+            let archive = ArchiveBody(request, format) {
+                if let spool { try await spool.nextChunk() } else { try await request.nextChunk() }
+            }
+            try await extract(archive, to: uploads, request)
         } catch let problem as TarProblem {
             failure = OperationError(.invalid, "Invalid Tar File: \(problem.rawValue)")
         } catch let error as OperationError {
             failure = error
+        } catch {
+            await spool?.discard()
+            throw error
         }
+        await spool?.discard()
         return response.finish(try await uploads.finish(failure))
+    }
+
+    /// Reads the whole archive without storing a file. Throws `TarProblem` if it is damaged.
+    private static func verify(_ request: ProxyRequest, _ format: ArchiveFormat, keepingIn spool: SpooledBody)
+        async throws
+    {
+        var names: [ObjectName] = []
+        let archive = ArchiveBody(request, format) {
+            guard let chunk = try await request.nextChunk() else { return nil }
+            try await spool.append(chunk) { try await requireWriteAccess(toAnyOf: names, request) }
+            return chunk
+        }
+        while let file = try await archive.nextFile() {
+            guard names.count < request.constraints.maxFailedExtractions,
+                let name = name(of: file.name, below: request.endpoint), (try? name.check(request.constraints)) != nil
+            else { continue }
+            names.append(name)
+        }
+    }
+
+    /// The spool takes space in the store, so it is only for clients that may store a file or create a container.
+    private static func requireWriteAccess(toAnyOf names: [ObjectName], _ request: ProxyRequest) async throws {
+        for name in names {
+            do {
+                _ = try await request.gate.permit(.putObject, on: name)
+                return
+            } catch let error as OperationError where error.kind == .forbidden || error.kind == .notFound {
+                try request.checkConnected()
+            }
+        }
+        let container = names.first?.container ?? request.endpoint.container ?? Array("archive".utf8)
+        _ = try await request.gate.permit(.createBucket, onBucket: container, in: request.endpoint.account ?? [])
     }
 
     private static func extract(_ archive: ArchiveBody, to uploads: BulkUpload, _ request: ProxyRequest) async throws {

@@ -1,0 +1,83 @@
+import Access
+package import NIOCore
+import StorageWire
+
+/// Holds a request's body so that it can be read a second time. Bound to the request's event loop.
+///
+/// What does not fit into memory goes into the store's own account, encrypted with a key that exists only here.
+package final class SpooledBody {
+    private let request: ProxyRequest
+    private let objects: OwnObjects
+    private let box: SealedBox
+    private let id: String
+    /// What follows the stored pieces.
+    private var tail: [UInt8] = []
+    private var length: UInt64 = 0
+    private var storedPieces = 0
+    private var readPieces = 0
+
+    private static let container = "spool"
+    private static let pieceSize = 4 << 20
+    /// Seconds after which the pieces of a killed node expire.
+    private static let lifetime: UInt64 = 2 * 86_400
+    private static let removalsAtOnce = 8
+
+    package init(_ request: ProxyRequest) throws {
+        self.request = request
+        objects = OwnObjects(request.loop, container: Self.container, policy: request.cluster.defaultPolicy.index)
+        box = SealedBox(key: try RandomBytes.make(ObjectKeys.length))
+        id = String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self)
+    }
+
+    /// Fails with `tooLarge` beyond the maximum size of an object.
+    ///
+    /// - Parameter admit: is called before the first piece is stored, and throws if the client may not use space.
+    package func append(_ chunk: ByteBuffer, admit: () async throws -> Void) async throws {
+        length += UInt64(chunk.readableBytes)
+        guard length <= request.constraints.maxFileSize else { throw OperationError(.tooLarge) }
+        chunk.withUnsafeReadableBytes { tail.append(contentsOf: $0) }
+        guard tail.count >= Self.pieceSize else { return }
+        if storedPieces == 0 { try await admit() }
+        let name = name(ofPiece: storedPieces)
+        let encrypted = try await request.onWorker { [box, tail] in try box.seal(tail, context: Array(name.utf8)) }
+        tail.removeAll(keepingCapacity: true)
+        let target = try value(of: await request.wait { objects.find(name, then: $0) })
+        // A write that fails may still be stored.
+        storedPieces += 1
+        let problem: String? = await request.wait {
+            ObjectUpload.store(
+                request.loop, target, encrypted, type: "application/octet-stream",
+                deleteAt: request.gateway.now() + Self.lifetime, then: $0)
+        }
+        if let problem { throw request.operationError(StorageFailure(.io, "cannot spool a body: \(problem)")) }
+    }
+
+    /// The next bytes of what was appended; `nil` at the end.
+    package func nextChunk() async throws -> ByteBuffer? {
+        guard readPieces < storedPieces else {
+            defer { tail = [] }
+            return tail.isEmpty ? nil : ByteBuffer(bytes: tail)
+        }
+        let name = name(ofPiece: readPieces)
+        readPieces += 1
+        guard let piece = try value(of: await request.wait { objects.get(name, range: { 0..<$0 }, then: $0) }) else {
+            throw OperationError(.unavailable)
+        }
+        return try await request.onWorker { [box] in
+            ByteBuffer(bytes: try box.open(piece.withUnsafeReadableBytes { Array($0) }, context: Array(name.utf8)))
+        }
+    }
+
+    /// Deletes the stored pieces. Those that it cannot delete expire.
+    package func discard() async {
+        try? await request.forEach(storedPieces, width: Self.removalsAtOnce) { [self] index in
+            _ = await request.wait { objects.remove(name(ofPiece: index), then: $0) }
+        }
+    }
+
+    private func name(ofPiece index: Int) -> String { "\(id)/\(index)" }
+
+    private func value<Value>(of result: Result<Value, StorageFailure>) throws -> Value {
+        try result.mapError { request.operationError($0) }.get()
+    }
+}
