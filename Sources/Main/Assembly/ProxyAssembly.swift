@@ -68,6 +68,10 @@ final class ProxyAssembly: Sendable {
             store: directory.users(identity), clusterKey: identity.accessKey, now: UInt64(clock.seconds))
         let timestamps = TimestampSource(tieBreak: tieBreak, clock: clock)
         self.timestamps = timestamps
+        // Several separate proxies may share a directory, whereas a node has locked its own.
+        let logJournal = storage.map { _ in
+            AccessLogJournal(folder: directory.file("access-logs"), workers: workers, logger: logger)
+        }
         let api = Gateway(
             users: users, constraints: Constraints(),
             metrics: try ProxyMetrics(registry: registry, recorder: frontend.recorder),
@@ -76,7 +80,7 @@ final class ProxyAssembly: Sendable {
                 try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(), try RandomBytes.makeUInt64(),
                 try RandomBytes.makeUInt64()
             ), publicURL: frontend.settings.publicURL, nodesLacking: nodesLacking, hasOlderNodes: hasOlderNodes,
-            audit: frontend.audit, bufferBytes: buffers.limit)
+            audit: frontend.audit, bufferBytes: buffers.limit, logJournal: logJournal)
         self.api = api
         let objectKeys = ObjectKeys(clusterKey: identity.accessKey, managed: keys)
         api.signIns.allow(freeAttempts: settings.signInAttempts)

@@ -25,7 +25,7 @@ package final class Gateway: Sendable {
     package let policySubjects: PolicySubjects
     package let issuerKeys = IssuerKeys()
     let storedDocuments: StoredDocumentReports
-    let accessLog = AccessLog()
+    let accessLog: AccessLog
     let audit: (any AuditSink)?
     package let metrics: ProxyMetrics
     package let logger: Logger
@@ -47,8 +47,9 @@ package final class Gateway: Sendable {
         users: UserDirectory, constraints: Constraints, metrics: ProxyMetrics, logger: Logger,
         timestamps: TimestampSource, version: String, seed: (UInt64, UInt64, UInt64, UInt64), publicURL: String? = nil,
         nodesLacking: VersionCheck? = nil, hasOlderNodes: @escaping @Sendable () -> Bool = { false },
-        audit: (any AuditSink)? = nil, bufferBytes: Int = .max
+        audit: (any AuditSink)? = nil, bufferBytes: Int = .max, logJournal: AccessLogJournal? = nil
     ) {
+        accessLog = AccessLog(journal: logJournal)
         self.hasOlderNodes = hasOlderNodes
         self.audit = audit
         pacedTransfers = PacedTransfers(bufferBytes: bufferBytes)

@@ -2,6 +2,7 @@
 # run.py: level=test part=s3
 
 import json
+import pathlib
 import re
 import time
 
@@ -162,3 +163,26 @@ class LoggingTests(S3TestCase):
         self.assertEqual(self.store.stop(), 0)
         self.store.start()
         self.assertIn("REST.PUT.OBJECT", {line["operation"] for line in self.lines()})
+
+    def test_a_killed_node_delivers_its_logs_after_the_restart(self):
+        self.allow()
+        self.log()
+        ringfort("settings", "set", "--data", self.store.data, "s3.log-seconds", "600")
+        self.addCleanup(ringfort, "settings", "set", "--data", self.store.data, "s3.log-seconds", "1")
+        # After a restart, the new period is certain to apply.
+        self.store.stop()
+        self.store.start()
+        keys = ["first", "second", "last"]
+        for key in keys:
+            self.put(key)
+
+        def files():
+            return list(pathlib.Path(self.store.data, "access-logs").glob("*"))
+
+        [saved] = eventually(lambda: [file for file in files() if b" last " in file.read_bytes()], "the log is saved")
+        self.store.kill()
+        with saved.open("ab") as file:
+            file.write(b"AUTH_admin a torn li")
+        self.store.start()
+        eventually(lambda: not saved.exists(), "the log is delivered")
+        self.assertEqual([line["key"] for line in self.lines() if line["operation"] == "REST.PUT.OBJECT"], keys)

@@ -7,7 +7,7 @@ import Synchronization
 
 /// The requests of buckets whose owners want them written down: collected here, and put into the buckets that they name from time to time.
 ///
-/// As with Amazon nobody should count on each of them: what a process has collected when it is killed is lost, and so is what finds no room.
+/// What finds no room is dropped. The `AccessLogJournal` keeps the rest across a restart.
 final class AccessLog: Sendable {
     /// What goes into one log.
     struct Key: Hashable {
@@ -19,6 +19,8 @@ final class AccessLog: Sendable {
     }
 
     struct Batch {
+        /// Names its file in the journal.
+        var id: UInt64
         var key: Key
         var text: [UInt8]
         var began: NIODeadline
@@ -36,7 +38,8 @@ final class AccessLog: Sendable {
         var retryBytes = 0
     }
 
-    private let state = Mutex(State())
+    private let state: Mutex<State>
+    let journal: AccessLogJournal?
 
     /// A log that is so long does not wait for its time.
     private static let full = 1 << 20
@@ -46,13 +49,23 @@ final class AccessLog: Sendable {
     private static let maxRetryBytes = 32 << 20
     private static let maxRetries = 1_000
 
+    /// Blocks while it reads what an earlier process has left, which is due at once.
+    init(journal: AccessLogJournal?) {
+        self.journal = journal
+        let left = journal?.recover() ?? []
+        state = Mutex(State(retries: left, retryBytes: left.reduce(0) { $0 + $1.text.count }))
+    }
+
     /// Keeps a batch for another delivery, one period from now.
     func retry(_ batch: Batch, now: NIODeadline) {
         state.withLock { state in
             guard state.retries.count < Self.maxRetries, state.retryBytes + batch.text.count <= Self.maxRetryBytes
-            else { return state.lost += batch.text.count { $0 == UInt8(ascii: "\n") } }
+            else {
+                journal?.remove(batch.id)
+                return state.lost += batch.text.count { $0 == UInt8(ascii: "\n") }
+            }
             state.retryBytes += batch.text.count
-            state.retries.append(Batch(key: batch.key, text: batch.text, began: now, name: batch.name))
+            state.retries.append(Batch(id: batch.id, key: batch.key, text: batch.text, began: now, name: batch.name))
         }
     }
 
@@ -66,7 +79,13 @@ final class AccessLog: Sendable {
         state.withLock { state in
             guard state.bytes + line.count <= Self.limit else { return state.lost += 1 }
             state.bytes += line.count
-            state.batches[key, default: Batch(key: key, text: [], began: now)].text += line
+            var batch =
+                state.batches.removeValue(forKey: key)
+                ?? Batch(id: .random(in: .min ... .max), key: key, text: [], began: now)
+            if batch.text.isEmpty { journal?.begin(batch) }
+            journal?.append(line, to: batch.id)
+            batch.text += line
+            state.batches[key] = batch
         }
     }
 
@@ -108,13 +127,18 @@ extension Gateway {
         if lost > 0 {
             logger.warning("The buffer is full; dropping bucket access log entries", metadata: ["lines": "\(lost)"])
         }
-        return EventLoopFuture.andAllComplete(batches.map { deliver($0, loop) }, on: loop.eventLoop)
+        let delivered = EventLoopFuture.andAllComplete(batches.map { deliver($0, loop) }, on: loop.eventLoop)
+        guard all, let journal = accessLog.journal else { return delivered }
+        let flushed = loop.eventLoop.makePromise(of: Void.self)
+        delivered.whenComplete { _ in journal.flush { flushed.succeed() } }
+        return flushed.futureResult
     }
 
     private func deliver(_ batch: AccessLog.Batch, _ loop: ProxyLoop) -> EventLoopFuture<Void> {
         let promise = loop.eventLoop.makePromise(of: Void.self)
         let logging = batch.key.logging
-        func end(_ problem: String?) {
+        func end(_ problem: String?, isFinal: Bool = true) {
+            if isFinal { accessLog.journal?.remove(batch.id) }
             if let problem {
                 logger.notice(
                     "The access log of a bucket can't be written",
@@ -126,11 +150,12 @@ extension Gateway {
             promise.succeed()
         }
         let name = batch.name ?? logName(batch)
+        if batch.name == nil { accessLog.journal?.end(batch.id, name: name) }
         func endOrRetry(_ problem: String?) {
             var named = batch
             named.name = name
             if problem != nil { accessLog.retry(named, now: loop.eventLoop.now) }
-            end(problem)
+            end(problem, isFinal: problem == nil)
         }
         let table = TableTarget(cluster: loop.cluster, account: logging.account, container: logging.bucket)
         TableRead.run(loop, table) { outcome in
