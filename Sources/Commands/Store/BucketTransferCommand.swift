@@ -97,9 +97,16 @@ struct BucketTransferCommand: ParsableCommand, ProjectArgument {
             directory: ClusterDirectory(data), logger: Logger(label: "transfer") { _ in SwiftLogNoOpLogHandler() })
         defer { proxy.close() }
         do {
-            return try proxy.eventLoop.flatSubmit { () -> EventLoopFuture<BucketTransfer.Report> in
+            var buckets: [(account: [UInt8], name: [UInt8])] = []
+            if mode != .cancel {
+                try BucketCatalog(proxy.loop).forEach { entry in
+                    if !entry.bucket.isEmpty { buckets.append((entry.account, entry.bucket)) }
+                }
+            }
+            return try proxy.eventLoop.flatSubmit { [buckets] () -> EventLoopFuture<BucketTransfer.Report> in
                 let transfer = BucketTransfer(proxy.loop.value, bucket: old.bucket ?? [], from: old.account, to: new)
                 transfer.requiresEncryption = requiresEncryption
+                transfer.otherBuckets = buckets
                 transfer.hasCurrentRings = { rings != nil && ringVersions() == rings }
                 var lastMessage = ContinuousClock.now
                 transfer.onProgress = { report in

@@ -4,6 +4,7 @@
 import concurrent.futures
 import contextlib
 import hashlib
+import json
 import os
 import pathlib
 import subprocess
@@ -160,7 +161,18 @@ class StorageClassTests(S3TestCase):
         for header in ("X-Symlink-Target", "X-Object-Manifest"):
             self.assertEqual(swift("PUT", "/links/link", b"", {header: "given/coded"}).status, 201)
             eventually(lambda: "links/link" in ringfort(*transfer, "--dry-run", check=False).stdout, "it is named")
+        self.assertEqual(swift("PUT", "/links/link", b"body", {"X-Object-Manifest": "given/coded"}).status, 201)
+        self.assertIn("links/link", ringfort(*transfer, "--dry-run", check=False).stdout)
         swift("DELETE", "/links/link")
+        foreign = {"X-Symlink-Target": "given/coded", "X-Symlink-Target-Account": "AUTH_giver"}
+        self.assertEqual(self.client("PUT", f"{self.container}/link", b"", foreign).status, 201)
+        self.assertIn(f"a symlink to it in AUTH_admin/{self.name}", ringfort(*transfer, "--dry-run").stdout)
+        service = {"Effect": "Allow", "Principal": {"Service": "logging.s3.amazonaws.com"}, "Action": "s3:PutObject"}
+        old.put_bucket_policy(Policy=json.dumps({"Statement": [{**service, "Resource": "arn:aws:s3:::given/*"}]}))
+        self.bucket.put_bucket_logging(BucketLoggingStatus={"LoggingEnabled": {"TargetBucket": "given", "TargetPrefix": ""}})
+        self.assertIn(f"access logs of AUTH_admin/{self.name}", ringfort(*transfer, "--dry-run", check=False).stdout)
+        self.bucket.put_bucket_logging(BucketLoggingStatus={})
+        old.delete_bucket_policy()
 
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
             running = pool.submit(ringfort, *transfer, timeout=180)

@@ -27,6 +27,8 @@ package final class BucketTransfer {
 
     /// Whether the new owner requires encryption.
     package var requiresEncryption = false
+    /// The cluster's buckets, which may have symlinks to this one or send it their access logs.
+    package var otherBuckets: [(account: [UInt8], name: [UInt8])] = []
     /// Is told of each page of a pass that copies.
     package var onProgress: (Report) -> Void = { _ in }
     /// Whether the loop's rings are still the cluster's. With older ones, a pass could miss objects.
@@ -37,12 +39,16 @@ package final class BucketTransfer {
     private let loop: ProxyLoop
     private let source, target: TableTarget
     private var report = Report()
+    /// When the search for dependent objects began, less what clocks may differ.
+    private var searchedAt = Timestamp.never
+    private var foreignLinks: [String] = []
 
     private var entry: TransferJournal.Entry {
         TransferJournal.Entry(from: source.account, to: target.account, bucket: source.container)
     }
 
     private static let lostCopy = "Its copy has been deleted. Cancel the transfer to keep what is left of the bucket."
+    private static let clockMargin = 3600 * SwiftTimestamp.ticksPerSecond
     private static let (pageSize, width, maxPasses) = (256, 8, 6)
 
     /// Accounts are with their prefix.
@@ -58,6 +64,7 @@ package final class BucketTransfer {
         loop.executor.spawn { [self] in
             do {
                 try await run(mode)
+                report.losses += foreignLinks
                 if mode != .check, report.obstacles.isEmpty { await TransferJournal(loop).remove(entry) }
                 promise.succeed(report)
             } catch {
@@ -102,7 +109,12 @@ package final class BucketTransfer {
         if mark == nil || mode == .check {
             _ = try await pass(over: old, keepsTimes: nil)
             let surroundings = TransferSurroundings(loop: loop, source: source)
-            var obstacles = try await surroundings.dependents()
+            let now = loop.timestamps.wallTicks()
+            searchedAt = Timestamp(ticks: now - min(now, Self.clockMargin))
+            let foreign = try await surroundings.references(
+                from: otherBuckets.map { TableTarget(cluster: loop.cluster, account: $0.account, container: $0.name) })
+            foreignLinks = foreign.losses
+            var obstacles = try await surroundings.dependents(since: .never) + foreign.obstacles
             if mark == nil { obstacles += try await surroundings.exceededQuotas(of: target.account) }
             report.obstacles += obstacles
             guard mode == .run, report.obstacles.isEmpty else { return }
@@ -148,7 +160,7 @@ package final class BucketTransfer {
             guard report.obstacles.isEmpty else { return }
             guard copied == 0 else { continue }
             // The other buckets have accepted writes meanwhile.
-            report.obstacles = try await TransferSurroundings(loop: loop, source: source).dependents()
+            report.obstacles = try await TransferSurroundings(loop: loop, source: source).dependents(since: searchedAt)
             guard report.obstacles.isEmpty else { return }
             guard TransferMark(of: try await head(of: source)) == .leaving(target.account),
                 TransferMark(of: try await head(of: target)) == .arriving(source.account)

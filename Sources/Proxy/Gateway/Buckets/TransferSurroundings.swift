@@ -1,12 +1,12 @@
 import S3Protocol
 import StorageWire
 
-/// Finds what prevents a `BucketTransfer` outside the bucket: the new owner's quota, and the old owner's other buckets.
+/// Finds what a `BucketTransfer` affects outside the bucket: the new owner's quota, and other buckets.
 struct TransferSurroundings {
     let loop: ProxyLoop
     let source: TableTarget
 
-    private static let (pageSize, width, maxObstacles) = (1000, 8, 20)
+    private static let (pageSize, width, maxObstacles) = (1000, 32, 20)
 
     func exceededQuotas(of owner: [UInt8]) async throws -> [String] {
         let bucket = try await loop.read(source)
@@ -31,18 +31,44 @@ struct TransferSurroundings {
             ? ["It does not fit into the new owner's quota for its storage policy."] : []
     }
 
+    /// The access logs and symlinks of other accounts that lead to the bucket. Lists all the given buckets.
+    ///
+    /// Anyone can make a symlink to it, so those are only named, and prevent nothing.
+    func references(from buckets: [TableTarget]) async throws -> (obstacles: [String], losses: [String]) {
+        guard let own = try await loop.read(source).head else { return ([], []) }
+        var (obstacles, losses) = ([String](), [String]())
+        for table in buckets where table.account != source.account {
+            let state = try await loop.read(table)
+            guard state.isLive, let head = state.head else { continue }
+            let name = String(decoding: table.account + [UInt8(ascii: "/")] + table.container, as: UTF8.self)
+            if let logging = head.logging, logging.account == source.account, logging.bucket == source.container,
+                own.takesLog(logging, ofBucket: table.container, account: table.account)
+            {
+                obstacles.append("It gets the access logs of \(name).")
+            }
+            var links = 0
+            try await forEachPage(of: table) { rows in
+                links += rows.count { row in row.storedType?.link.map { leadsHere($0, from: table.account) } ?? false }
+            }
+            if links > 0 { losses.append("\(links == 1 ? "a symlink" : "\(links) symlinks") to it in \(name)") }
+        }
+        return (Array(obstacles.prefix(Self.maxObstacles)), losses)
+    }
+
     /// What would lose its bytes. Lists all other buckets of the old owner.
-    func dependents() async throws -> [String] {
+    ///
+    /// - Parameter time: of an earlier search. Objects with bytes that have not changed since then are skipped.
+    func dependents(since time: Timestamp) async throws -> [String] {
         var found: [String] = []
         try await forEachPage(of: TableTarget(cluster: loop.cluster, account: source.account)) { buckets in
             for bucket in buckets where bucket.name != source.container && found.count < Self.maxObstacles {
-                if let reason = try await dependence(of: bucket.name) { found.append(reason) }
+                if let reason = try await dependence(of: bucket.name, since: time) { found.append(reason) }
             }
         }
         return found
     }
 
-    private func dependence(of bucket: [UInt8]) async throws -> String? {
+    private func dependence(of bucket: [UInt8], since time: Timestamp) async throws -> String? {
         let table = TableTarget(cluster: loop.cluster, account: source.account, container: bucket)
         let (state, name) = (try await loop.read(table), String(decoding: bucket, as: UTF8.self))
         guard state.isLive, let head = state.head else { return nil }
@@ -57,7 +83,7 @@ struct TransferSurroundings {
         }
         var dependent: [UInt8]?
         try await forEachPage(of: table) { rows in
-            let candidates = dependent == nil ? rows.filter(Self.mayRefer) : []
+            let candidates = dependent == nil ? rows.filter { Self.mayRefer($0, since: time) } : []
             try await loop.executor.forEach(candidates.count, width: Self.width) { index in
                 let place = ObjectTarget(
                     cluster: loop.cluster, policy: candidates[index].policy, account: source.account, container: bucket,
@@ -72,20 +98,22 @@ struct TransferSurroundings {
         }
     }
 
-    /// A listing does not show dynamic large objects, so every empty object is looked at.
-    private static func mayRefer(_ row: TableRow) -> Bool {
+    /// A listing does not show dynamic large objects, so any object may be one. Nearly all of them are empty.
+    private static func mayRefer(_ row: TableRow, since time: Timestamp) -> Bool {
         guard !row.name.starts(with: [0, 0]), let type = row.storedType, type.version == nil else { return false }
-        return type.whole.map { $0.upload == nil } ?? (type.link != nil || row.bytes == 0)
+        return type.whole.map { $0.upload == nil } ?? (type.link != nil || row.bytes == 0 || row.timestamp >= time)
+    }
+
+    private func isHere(_ path: [UInt8]) -> Bool {
+        PercentEncoding.decoded(path).starts(with: source.container + [UInt8(ascii: "/")])
+    }
+
+    private func leadsHere(_ link: StoredType.Link, from account: [UInt8]) -> Bool {
+        (link.account.map { PercentEncoding.decoded($0) } ?? account) == source.account && isHere(link.path)
     }
 
     private func refersHere(_ object: TransferredObject) async throws -> Bool {
-        func isHere(_ path: [UInt8]) -> Bool {
-            PercentEncoding.decoded(path).starts(with: source.container + [UInt8(ascii: "/")])
-        }
-        if let link = object.head.link {
-            let account = link.account.map { PercentEncoding.decoded($0) } ?? source.account
-            return account == source.account && isHere(link.path)
-        }
+        if let link = object.head.link { return leadsHere(link, from: source.account) }
         if let manifest = object.head.dynamicManifest, isHere(manifest) { return true }
         return try await object.segments().contains { $0.container == source.container }
     }
