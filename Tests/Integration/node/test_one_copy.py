@@ -67,9 +67,14 @@ class OneCopyTests(unittest.TestCase):
             self.s3.put_object(Bucket=f"new-{number}", Key="key", Body=b"1", IfNoneMatch="*")
             self.s3.delete_object(Bucket=f"new-{number}", Key="key")
 
-    def flip(self, bucket, in_header):
+    def stored_on(self, disk, names):
+        """Those of the names whose body the disk has."""
+        log = b"".join(segment.read_bytes()[: 1 << 20] for segment in self.disks[disk].glob("log/*.segment"))
+        return [name for name in names if f"body of {name}.".encode() in log]
+
+    def flip(self, bucket, in_header, disk=0):
         """Changes one bit of the object's record, while the node is down."""
-        for segment in self.disks[0].glob("log/*.segment"):
+        for segment in self.disks[disk].glob("log/*.segment"):
             with open(segment, "r+b") as file:
                 contents = file.read(1 << 20)
                 if (place := contents.find(f"body of {bucket}.".encode())) >= 0:
@@ -110,8 +115,7 @@ class OneCopyTests(unittest.TestCase):
     def test_the_rest_is_served_after_a_lost_disk_is_given_up(self):
         self.start(["a", "b"])
         self.node.stop()
-        kept = b"".join(segment.read_bytes()[: 1 << 20] for segment in self.disks[0].glob("log/*.segment"))
-        survivors = [name for name in BUCKETS if f"body of {name}.".encode() in kept]
+        survivors = self.stored_on(0, BUCKETS)
         shutil.rmtree(self.disks[1])
         self.node.start()
         self.assertIn("--force", self.refusal("device", "replace", "b", "--with", self.scratch / "new"))
@@ -154,4 +158,27 @@ class OneCopyTests(unittest.TestCase):
         self.settle()
         self.assertEqual((self.read(BUCKETS[3]), self.listed(BUCKETS[3])), (404, []))
         self.assert_whole(BUCKETS[:3] + BUCKETS[4:])
+        self.assertEqual(self.problems(), {})
+
+    def test_accepting_the_loss_of_one_disk_fails_while_another_has_one(self):
+        self.start(["a", "b"])
+        # Placement differs from store to store. With so many objects, each disk has some.
+        for number in range(40):
+            self.s3.put_object(Bucket=BUCKETS[0], Key=f"k{number}", Body=f"body of k{number}.".encode())
+        self.node.stop()
+        keys = [self.stored_on(disk, [f"k{number}" for number in range(40)])[0] for disk in (0, 1)]
+        for disk, key in enumerate(keys):
+            self.flip(key, in_header=False, disk=disk)
+        self.node.start()
+        self.assertEqual([self.read(BUCKETS[0], key) for key in keys], [503, 503])
+        eventually(lambda: self.problems().get("object-lost", "").count("accept-loss") == 2, "doctor names both disks")
+
+        done = run("device", "accept-loss", "a", "--data", self.node.data)
+        self.assertEqual((done.returncode, done.stdout), (1, f"Gave up AUTH_admin/{BUCKETS[0]}/{keys[0]}.\n"))
+        self.assertRegex(done.stderr, rf"(?s)some losses remain\. 1 object.*/{keys[1]}\..*accept-loss one/b ")
+        self.assertEqual([self.read(BUCKETS[0], key) for key in keys], [404, 503])
+
+        self.assertIn("Accepted the loss on b.", self.command("device", "accept-loss", "b").stdout)
+        self.assertEqual([self.read(BUCKETS[0], key) for key in keys], [404, 404])
+        self.assertEqual(set(self.listed(BUCKETS[0])) & set(keys), set())
         self.assertEqual(self.problems(), {})
