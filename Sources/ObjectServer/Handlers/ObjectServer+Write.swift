@@ -94,7 +94,6 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
     private let row: ContainerRow
     private var position: LogPosition?
     private var hasReplied = false
-    private var isListedHere = false
     private var address: ObjectAddress?
     private var reservationWait = ReservationWait()
     /// It had been stored by somebody else, who read it elsewhere: a body that came with it belongs to no object.
@@ -149,8 +148,11 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
             updateRow()
         case .listed(let position):
             self.position = position
-            isListedHere = true
-            if case .wanted(let put) = row { server.rowsBeside?.stored(put.table) }
+            if case .wanted(let put) = row {
+                // A listing that has moved during the commit costs the row its vote, but not the object.
+                if log.standing(.containers, put.table.hash) == .foreign { return keepForLater() }
+                server.rowsBeside?.stored(put.table)
+            }
             confirm()
             reply(.stored(rowStored: true))
         // Its row may still be missing.
@@ -210,9 +212,8 @@ final class ObjectWrite: WriteCompletion, CallReceiver, @unchecked Sendable {
 
     /// Whether the partition has gone to another device during the commit. That one may have caught up without the write.
     private var hasLeft: Bool {
-        guard case .wanted(let put) = row, let address else { return false }
+        guard case .wanted = row, let address else { return false }
         return log.standing(.objects(address.policy), address.hash) == .foreign
-            || isListedHere && log.standing(.containers, put.table.hash) == .foreign
     }
 
     private func confirm() {
