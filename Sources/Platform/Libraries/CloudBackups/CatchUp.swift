@@ -165,8 +165,9 @@ package struct CatchUp {
                     continue
                 }
                 let draft = service.path + ".new"
-                for leftover in [draft] + ["-wal", "-shm", "-journal"].map({ service.path + $0 }) { unlink(leftover) }
+                unlink(draft)
                 try DatabaseBackup.snapshot(file, to: draft)
+                for suffix in ["-wal", "-shm", "-journal"] { unlink(service.path + suffix) }
                 guard rename(draft, service.path) == 0 else {
                     throw FileError(operation: "rename", path: service.path, code: errno)
                 }
