@@ -20,7 +20,7 @@ package final class RequestReporter: Sendable {
     private let backlog: RequestBacklog
 
     /// After this time, a node that is stopping begins no further call.
-    private static let stopTime = Duration.seconds(2)
+    private static let stopSeconds: Int64 = 2
 
     /// Starts counting as soon as the cluster has a cloud.
     package init(_ tally: AccountTally, member: MemberContext, clock: WallClock, logger: Logger) throws {
@@ -50,8 +50,8 @@ package final class RequestReporter: Sendable {
 
     /// Call it after the last request and the last chore. What no node takes now waits for the next start.
     package func close() {
-        let deadline = ContinuousClock.now + Self.stopTime
-        try? report { ContinuousClock.now < deadline }
+        let deadline = clock.seconds + Self.stopSeconds
+        try? report { clock.seconds < deadline }
         do { try backlog.save() } catch {
             logger.error("Failed to save the request counts", metadata: ["error": "\(error)"])
         }
