@@ -18,6 +18,13 @@ package struct LastCopies: Equatable, Sendable {
 
     package private(set) var losses: [Loss] = []
 
+    /// Whether listings are moving, or one is left with fewer than two replicas that are in sync.
+    private var leavesListingUnchecked = false
+
+    /// Whether listings may differ from the objects afterwards. A failed write's object may be only on a disk that is
+    /// given up, and only a replica that is in sync corrects its row (`RowCheck`).
+    package var needsListingRepair: Bool { !losses.isEmpty || leavesListingUnchecked }
+
     /// Whether some data would have no copy left.
     package var isFinal: Bool { losses.contains { $0.gone > 0 } }
 
@@ -31,6 +38,7 @@ package struct LastCopies: Equatable, Sendable {
 
     private init(leaving: Set<Int>, in map: ClusterMap, devices: [Settling.Device], statuses: [String: NodeStatus]) {
         guard !leaving.isEmpty else { return }
+        leavesListingUnchecked = map.previous != nil
         let gains = Self.gainedPartitions(in: map)
         // Devices that have all their partitions, and devices that still have those of the previous rings.
         var (inSync, growing) = (Set<Int>(), Set<Int>())
@@ -54,6 +62,7 @@ package struct LastCopies: Equatable, Sendable {
             for partition in 0..<ring.partitionCount {
                 let devices = Array(ring.primaries(of: partition))
                 let former = previous.map { Array($0.primaries(of: partition)) } ?? []
+                if index == 1, devices.count(where: inSync.contains) < 2 { leavesListingUnchecked = true }
                 guard !leaving.isDisjoint(with: devices + former) else { continue }
                 let replicas = records.primaries(of: partition)
                 func holds(_ device: Int) -> Bool {

@@ -393,12 +393,13 @@ package final class DeviceLog: Sendable {
         state.withLock { exchange(&$0.unconfirmedAfterRestart, []) }
     }
 
+    /// Whether writes from before the start may still lack their rows.
+    package var awaitsRestartRepair: Bool { state.withLock { $0.restartFloor != nil } }
+
     /// What `takeUnconfirmedAfterRestart` gave is done; until then a start finds it again. Of no effect on a closed device: what fails
     /// because of that is not done.
     package func confirmRestart() {
-        state.withLock { state in
-            if !state.isClosed { state.restartFloor = nil }
-        }
+        state.withLock { if !$0.isClosed { $0.restartFloor = nil } }
     }
 
     /// Begins a body beyond `Configuration.maximumInlineBody`. `expectedLength` allocates the space at once.

@@ -21,6 +21,8 @@ package struct ClusterRings: Sendable {
     /// The rings before the last change.
     package let previous: PerRing<Ring>?
     package let policies: [MapPolicy]
+    /// Those of the cluster map; `nil` for files. A ring can still name a device that has been removed.
+    let devices: Set<Int>?
     /// Whether clients may come by other nodes too. Files don't tell.
     package var hasOtherProxies: Bool
     /// The formats that may be written.
@@ -43,6 +45,7 @@ package struct ClusterRings: Sendable {
         self.objects = placements.map(\.replicas)
         self.previous = previous
         self.policies = policies
+        self.devices = devices
         self.hasOtherProxies = hasOtherProxies
         self.formats = formats
     }

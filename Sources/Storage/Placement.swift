@@ -27,9 +27,10 @@ extension ClusterRings {
             let old = last.flatMap { $0.version == ring.version ? nil : $0.grown(to: ring.partPower) }
             let held = old.map { ring.partitionsInSync(on: devices, after: $0, settled: former) } ?? [:]
             let isSingle = ring.replicaCount == 1
+            let present = ring.devices.compactMap { $0?.id }.filter { self.devices?.contains($0) ?? true }
             for device in devices {
                 var own = DevicePlacement.Space(space: space, partPower: ring.partPower, all: all[device] ?? [])
-                if isSingle { own.singleAmong = Set(ring.devices.compactMap { $0.map { UInt16(truncatingIfNeeded: $0.id) } }) }
+                if isSingle { own.singleAmong = Set(present.map { UInt16(truncatingIfNeeded: $0) }) }
                 for partition in own.all {
                     // In the rings before the changes whose data may still be under way each partition has moved once at most since.
                     let predecessor = ring.formerHolder(of: device, Int(partition), in: former ?? (isSingle ? old : nil))

@@ -66,6 +66,13 @@ struct LastCopiesTests {
         #expect(refusal(replace, map, statuses(map, missing: lost, behind: [replicas - 1: 1])) != nil)
     }
 
+    @Test(arguments: [2, 3]) func listingsNeedARepairUnlessTwoReplicasStay(replicas: Int) throws {
+        let map = try store(replicas: replicas, devices: replicas)
+        let copies = try LastCopies.check(
+            .replaceDevice(id: 0, path: "/new"), in: map, statuses: statuses(map, missing: [0]), force: false)
+        #expect(copies.lines.isEmpty && copies.needsListingRepair == (replicas == 2))
+    }
+
     @Test func aFormerHolderHasTheLastCopyUntilItsSuccessorIsInSync() throws {
         let map = try adding("new", to: store(replicas: 1, devices: 1)).applying(
             .drainDevice(id: 0), id: "d", now: Self.now

@@ -60,6 +60,19 @@ struct DiskFaultTests {
         #expect(log.statistics().isReadOnly)
     }
 
+    @Test func aProtectedObjectIsNotReplacedWhileItsRecordCannotBeRead() throws {
+        let hooked = HookedFileSystem(disk)
+        let log = try open(hooked)
+        OverwriteGuard.install(on: log) { _, _ in true }
+        #expect(log.put(1, at: 1).isStored)
+        #expect(
+            log.perform(.updateMetadata(key(1), timestamp: 2, baseDataTimestamp: 1, metadata: bytes("lock"))).isStored)
+        hooked.onRead { path, _, _ in path.hasSuffix(".segment") ? ENOMEM : nil }
+        #expect(log.put(1, at: 3, "new") == .failed(.io(errno: ENOMEM)))
+        hooked.onRead { _, _, _ in nil }
+        #expect(try log.text(1) == "body")
+    }
+
     @Test func aFailedSyncOfASealFailsTheDeviceEvenIfItSaysDiskFull() throws {
         let hooked = HookedFileSystem(disk)
         let log = try open(hooked)

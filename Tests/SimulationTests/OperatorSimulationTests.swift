@@ -35,6 +35,19 @@ struct OperatorSimulationTests {
         #expect(replicas == [1, 2, 3])
     }
 
+    @Test(arguments: [
+        700_144,  // Two nodes are forgotten, and the third has only the row of a failed write.
+        700_450,  // A replaced disk had the only tombstone of a failed deletion.
+        700_517,  // A single replica's former holder is removed from the map, but not yet from the rings.
+        701_178,  // A disk that comes late gives an object away whose row it has not sent.
+        2_000_317,  // The row of a damaged object still waits to be sent when the repair is due.
+        2_002_443,  // A bucket loses everything but its entry in an account without a head.
+        2_100_716,  // A new replica fetches a failed write, whose only row is then damaged.
+    ])
+    func seedsThatHaveFailed(seed: UInt64) throws {
+        #expect(try OperatorSimulation(seed: seed).brokenPromise()?.description == nil)
+    }
+
     @Test(
         arguments: [.oneCopy, .twoCopies] as [Emphasis],
         [[.crashes], [.rings, .hangs], [.rot, .wipes]] as [Set<Emphasis>])

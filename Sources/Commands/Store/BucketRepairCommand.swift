@@ -82,11 +82,12 @@ extension ListingRepair.Report {
             JSONMember("objects", .integer(Int(objects))), JSONMember("bytes", .integer(Int(bytes))),
             JSONMember("rows", .integer(Int(rows))), JSONMember("removed", .integer(removed)),
             JSONMember("removed_keys", .array(removedKeys.map { .string($0) })),
-            JSONMember("other_policy", .integer(otherPolicy)),
+            JSONMember("other_policy", .integer(otherPolicy)), JSONMember("gone", .bool(isGone)),
         ])
     }
 
     var lines: [String] {
+        if isGone { return ["\(bucket.path): lost with all its objects. Create it again."] }
         var lines = ["\(bucket.path): \(objects) object(s), \(Terminal.size(bytes))"]
         if !losses.isEmpty { lines.append("  Rebuilt \(losses.text).") }
         if losses.contains(.table) {

@@ -12,6 +12,8 @@ struct ListingRepairRun {
     private let waiting: Duration
 
     private static let progressInterval = Duration.seconds(5)
+    /// More than two rounds of the updaters.
+    private static let rowPatience = Duration.seconds(12)
 
     /// - Parameter waiting: how long it waits for a rebalance to end.
     init(_ client: ClusterClient, data: String, waiting: Duration = .zero) {
@@ -31,6 +33,7 @@ struct ListingRepairRun {
         let deadline = ContinuousClock.now + waiting
         while ContinuousClock.now < deadline, try client.map().previous != nil { usleep(500_000) }
         let rings = try readyRings()
+        try waitForPendingRows()
         var isScanConfirmed = false
         var lastMessage = ContinuousClock.now
         func say(_ text: String, always: Bool = false) {
@@ -53,6 +56,19 @@ struct ListingRepairRun {
                     say("Checking the listing of \(bucket.path)")
                 }
             }
+        }
+    }
+
+    /// A row that arrives after the repair could list an object that is lost. Some can be sent only once it has begun,
+    /// so this ends when their number stops falling.
+    private func waitForPendingRows() throws {
+        let map = try client.map()
+        var (fewest, deadline) = (Int64.max, ContinuousClock.now)
+        while true {
+            let count = try client.statuses(map).values.flatMap(\.devices).reduce(0) { $0 &+ $1.pendingUpdates }
+            if count < fewest { (fewest, deadline) = (count, .now + Self.rowPatience) }
+            guard count > 0, .now < deadline else { return }
+            usleep(500_000)
         }
     }
 

@@ -139,7 +139,7 @@ final class TableFetch: @unchecked Sendable {
                 }
             }.flatMap { [self] (newer: [TableRow]) in
                 rows += newer.count
-                let writes = newer.map { Write.row(own.key, Row($0), passesFence: true) }
+                let writes = newer.map { Write.row(own.key, Row($0), passes: .fence) }
                 return submit(writes).flatMap { [self] in
                     guard theirs.count == ListTable.maximumLimit, let end = theirs.last?.name, end != last else {
                         return eventLoop.makeSucceededVoidFuture()

@@ -91,7 +91,8 @@ extension ContainerServer {
             guard standing == .full || isNewOfTwo(table, standing) else {
                 return eventLoop.makeFailedFuture(StorageFailure(.busy, "the partition is not this device's"))
             }
-            let writes = missing.map { Write.row(table.key, Row($0)) }
+            // A repair lists an object again whose deletion had reached only the listing, and has been purged there.
+            let writes = missing.map { Write.row(table.key, Row($0), passes: standing == .full ? .eviction : nil) }
             return perform(writes, on: log, eventLoop, isPatient: isPatient, reserveAccess: access).flatMap {
                 [self] outcomes in
                 if outcomes.contains(.fenced) { return state(of: table, log, on: eventLoop).map { .table($0) } }

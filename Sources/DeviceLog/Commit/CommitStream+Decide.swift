@@ -81,8 +81,8 @@ extension CommitStream {
             return reservations.apply(write)
         case .evict(let key, let timestamp):
             return try evict(key, timestamp)
-        case .row(let table, let row, let passesFence):
-            return try putRow(table, row, passesFence: passesFence)
+        case .row(let table, let row, let barrier):
+            return try putRow(table, row, passes: barrier)
         case .evictRow(let table, let name, let timestamp):
             return try evictRow(table, name, timestamp)
         case .listed(let both):
@@ -139,7 +139,7 @@ extension CommitStream {
             return .conditionFailed(newest: timestamp)
         }
         if let floor = floor(above: timestamp, of: key, over: old) { return .outdated(floor: floor) }
-        if let old, overwrites.refuses(metadata, over: old, reader, buffer) { return .refused(code: 0) }
+        if let old, try overwrites.refuses(metadata, over: old, reader, buffer) { return .refused(code: 0) }
         return appendPut(objectHeader(.put, key, timestamp, dataTimestamp: timestamp), metadata, body, over: old)
     }
 
@@ -293,24 +293,23 @@ extension CommitStream {
 
     // MARK: Tables
 
-    private func putRow(_ table: TableKey, _ row: Row, passesFence: Bool = false) throws(DeviceLogError) -> WriteOutcome {
-        if !passesFence, try changes.isFenced(table) { return .fenced }
+    private func putRow(_ table: TableKey, _ row: Row, passes barrier: RowBarrier? = nil) throws(DeviceLogError) -> WriteOutcome {
+        if barrier != .fence, try changes.isFenced(table) { return .fenced }
         let key = RowKey(table, row.name)
         let old = try changes.row(key)
+        var timestamp = row.timestamp
         if let old {
-            if old.timestamp > row.timestamp { return .superseded(newest: old.timestamp) }
+            if barrier == .eviction, old.kind == .evicted, !row.deleted { timestamp = max(timestamp, old.timestamp) }
+            if old.timestamp > timestamp { return .superseded(newest: old.timestamp) }
             if old.timestamp == row.timestamp, old.kind != .evicted {
-                let isSame =
-                    (old.kind == .deleted) == row.deleted && old.bytes == row.bytes && old.count == row.count
-                    && old.bucket == row.bucket && row.value.readableBytesView.elementsEqual(old.value)
-                if isSame { return .stored(position: old.record.position) }
+                if old.hasContent(of: row) { return .stored(position: old.record.position) }
                 // Two reports of one moment: the later one counts, except that nothing comes back from the dead.
                 if old.kind == .deleted, !row.deleted { return .superseded(newest: old.timestamp) }
             }
         }
         guard !isFull || row.deleted else { return .failed(.full) }
         let stored = StoredRow(
-            timestamp: row.timestamp, kind: row.deleted ? .deleted : .live, bucket: row.bucket, bytes: row.bytes,
+            timestamp: timestamp, kind: row.deleted ? .deleted : .live, bucket: row.bucket, bytes: row.bytes,
             count: row.count, record: .none, value: row.value.withUnsafeReadableBytes { [UInt8]($0) })
         return try append(stored, key, over: old)
     }
@@ -427,5 +426,12 @@ extension ObjectEntry {
         ObjectEntry(
             kind: kind, timestamp: header.timestamp, dataTimestamp: 0, record: record,
             data: RecordLocation(segment: UInt32(truncatingIfNeeded: header.reference), offset: 0, length: 0), blob: 0)
+    }
+}
+
+extension StoredRow {
+    fileprivate func hasContent(of row: Row) -> Bool {
+        (kind == .deleted) == row.deleted && bytes == row.bytes && count == row.count && bucket == row.bucket
+            && row.value.readableBytesView.elementsEqual(value)
     }
 }

@@ -14,11 +14,17 @@ package final class OverwriteGuard: Sendable {
         log.stream.overwrites.rule.withLock { $0 = rule }
     }
 
-    /// A damaged record protects nothing, or it could never be replaced.
-    func refuses(_ new: ByteBuffer, over old: ObjectEntry, _ reader: RecordReader, _ batch: BatchBuffer) -> Bool {
-        guard old.kind == .live, old.timestamp != old.dataTimestamp, let rule = rule.withLock({ $0 }),
-            let stored = batch.metadata(at: old.record) ?? (try? reader.metadata(at: old.record, mayBlock: true).1)
-        else { return false }
-        return rule(stored, new)
+    /// A damaged record protects nothing, or it could never be replaced. One that cannot be read now fails the put.
+    func refuses(
+        _ new: ByteBuffer, over old: ObjectEntry, _ reader: RecordReader, _ batch: BatchBuffer
+    ) throws(DeviceLogError) -> Bool {
+        guard old.kind == .live, old.timestamp != old.dataTimestamp, let rule = rule.withLock({ $0 }) else {
+            return false
+        }
+        if let stored = batch.metadata(at: old.record) { return rule(stored, new) }
+        do { return rule(try reader.metadata(at: old.record, mayBlock: true).1, new) } catch {
+            guard error == .corrupt else { throw error }
+            return false
+        }
     }
 }

@@ -47,7 +47,7 @@ package enum Write: Sendable {
     /// Gives up the record of this time, which the devices that it belongs to have. Leaves nothing, no tombstone either.
     case evict(ObjectKey, timestamp: UInt64)
     /// A table whose info begins with the byte 2 and one that is not 0 is fenced, and takes only rows that pass the fence.
-    case row(TableKey, Row, passesFence: Bool = false)
+    case row(TableKey, Row, passes: RowBarrier? = nil)
     /// Gives up the row of this time, live or deleted, as `evict` does an object.
     case evictRow(TableKey, name: [UInt8], timestamp: UInt64)
     case listed(ListedWrite)
@@ -141,4 +141,11 @@ package protocol CompletionSink: AnyObject, Sendable {
 package struct FinishedWrite: Sendable {
     package let completion: any WriteCompletion
     package let outcome: WriteOutcome
+}
+
+/// What keeps a row out of a table, unless its write passes it.
+package enum RowBarrier: Sendable {
+    case fence
+    /// The trace of a newer row that was evicted. A live row that passes it gets its timestamp.
+    case eviction
 }

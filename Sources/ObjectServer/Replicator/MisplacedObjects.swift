@@ -234,6 +234,8 @@ final class MisplacedObjects: @unchecked Sendable {
     }
 
     private func evict(_ versions: [ReplicaVersion]) -> EventLoopFuture<Void> {
+        // A write that the last stop has cut off gets its row from this copy, and not from those that were fetched.
+        if log.awaitsRestartRepair { return eventLoop.makeSucceededVoidFuture() }
         // The rings may have changed during the pass, and the former holder then relies on this copy.
         let ring = fetcher.rings()[policy] ?? ring
         let outcomes = versions.filter { !ring.primaries(of: $0.hash).contains(Int(device)) }.map { version in

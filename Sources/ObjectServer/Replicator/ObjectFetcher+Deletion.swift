@@ -48,9 +48,10 @@ extension ObjectFetcher {
     /// Sends the row of an object that this device has missed and another primary has supplied. If that write has
     /// failed, the other disk may have its only row.
     ///
-    /// A backfill sends none, and neither does a copy from a handoff, which can be older than a purged deletion.
+    /// A backfill sends only those of recent writes. A copy from a handoff sends none: it can be older than a purged
+    /// deletion.
     func list(_ object: ObjectReply, _ key: ObjectKey, from source: UInt16, on device: UInt16, _ log: DeviceLog) {
-        guard log.standing(.objects(key.policy), key.hash) == .full,
+        guard log.standing(.objects(key.policy), key.hash) == .full || isRecent(object.timestamp),
             rings()[key.policy]?.primaries(of: key.hash).contains(Int(source)) == true,
             let head = try? ObjectHead(decoding: object.head), let target = rowTarget(head, key.policy, device)
         else { return }

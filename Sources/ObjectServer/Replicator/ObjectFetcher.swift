@@ -25,6 +25,8 @@ final class ObjectFetcher: @unchecked Sendable {
     let rings: @Sendable () -> [UInt8: Ring]
     /// Whether a storage policy acknowledges writes that are on handoffs alone.
     let isEventual: @Sendable (UInt8) -> Bool
+    /// Whether no deletion after this time can have been purged yet.
+    let isRecent: @Sendable (Timestamp) -> Bool
     /// Does for fragments what a fetch does for replicas.
     let reconstructor: Reconstructor?
     /// What is on its way, and what becomes of it.
@@ -49,8 +51,10 @@ final class ObjectFetcher: @unchecked Sendable {
     init(
         _ server: ObjectServer, rowTarget: @escaping ObjectServer.RowTargets,
         rings: @escaping @Sendable () -> [UInt8: Ring], isEventual: @escaping @Sendable (UInt8) -> Bool,
-        reconstructor: Reconstructor? = nil, on eventLoop: any EventLoop
+        isRecent: @escaping @Sendable (Timestamp) -> Bool, reconstructor: Reconstructor? = nil,
+        on eventLoop: any EventLoop
     ) {
+        self.isRecent = isRecent
         self.reconstructor = reconstructor
         self.server = server
         self.rowTarget = rowTarget

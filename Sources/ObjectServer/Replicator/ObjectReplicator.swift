@@ -101,6 +101,7 @@ package final class ObjectReplicator: @unchecked Sendable {
         self.ringsVersion = ringsVersion
         fetcher = ObjectFetcher(
             server, rowTarget: rowTarget, rings: rings, isEventual: isEventual,
+            isRecent: { $0.ticks + UInt64(reclaimAfter.nanoseconds / 10_000) / 2 > now().ticks },
             reconstructor: fragments.map { Reconstructor(server, settings: $0, now: now, on: eventLoop) }, on: eventLoop)
         self.fragments = fragments
         fragmentScan = FragmentScan(fetcher, control: control)

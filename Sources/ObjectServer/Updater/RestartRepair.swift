@@ -113,14 +113,22 @@ final class RestartRepair: @unchecked Sendable {
     // MARK: The row
 
     private func announce(_ row: PutRow, _ log: DeviceLog, _ calls: Calls) {
-        let keep = { [server, eventLoop] in
-            log.submit(
-                .pending(payload: PendingUpdate(row).encoded()),
-                completion: IgnoredOutcome(sink: server.sinks.sink(for: eventLoop)))
+        guard let node = server.nodes.node(ofDevice: row.table.device) else { return keep(row, calls) }
+        send(.putRow(row), to: node, calls) { [self] reply in
+            if case .failed = reply { keep(row, calls) }
         }
-        guard let node = server.nodes.node(ofDevice: row.table.device) else { return keep() }
-        send(.putRow(row), to: node, calls) { reply in
-            if case .failed = reply { keep() }
+    }
+
+    /// Leaves a row to the updater. Until that is durable, the next start has to find the write again.
+    private func keep(_ row: PutRow, _ calls: Calls) {
+        calls.begin()
+        server.submit(.pending(payload: PendingUpdate(row).encoded()), to: log, on: eventLoop) { [self] outcome in
+            if case .stored = outcome { return calls.end() }
+            eventLoop.assumeIsolated().scheduleTask(in: .seconds(1)) { [self] in
+                guard server.devices[device] === log else { return }
+                announce(row, log, calls)
+                calls.end()
+            }
         }
     }
 

@@ -86,7 +86,15 @@ package struct ClusterClient {
                     "Once the cluster has settled, run `ringfort bucket repair --all`, which names the lost objects.")
                 try confirm()
             }
-            do { return try propose(change.json(checkedAt: map.version), by: other) } catch {
+            do {
+                let result = try propose(change.json(checkedAt: map.version), by: other)
+                if copies.needsListingRepair, accepted.isEmpty {
+                    Self.warn(
+                        "Listings may be wrong about writes that have failed. Once the cluster has settled, run "
+                            + "`ringfort bucket repair --all`.")
+                }
+                return result
+            } catch {
                 checks += 1
                 // Only that refusal says that nothing was changed.
                 guard checks < Self.maxChecks, "\(error)".contains(MapRefusal.overtaken.description) else {

@@ -193,6 +193,18 @@ struct LostListingTests {
         try await cluster.stop()
     }
 
+    @Test("a bucket of which only its entry in the account is left can be created again after a repair")
+    func onlyItsEntry() async throws {
+        let cluster = try await TestCluster()
+        await listInAccount(cluster, objects: 4)
+        #expect(await cluster.isThere() == nil)
+        #expect(try await repairAll(cluster).map(\.isGone) == [true])
+        #expect(await cluster.isThere() == false)
+        #expect(await cluster.create().isStored)
+        #expect(try await repairAll(cluster).map(\.isGone) == [false])
+        try await cluster.stop()
+    }
+
     @Test("nothing that was deleted comes back")
     func deletions() async throws {
         let cluster = try await TestCluster()
@@ -204,6 +216,17 @@ struct LostListingTests {
         // The first replica has missed this one.
         for device in 1..<3 { try cluster.store(nil, as: cluster.target("stale"), at: later, on: device) }
         #expect(try await repairAll(cluster).map(\.removedKeys) == [["listed"]])
+        #expect(await cluster.list() == ["kept"])
+        try await cluster.stop()
+    }
+
+    @Test("an object is listed again whose deletion has reached only the listing, and was purged there")
+    func purgedDeletion() async throws {
+        let cluster = try await TestCluster()
+        #expect(await cluster.create().isStored)
+        try store(["kept"], in: cluster)
+        cluster.purgeRow(of: cluster.target("kept"), at: Timestamp(ticks: Clock.ticks(skew: 1_000)))
+        #expect(try await repairAll(cluster).map(\.objects) == [1])
         #expect(await cluster.list() == ["kept"])
         try await cluster.stop()
     }

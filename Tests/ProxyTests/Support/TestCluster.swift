@@ -229,6 +229,16 @@ final class TestCluster: @unchecked Sendable {
         _ = logs[device].perform(.giveUp(key, timestamp: timestamp.rawValue))
     }
 
+    /// Has all replicas of a listing store a deletion, and purge it.
+    func purgeRow(of target: ObjectTarget, at timestamp: Timestamp) {
+        let table = TableKey(kind: .container, hash: target.containerHash)
+        let row = Row(name: target.object, timestamp: timestamp.rawValue, deleted: true)
+        for log in logs {
+            _ = log.perform(.row(table, row))
+            _ = log.perform(.evictRow(table, name: row.name, timestamp: row.timestamp))
+        }
+    }
+
     /// Has one device alone store an object, or delete it.
     func store(_ body: [UInt8]?, as target: ObjectTarget, at timestamp: Timestamp, on device: Int) throws {
         let (key, log) = (ObjectKey(policy: target.policy, hash: target.hash), logs[device])

@@ -9,7 +9,9 @@ extension BucketCall {
         let document = try? XMLElement(parsing: response.body, maxElements: 100_000)
         status = status(of: response, document)
         guard status != 503 else { return }
-        guard status < 300 || expectedErrors.contains(status) || expectsRefusal && status == 403 else {
+        // Until the upgrade is finished, the other settings can leave no room for a lock.
+        let lacksRoom = action == .enableLock && text(response.body).contains("upgrade finish")
+        guard status < 300 || expectedErrors.contains(status) || expectsRefusal && status == 403 || lacksRoom else {
             throw Simulation.Failure(description: "\(self) gets \(status): \(text(response.body))")
         }
         // A symlink takes the metadata, and names its target in a redirection.

@@ -194,7 +194,10 @@ final class BucketCluster {
         try waitForClients()
         try wait(for: "all nodes to recover") { !isDisturbed && serving.count == nodes.count }
         guard hasLostDisk else { return }
-        try wait(for: "the new disk to be filled") { nodes.allSatisfy(\.isWhole) }
+        // The row of a failed write is corrected only after a minute.
+        try wait(for: "the new disk to be filled: \(nodes.map(\.leftToDo))", seconds: 120) {
+            nodes.allSatisfy(\.isWhole)
+        }
     }
 
     var serving: [SimulatedNode.Running] { nodes.compactMap(\.running).filter { $0.proxy != nil } }

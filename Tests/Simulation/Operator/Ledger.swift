@@ -34,8 +34,6 @@ struct Ledger {
 
     func isUnknown(_ key: Key, _ body: Int) -> Bool { entries[key.number].unknown.contains(body) }
 
-    func hasUnknownWrite(_ key: Key) -> Bool { !entries[key.number].unknown.isEmpty }
-
     mutating func lose(_ key: Key, at time: UInt64) { entries[key.number].lost = time }
 
     /// Returns what is wrong with a response that has shown this body, if anything.

@@ -129,9 +129,21 @@ extension OperatorSimulation {
             flippedBits = 0
         }
         guard let mistake = ledger.observe(key, body, at: world.now) else { return }
+        traceCopies(of: key)
+        fail(mistake)
+    }
+
+    /// Adds what the devices have of an object and of its row to the trace.
+    func traceCopies(of key: Key) {
         let object = ObjectKey(policy: 0, hash: key.hash(rings.hasher))
         let places = [rings.before, rings].compactMap { $0?.objects[0].devices(of: object.hash) }
         timeline.add("\(key) of \(places) is at \(nodes.map { "\($0.devices): \($0.held(object))" })")
-        fail(mistake)
+        let table = TableKey(kind: .container, hash: rings.hasher.hash(account: Key.account, container: key.container))
+        let rows = nodes.flatMap { $0.running?.order ?? [] }.compactMap { device, log in
+            (try? log.row(table, name: key.name)).map {
+                "\(device): \($0.deleted ? "deleted" : "live") \($0.timestamp)"
+            }
+        }
+        timeline.add("its row of \(rings.container.devices(of: table.hash)) is at \(rows)")
     }
 }

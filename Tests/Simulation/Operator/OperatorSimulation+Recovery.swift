@@ -66,6 +66,9 @@ extension OperatorSimulation {
             }
         }
         guard needsRepair else { return }
+        for _ in 0..<12 where statuses.values.flatMap(\.devices).contains(where: { $0.pendingUpdates > 0 }) {
+            run(seconds: 1)
+        }
         timeline.add("the listings are repaired")
         _ = try repair.run(only: { _ in true }, progress: { _ in })
         // An empty container may be gone.
@@ -89,11 +92,9 @@ extension OperatorSimulation {
             }
             for key in keys where key.container == container {
                 let listed = if case .object(let etag, _)? = lines[key.name] { bodies[etag] ?? -1 } else { 0 }
-                // Of two replicas of a listing, a new one takes the row of a failed write unchecked (decision 99).
-                if listed != found[key.number], replicas < 3, hasGivenUpDisk, ledger.hasUnknownWrite(key) {
-                    needsRepair = true
-                }
-                if listed != found[key.number] { return "\(key) is \(found[key.number]), and listed as \(listed)" }
+                guard listed != found[key.number] else { continue }
+                traceCopies(of: key)
+                return "\(key) is \(found[key.number]), and listed as \(listed)"
             }
         }
         for _ in 0..<4 {

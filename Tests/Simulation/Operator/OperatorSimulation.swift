@@ -185,7 +185,7 @@ package final class OperatorSimulation: SeededRun {
             guard copies.map(confirms) ?? true else { throw MapRefusal("the operator has declined") }
             let now = SimulatedNode.epoch / 100_000 + world.now / Self.second * Self.mapSecondsPerSecond
             changed = try map.applying(change, id: "\(map.version)", now: Int(now)).map
-            if copies?.lines.isEmpty == false { needsRepair = true }
+            if copies?.needsListingRepair == true { needsRepair = true }
         } catch {
             timeline.add("refused: \(change): \(error)")
             return false
@@ -256,7 +256,7 @@ package final class OperatorSimulation: SeededRun {
             let settling = Settling(map, statuses: statuses)
             if settling.isDone, busyClients == 0, nodes.allSatisfy({ $0.running?.proxy != nil }) { return }
         }
-        let obstacles = Settling(map, statuses: statuses).obstacles
+        let obstacles = Settling(map, statuses: statuses).obstacles + nodes.compactMap(\.leftToDo)
         throw failure
             ?? Simulation.Failure(description: "the cluster does not settle: \(obstacles), \(busyClients) requests")
     }

@@ -1,4 +1,5 @@
 package import NIOCore
+import Ring
 import StorageWire
 
 /// Finds the listings that are lost, and rebuilds listings from the objects (decision 75).
@@ -19,6 +20,8 @@ package struct ListingRepair {
         package var removedKeys: [String] = []
         /// Objects of an earlier bucket of this name, which had another storage policy.
         package var otherPolicy = 0
+        /// Whether nothing was left of it but its entry in an account of unknown name, which has been removed.
+        package var isGone = false
 
         private static let maxNames = 1_000
 
@@ -97,7 +100,9 @@ package struct ListingRepair {
     ) throws -> (reports: [Report], damaged: Int) {
         let proxy = try BlockingProxy(loop, maxAttempts: Self.maxAttempts)
         var rebuilds: [BucketName: BucketRebuild] = [:]
-        for (name, traces) in try TableSurvey(proxy, only: isWanted, checkpoint: { try progress(.surveying) }).buckets {
+        let began = try proxy.now()
+        let survey = try TableSurvey(proxy, only: isWanted) { try progress(.surveying) }
+        for (name, traces) in survey.buckets {
             rebuilds[name] = try BucketRebuild(name, shards: traces.shards, proxy)
         }
         if rebuilds.values.contains(where: \.hasNewRoutes) { try proxy.pause(for: ContainerFactsCache.lifetime) }
@@ -114,11 +119,37 @@ package struct ListingRepair {
             }
             damaged += scan.damaged
         }
-        let reports: [Report] = try rebuilds.sorted { $0.key < $1.key }.compactMap { name, rebuild in
+        var reports: [Report] = try rebuilds.sorted { $0.key < $1.key }.compactMap { name, rebuild in
             try progress(.opening(name))
             return try rebuild.finish()
         }
+        for account in survey.unnamedAccounts.sorted() {
+            let rebuilt = Set(
+                rebuilds.keys.filter { proxy.cluster.hasher.hash(account: $0.account) == account }.map(\.container))
+            reports += try removeEntries(of: account, proxy) {
+                $0.timestamp < began && !rebuilt.contains($0.name)
+                    && isWanted(BucketName(account: [], container: $0.name))
+            }
+        }
         return (reports, damaged)
+    }
+
+    /// A bucket's table cannot be restored without its account's name, and its entry would make all its requests fail.
+    private func removeEntries(of hash: PathHash, _ proxy: BlockingProxy, where isLost: (TableRow) -> Bool) throws
+        -> [Report]
+    {
+        let account = TableTarget(cluster: proxy.cluster, accountHash: hash)
+        var lost: [TableRow] = []
+        try proxy.forEachPage(of: account) { lost += $0.rows.filter(isLost) }
+        return try proxy.map(lost) { loop, row, done in
+            TableChanges.list(loop, row.name, policy: row.policy, in: account, at: row.timestamp, deleted: true) {
+                outcome in
+                if case .unavailable(let failure) = outcome { return done(.failure(failure)) }
+                var report = Report(bucket: BucketName(account: Array("?".utf8), container: row.name))
+                (report.losses, report.isGone) = ([.table], true)
+                done(.success(report))
+            }
+        }
     }
 }
 

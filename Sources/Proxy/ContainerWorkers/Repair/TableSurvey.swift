@@ -33,13 +33,15 @@ struct TableSurvey {
     }
 
     private(set) var buckets: [BucketName: Traces] = [:]
+    /// Accounts without a head, all of whose buckets have lost their tables.
+    private(set) var unnamedAccounts: Set<PathHash> = []
 
     private static let pageSize = 256
 
     /// - Parameter checkpoint: is called before each page, and ends the survey by throwing.
     init(_ proxy: BlockingProxy, only isWanted: (BucketName) -> Bool, checkpoint: () throws -> Void) throws {
         var accounts: Set<[UInt8]> = []
-        try Self.forEachHead(.account, proxy, checkpoint) { accounts.insert($0.account) }
+        unnamedAccounts = try Self.forEachHead(.account, proxy, checkpoint) { accounts.insert($0.account) }
         try Self.forEachHead(.container, proxy, checkpoint) { head in
             // An account can have rows and no head.
             accounts.insert(head.account)
@@ -47,6 +49,7 @@ struct TableSurvey {
             if isWanted(name) { add(head, of: name) }
         }
         for account in accounts {
+            unnamedAccounts.remove(proxy.cluster.hasher.hash(account: account))
             try proxy.forEachPage(of: TableTarget(cluster: proxy.cluster, account: account)) { page in
                 try checkpoint()
                 for name in page.rows.map({ BucketName(account: account, container: $0.name) }) where isWanted(name) {
@@ -68,11 +71,14 @@ struct TableSurvey {
     }
 
     /// Visits each table once. The heads that former holders have kept are left out.
+    ///
+    /// - Returns: the tables that lack a head on some replica.
+    @discardableResult
     private static func forEachHead(
         _ kind: TableKind, _ proxy: BlockingProxy, _ checkpoint: () throws -> Void, visit: (TableHead) -> Void
-    ) throws {
+    ) throws -> Set<PathHash> {
         let ring = kind == .account ? proxy.cluster.accounts : proxy.cluster.containers
-        var seen: Set<PathHash> = []
+        var (seen, headless) = (Set<PathHash>(), Set<PathHash>())
         for device in ring.allDevices {
             var next: PathHash? = HashRange.all.first
             while let first = next {
@@ -81,9 +87,9 @@ struct TableSurvey {
                 let query = TableQuery(device: device, kind: kind, range: range, limit: pageSize)
                 let reply = try proxy.ask(.replication(.tables(query)), of: device)
                 guard case .replication(.tables(let page)) = reply else { throw reply.asFailure }
-                let tables = page.tables.filter {
-                    $0.head != 0 && ring.devices(of: $0.hash).contains(device) && seen.insert($0.hash).inserted
-                }
+                let own = page.tables.filter { ring.devices(of: $0.hash).contains(device) }
+                headless.formUnion(own.filter { $0.head == 0 }.map(\.hash))
+                let tables = own.filter { $0.head != 0 && seen.insert($0.hash).inserted }
                 let replies: [StorageReply] = try proxy.map(tables.map(\.hash)) { loop, hash, done in
                     let table = TableAddress(device: device, kind: kind, hash: hash)
                     loop.ask(.replication(.head(table)), of: device, then: done)
@@ -94,5 +100,6 @@ struct TableSurvey {
                 next = page.isWhole ? nil : page.tables.last?.hash.successor
             }
         }
+        return headless
     }
 }

@@ -23,6 +23,13 @@ package struct TableTarget: Sendable {
         primaries = cluster.accounts.devices(of: hash)
     }
 
+    /// An account whose name is unknown.
+    init(cluster: Cluster, accountHash: PathHash) {
+        (kind, account, container) = (.account, [], [])
+        hash = accountHash
+        primaries = cluster.accounts.devices(of: hash)
+    }
+
     /// A container.
     package init(cluster: Cluster, account: [UInt8], container: [UInt8]) {
         kind = .container
