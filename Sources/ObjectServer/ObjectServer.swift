@@ -22,6 +22,8 @@ package final class ObjectServer: StorageHandler {
     let uploads = Atomic<Int>(0)
     /// Bytes of theirs that were answered and wait for the disks.
     let earlyBytes = Atomic<Int>(0)
+    /// Conditional uploads that keep their reservations while their bodies are synced.
+    let arrivedCommits = Mutex<Set<ArrivedCommit>>([])
     /// Those that may still come to light elsewhere.
     let givenUpWrites = Atomic<Int>(0)
     /// Rows that are to be told and have found no room in a log yet.

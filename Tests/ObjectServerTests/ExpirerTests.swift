@@ -159,6 +159,32 @@ struct ExpirerTests {
         try await cluster.close()
     }
 
+    /// The queue often has room again between an entry that it refuses and the entry's object.
+    @Test func noObjectIsStoredWithoutItsEntry() async throws {
+        let cluster = try ReplicaCluster(devices: 3, partPower: 4, queuedWrites: 4)
+        let (log, head) = (try #require(cluster.logs[0]), head(deleteAt: 1000))
+        var stored: Set<PathHash> = []
+        for round in 0..<20 as Range<UInt64> {
+            try await withThrowingTaskGroup(of: PathHash?.self) { group in
+                for number in 0..<200 as Range<UInt64> {
+                    let address = ObjectAddress(device: 0, policy: 0, hash: PathHash(high: round, low: number))
+                    let put = PutObject(
+                        address: address, timestamp: Timestamp(rawValue: 10), condition: .none, row: nil, head: head,
+                        body: ByteBuffer(string: "x"))
+                    group.addTask {
+                        if case .stored = try await cluster.ask(.putObject(put), on: 0) { address.hash } else { nil }
+                    }
+                }
+                for try await case let hash? in group { stored.insert(hash) }
+            }
+            let noted = try ExpiryIndex.due(in: log, until: 1000, after: nil, limit: 10_000).map(\.key.hash)
+            #expect(stored.subtracting(noted).isEmpty)
+        }
+        #expect(!stored.isEmpty)
+        try await cluster.close()
+        #expect(ExpiryIndex.note(head, of: Self.key, timestamp: 10, in: log, .none) == .closed)
+    }
+
     @Test func entriesAreInTheOrderOfTime() {
         let entries = [(1, 0xff), (255, 3), (256, 2), (1 << 40, 1)].map { seconds, high in
             ExpiryIndex.Entry(

@@ -24,7 +24,7 @@ final class ReplicaCluster: Sendable {
     init(
         devices: Int, partPower: Int, newcomers: Set<UInt16> = [], policies: ClosedRange<UInt8> = 0...0,
         isEventual: Bool = false, reclaimAfter: TimeAmount = .milliseconds(60),
-        beforeStart: ((DeviceLog) -> Void)? = nil
+        queuedWrites: Int? = nil, beforeStart: ((DeviceLog) -> Void)? = nil
     ) throws {
         let ring = try Self.ring(Array(0..<devices), partPower: partPower)
         nodes.ring.withLock { $0 = ring }
@@ -39,7 +39,7 @@ final class ReplicaCluster: Sendable {
                 beforeStart(earlier)
                 earlier.close()
             }
-            let log = try Self.open(device, fileSystem, isNewcomer: newcomers.contains(device))
+            let log = try Self.open(device, fileSystem, isNewcomer: newcomers.contains(device), queuedWrites: queuedWrites)
             let partitions = (0..<ring.partitionCount).filter { ring.primaries(of: $0).contains(Int(device)) }
             for policy in policies {
                 try log.place(.objects(policy), partPower: partPower, new: [:], all: Set(partitions.map { UInt32($0) }))
@@ -231,8 +231,9 @@ final class ReplicaCluster: Sendable {
         try await group.shutdownGracefully()
     }
 
-    private static func open(_ device: UInt16, _ files: FaultyFileSystem, isNewcomer: Bool) throws -> DeviceLog {
+    private static func open(_ device: UInt16, _ files: FaultyFileSystem, isNewcomer: Bool, queuedWrites: Int? = nil) throws -> DeviceLog {
         var configuration = Configuration()
+        if let queuedWrites { configuration.maximumQueuedWrites = queuedWrites }
         configuration.segmentSize = 1 << 20
         configuration.zeroAhead = 0
         configuration.reserve = 0

@@ -43,6 +43,7 @@ struct OperatorSimulationTests {
         2_000_317,  // The row of a damaged object still waits to be sent when the repair is due.
         2_002_443,  // A bucket loses everything but its entry in an account without a head.
         2_100_716,  // A new replica fetches a failed write, whose only row is then damaged.
+        2_101_995,  // The only disk pauses between the reservation of an upload and the sync of its body.
     ])
     func seedsThatHaveFailed(seed: UInt64) throws {
         #expect(try OperatorSimulation(seed: seed).brokenPromise()?.description == nil)

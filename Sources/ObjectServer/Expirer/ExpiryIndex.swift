@@ -2,6 +2,7 @@ import DeviceLog
 import NIOCore
 import Ring
 import StorageWire
+import Synchronization
 
 /// Which objects of a device cease to be, and when: a table of the device itself whose rows are in the order of time, so that nothing is
 /// walked to find those that are due.
@@ -53,15 +54,18 @@ enum ExpiryIndex {
         return seconds
     }
 
-    /// Notes when an object with this head ceases to be, if ever. To be called before the object is submitted.
+    /// Queues the entry of an object with this head, if it expires. Call it before the object is submitted.
+    ///
+    /// - Returns: why the log has refused the entry. The object must then fail too, or nothing would ever delete it.
     static func note(
-        _ head: ByteBuffer, of key: ObjectKey, timestamp: UInt64, in log: DeviceLog, _ server: ObjectServer,
-        on eventLoop: any EventLoop
-    ) {
+        _ head: ByteBuffer, of key: ObjectKey, timestamp: UInt64, in log: DeviceLog, _ reserveAccess: ReserveAccess
+    ) -> DeviceLogError? {
         let seconds = ObjectHead.deleteAt(of: head)
-        guard seconds > 0 else { return }
-        let entry = Entry(seconds: seconds, key: key, timestamp: timestamp)
-        ExpiryNote(entry, log, server, eventLoop).submit()
+        guard seconds > 0 else { return nil }
+        let (entry, refusal) = (Entry(seconds: seconds, key: key, timestamp: timestamp), Refusal())
+        log.submit(
+            .row(table, Row(name: entry.name, timestamp: timestamp)), reserveAccess: reserveAccess, completion: refusal)
+        return refusal.error.withLock { $0 }
     }
 
     /// Entries until `seconds`, in the order of time and behind `last`. Blocks.
@@ -89,34 +93,17 @@ enum ExpiryIndex {
             completion: IgnoredOutcome(sink: server.sinks.sink(for: eventLoop)))
     }
 
-    /// An entry on its way to the log; again and again while the device is busy, for the object behind it may have found room.
-    private final class ExpiryNote: WriteCompletion, @unchecked Sendable {
-        // Unchecked: used on its event loop only.
+    /// Keeps the error of a write that the log does not queue, which it delivers before `submit` returns.
+    private final class Refusal: WriteCompletion, CompletionSink {
+        let error = Mutex<DeviceLogError?>(nil)
+        var sink: any CompletionSink { self }
 
-        let sink: any CompletionSink
-        private let entry: Entry
-        private let log: DeviceLog
-        private let eventLoop: any EventLoop
-        private var attempts = 0
-
-        private static let maximumAttempts = 100
-        private static let pause = TimeAmount.milliseconds(500)
-
-        init(_ entry: Entry, _ log: DeviceLog, _ server: ObjectServer, _ eventLoop: any EventLoop) {
-            self.entry = entry
-            self.log = log
-            self.eventLoop = eventLoop
-            sink = server.sinks.sink(for: eventLoop)
-        }
-
-        func submit() {
-            attempts += 1
-            log.submit(.row(table, Row(name: entry.name, timestamp: entry.timestamp)), completion: self)
+        func deliver(_ finished: [FinishedWrite]) {
+            for write in finished { completed(write.outcome) }
         }
 
         func completed(_ outcome: WriteOutcome) {
-            guard outcome == .failed(.busy) || outcome == .failed(.unresponsive), attempts < Self.maximumAttempts else { return }
-            eventLoop.scheduleTask(in: Self.pause) { [self] in submit() }
+            if case .failed(let failure) = outcome { error.withLock { $0 = failure } }
         }
     }
 }

@@ -11,6 +11,19 @@ extension ObjectServer {
     }
 }
 
+/// The commit of a reserved upload, from its arrival until its reply.
+struct ArrivedCommit: Hashable {
+    private let device: UInt16
+    private let key: ObjectKey
+    private let timestamp: Timestamp
+
+    init(_ address: ObjectAddress, _ timestamp: Timestamp) {
+        device = address.device
+        key = ObjectKey(policy: address.policy, hash: address.hash)
+        self.timestamp = timestamp
+    }
+}
+
 /// A request to make, persist or release a reservation.
 private struct ReserveCall {
     let server: ObjectServer
@@ -33,7 +46,14 @@ private struct ReserveCall {
 
     private func release() { server.submit(.release(key, timestamp: timestamp), to: log, on: call.eventLoop) { _ in } }
 
-    private func giveUp() { GivenUpWrite.run(server, log, reserve, on: call.eventLoop) }
+    /// A write that has come may be waiting for a pausing disk.
+    private func giveUp() {
+        let commit = ArrivedCommit(reserve.address, reserve.timestamp)
+        guard server.arrivedCommits.withLock({ $0.contains(commit) }) else {
+            return GivenUpWrite.run(server, log, reserve, on: call.eventLoop)
+        }
+        call.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(500), giveUp)
+    }
 
     private func hold() {
         let standing = log.standing(.objects(key.policy), key.hash)

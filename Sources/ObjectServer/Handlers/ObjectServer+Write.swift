@@ -10,7 +10,11 @@ extension ObjectServer {
         guard let log = device(put.address, row: put.row, call: call) else { return }
         shares.noteSmallWrite()
         let key = ObjectKey(policy: put.address.policy, hash: put.address.hash)
-        ExpiryIndex.note(put.head, of: key, timestamp: put.timestamp.rawValue, in: log, self, on: call.eventLoop)
+        if let error = ExpiryIndex.note(
+            put.head, of: key, timestamp: put.timestamp.rawValue, in: log, put.reserveAccess)
+        {
+            return call.reply(.failed(StorageFailure(error)))
+        }
         let write = Write.put(
             key, timestamp: put.timestamp.rawValue,
             metadata: put.head, body: .inline(put.body), condition: WriteCondition(put.condition))
@@ -40,7 +44,9 @@ extension ObjectServer {
     func update(_ update: UpdateObject, call: ServerCall) {
         guard let log = device(update.address, row: update.row, call: call) else { return }
         let key = ObjectKey(policy: update.address.policy, hash: update.address.hash)
-        ExpiryIndex.note(update.head, of: key, timestamp: update.timestamp.rawValue, in: log, self, on: call.eventLoop)
+        if let error = ExpiryIndex.note(update.head, of: key, timestamp: update.timestamp.rawValue, in: log, .limited) {
+            return call.reply(.failed(StorageFailure(error)))
+        }
         let write = Write.updateMetadata(
             key, timestamp: update.timestamp.rawValue, baseDataTimestamp: update.base.rawValue, metadata: update.head)
         // Nobody waits for the seal of a fragment.

@@ -31,7 +31,8 @@ final class Upload: @unchecked Sendable {
     /// What the node counts of `answers.early`.
     private var countedEarly = 0
     /// Commits that have had no answer, the oldest first.
-    private var commits: [CommitUpload] = []
+    private var commits: [CommitUpload] = [] { didSet { noteArrival() } }
+    private var arrival: ArrivedCommit?
     /// The oldest commit is on its way through the log.
     private var isCommitting = false
     private var isWorking = false
@@ -111,9 +112,21 @@ final class Upload: @unchecked Sendable {
         work()
     }
 
+    private func noteArrival() {
+        let reserved = commits.first { $0.condition == .reserved && !isAbandoned }
+        let (old, new) = (arrival, reserved.map { ArrivedCommit(address, $0.timestamp) })
+        guard new != old else { return }
+        arrival = new
+        server.arrivedCommits.withLock { commits in
+            if let old { commits.remove(old) }
+            if let new { commits.insert(new) }
+        }
+    }
+
     /// The caller is gone: what was staged is removed, after the job that may be writing it.
     func abandon() {
         isAbandoned = true
+        noteArrival()
         waiting.removeAll()
         gathering.take()?.cancel()
         discardIfIdle()
@@ -250,8 +263,13 @@ final class Upload: @unchecked Sendable {
             return work()
         }
         let key = ObjectKey(policy: address.policy, hash: address.hash)
-        ExpiryIndex.note(
-            commit.head, of: key, timestamp: commit.timestamp.rawValue, in: log, server, on: call.eventLoop)
+        if let error = ExpiryIndex.note(
+            commit.head, of: key, timestamp: commit.timestamp.rawValue, in: log, reserveAccess)
+        {
+            commits.removeFirst()
+            call.reply(.failed(StorageFailure(error)))
+            return work()
+        }
         let write = Write.put(
             key, timestamp: commit.timestamp.rawValue,
             metadata: commit.head, body: blob.body, condition: WriteCondition(commit.condition))

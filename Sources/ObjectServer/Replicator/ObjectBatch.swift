@@ -104,7 +104,9 @@ final class ObjectBatch: @unchecked Sendable {
             return end(index, .failed(StorageFailure(.malformed, "a body of another length than was said")))
         }
         let key = key(index)
-        ExpiryIndex.note(object.head, of: key, timestamp: object.timestamp.rawValue, in: log, server, on: eventLoop)
+        if let error = ExpiryIndex.note(object.head, of: key, timestamp: object.timestamp.rawValue, in: log, .none) {
+            return written(index, .failed(error), object: object)
+        }
         let write = Write.restore(
             key, timestamp: object.timestamp.rawValue, dataTimestamp: object.dataTimestamp.rawValue,
             metadata: object.head, body: .inline(body))

@@ -163,8 +163,11 @@ final class ObjectFetch: CallReceiver, @unchecked Sendable {
 
     private func submit(_ body: WriteBody) {
         guard let object else { return }
-        ExpiryIndex.note(
-            object.head, of: key, timestamp: object.timestamp.rawValue, in: log, server, on: eventLoop)
+        if let error = ExpiryIndex.note(
+            object.head, of: key, timestamp: object.timestamp.rawValue, in: log, reserveAccess)
+        {
+            return completed(.failed(error))
+        }
         let write = Write.restore(
             key, timestamp: object.timestamp.rawValue, dataTimestamp: object.dataTimestamp.rawValue,
             metadata: object.head, body: body)

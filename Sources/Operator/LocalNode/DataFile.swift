@@ -46,7 +46,7 @@ package struct DataFile: Equatable, Sendable {
         // Caches, work in progress, and what has been replaced.
         + files(
             .madeAgain, "cloud/cache/", "cloud/scratch/", "cloud/copies/", "cloud/sqlite/", ".backup/",
-            "cloud.before-restore-*/", "replaced-*/", "reserve/", "lost+found/")
+            "cloud.before-restore-*/", "replaced-*/", "access-logs/", "reserve/", "lost+found/")
 
     /// The way back of the file with this relative path; `nil` if none is declared.
     package static func wayBack(of name: String) -> WayBack? {

@@ -9,8 +9,8 @@ extension BucketCall {
         let document = try? XMLElement(parsing: response.body, maxElements: 100_000)
         status = status(of: response, document)
         guard status != 503 else { return }
-        // Until the upgrade is finished, the other settings can leave no room for a lock.
-        let lacksRoom = action == .enableLock && text(response.body).contains("upgrade finish")
+        // Until the upgrade is finished, the other settings can leave no room for one more.
+        let lacksRoom = status == 400 && text(response.body).contains("settings are too long together")
         guard status < 300 || expectedErrors.contains(status) || expectsRefusal && status == 403 || lacksRoom else {
             throw Simulation.Failure(description: "\(self) gets \(status): \(text(response.body))")
         }
