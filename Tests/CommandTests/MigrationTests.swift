@@ -69,6 +69,17 @@ struct MigrationTests {
         #expect(store.values == ["policy": "2", "lifecycle": "1", "theirs": "x"])
     }
 
+    @Test(arguments: [("*", false), ("secret/a*", false), ("public/*", true)])
+    func aDenyGoesOnlyIfItLimitsNoGrant(allowed: String, mayGo: Bool) throws {
+        func policy(_ statements: [(effect: String, resource: String)]) throws -> PolicyStatements {
+            let list = statements.map { #"{"Effect":"\#($0)","Resource":"\#($1)"}"# }.joined(separator: ",")
+            return PolicyStatements(policy: try JSONValue(parsing: #"{"Statement":[\#(list)]}"#.utf8))
+        }
+        let present = try policy([("Allow", "*"), ("Deny", "secret/*")])
+        #expect(try policy([("Allow", allowed)]).allowsNoMore(than: present) == mayGo)
+        #expect(try policy([("Allow", allowed), ("Deny", "sec*")]).allowsNoMore(than: present))
+    }
+
     @Test func aDenyMustBeInPlaceOrOnItsWay() throws {
         let (allow, deny) = (#"{"Effect":"Allow","Resource":"*"}"#, #"{"Effect":"Deny","Resource":"secret/*"}"#)
         func item(_ statements: String) throws -> MigrationItem {

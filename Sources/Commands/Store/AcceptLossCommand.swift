@@ -27,7 +27,7 @@ struct AcceptLossCommand: ParsableCommand {
     private static let backfillTime = Duration.seconds(120)
 
     func run() throws {
-        let (discarded, reports) = try store.ask { client in
+        let (discarded, reports, left) = try store.ask { client in
             let map = try client.newestMap()
             let found = try ClusterClient.device(named: device, in: map)
             let statuses = try client.statuses(map)
@@ -56,19 +56,21 @@ struct AcceptLossCommand: ParsableCommand {
             }
             // Last, so that `doctor` reports the loss until the listings match the objects.
             try losses.acceptLostRecords(on: found, of: node)
-            if status.quarantined > 0, let left = try losses.findings().first(where: \.isProblem) {
-                throw CommandError("some losses remain. \(left.message) \(left.fix)")
-            }
-            return (discarded, reports.filter { $0.removed > 0 || !$0.losses.isEmpty })
+            let after = try LossHealth(client, in: ClusterDirectory(store.data), nodes: try NodeView.all(map, client))
+            let left = status.quarantined > 0 ? try after.findings().first(where: \.isProblem) : nil
+            return (discarded, reports.filter { $0.removed > 0 || !$0.losses.isEmpty }, left)
         }
-        guard !store.json else {
+        // Also before a failure: nothing else knows these names any more.
+        if store.json {
             let members = [
                 JSONMember("discarded", .array(discarded.map { .string($0) })),
                 JSONMember("buckets", .array(reports.map(\.json))),
             ]
-            return print(JSONValue.object(members).text)
+            print(JSONValue.object(members).text)
+        } else {
+            for line in reports.flatMap(\.lines) { print(line) }
         }
-        for line in reports.flatMap(\.lines) { print(line) }
-        print("Accepted the loss on \(device).")
+        if let left { throw CommandError("some losses remain. \(left.message) \(left.fix)") }
+        if !store.json { print("Accepted the loss on \(device).") }
     }
 }

@@ -31,9 +31,10 @@ enum ListingHealth {
                 try repair.findLosses {
                     guard ContinuousClock.now < deadline, findings.count < maxBuckets else { throw TimeIsUp() }
                 } found: { bucket, losses in
+                    let one = "\(command(Quoting.shell(bucket.path))). With `--all` it repairs all buckets at once"
                     let finding = Finding.problem(
                         "listing-lost", "Bucket \(bucket.path) has lost \(losses.text).",
-                        fix: "Run \(command(Quoting.shell(bucket.path))). With `--all` it repairs all buckets at once.")
+                        fix: "Run \(bucket.hasUnknownAccount ? command("--all") : one).")
                     findings.append(finding.about([bucket.path]))
                 } missing: { report in
                     let names = report.removedKeys.prefix(5).joined(separator: ", ")

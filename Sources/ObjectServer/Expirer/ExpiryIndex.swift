@@ -68,6 +68,16 @@ enum ExpiryIndex {
         return refusal.error.withLock { $0 }
     }
 
+    /// The same for the write of a call. Returns `false` if it has failed the call.
+    static func note(
+        _ head: ByteBuffer, _ key: ObjectKey, _ timestamp: Timestamp, _ log: DeviceLog, _ reserveAccess: ReserveAccess,
+        orFail call: ServerCall
+    ) -> Bool {
+        guard let error = note(head, of: key, timestamp: timestamp.rawValue, in: log, reserveAccess) else { return true }
+        call.reply(.failed(StorageFailure(error)))
+        return false
+    }
+
     /// Entries until `seconds`, in the order of time and behind `last`. Blocks.
     static func due(
         in log: DeviceLog, until seconds: Int64, after last: Entry?, limit: Int

@@ -10,14 +10,9 @@ extension ObjectServer {
         guard let log = device(put.address, row: put.row, call: call) else { return }
         shares.noteSmallWrite()
         let key = ObjectKey(policy: put.address.policy, hash: put.address.hash)
-        if let error = ExpiryIndex.note(
-            put.head, of: key, timestamp: put.timestamp.rawValue, in: log, put.reserveAccess)
-        {
-            return call.reply(.failed(StorageFailure(error)))
-        }
-        let write = Write.put(
-            key, timestamp: put.timestamp.rawValue,
-            metadata: put.head, body: .inline(put.body), condition: WriteCondition(put.condition))
+        guard ExpiryIndex.note(put.head, key, put.timestamp, log, put.reserveAccess, orFail: call) else { return }
+        let (time, condition) = (put.timestamp.rawValue, WriteCondition(put.condition))
+        let write = Write.put(key, timestamp: time, metadata: put.head, body: .inline(put.body), condition: condition)
         submit(
             write, to: log, at: put.address, call: call, timestamp: put.timestamp, row: put.row,
             source: .head(put.head, policy: put.address.policy), reserveAccess: put.reserveAccess)
@@ -44,9 +39,7 @@ extension ObjectServer {
     func update(_ update: UpdateObject, call: ServerCall) {
         guard let log = device(update.address, row: update.row, call: call) else { return }
         let key = ObjectKey(policy: update.address.policy, hash: update.address.hash)
-        if let error = ExpiryIndex.note(update.head, of: key, timestamp: update.timestamp.rawValue, in: log, .limited) {
-            return call.reply(.failed(StorageFailure(error)))
-        }
+        guard ExpiryIndex.note(update.head, key, update.timestamp, log, .limited, orFail: call) else { return }
         let write = Write.updateMetadata(
             key, timestamp: update.timestamp.rawValue, baseDataTimestamp: update.base.rawValue, metadata: update.head)
         // Nobody waits for the seal of a fragment.

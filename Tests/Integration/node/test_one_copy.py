@@ -169,12 +169,16 @@ class OneCopyTests(unittest.TestCase):
         keys = [self.stored_on(disk, [f"k{number}" for number in range(40)])[0] for disk in (0, 1)]
         for disk, key in enumerate(keys):
             self.flip(key, in_header=False, disk=disk)
+        nameless = self.stored_on(0, [f"k{number}" for number in range(40)])[1]
+        self.flip(nameless, in_header=True)
+        shutil.rmtree(self.disks[0] / "index")
         self.node.start()
         self.assertEqual([self.read(BUCKETS[0], key) for key in keys], [503, 503])
         eventually(lambda: self.problems().get("object-lost", "").count("accept-loss") == 2, "doctor names both disks")
 
         done = run("device", "accept-loss", "a", "--data", self.node.data)
-        self.assertEqual((done.returncode, done.stdout), (1, f"Gave up AUTH_admin/{BUCKETS[0]}/{keys[0]}.\n"))
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stdout, rf"(?s)^Gave up AUTH_admin/{BUCKETS[0]}/{keys[0]}\.\n.*Removed .* {nameless}\n")
         self.assertRegex(done.stderr, rf"(?s)some losses remain\. 1 object.*/{keys[1]}\..*accept-loss one/b ")
         self.assertEqual([self.read(BUCKETS[0], key) for key in keys], [404, 503])
 

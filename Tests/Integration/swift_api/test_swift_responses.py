@@ -99,6 +99,14 @@ class ResponseTests(StoreTestCase):
             for name, content in files:
                 self.assertTrue(self.read(name) == content, name)
 
+    def test_a_large_compressed_archive_must_fit_into_the_quota(self):
+        packed = gzip.compress(archive([("a", b"1"), ("b", bytes(9_000_000))]), 0)
+        self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "5000000"})
+        until(lambda: self.client("PUT", f"{self.container}/c", bytes(5_000_001)).status == 413, "the quota")
+        self.client("DELETE", f"{self.container}/c")
+        report = self.extract(packed, "tar.gz")
+        self.assertEqual((report["Response Status"][:3], report["Number Files Created"]), ("413", 0))
+
     def test_only_writers_may_send_a_large_compressed_archive(self):
         guest = add_user(self, self.store.data, self.store.port, "guest:gil", ".admin")
         guest.account = self.client.account

@@ -198,6 +198,7 @@ struct LostListingTests {
         let cluster = try await TestCluster()
         await listInAccount(cluster, objects: 4)
         #expect(await cluster.isThere() == nil)
+        #expect(try await losses(of: cluster) == [.table])
         #expect(try await repairAll(cluster).map(\.isGone) == [true])
         #expect(await cluster.isThere() == false)
         #expect(await cluster.create().isStored)

@@ -67,7 +67,8 @@ struct PolicyStatements {
     /// A policy's `Deny` statements, as they appear in `canonicalPolicy`.
     var denials: [String] { statements("deny").map(\.canonicalPolicy) }
 
-    /// Whether each `Allow` of this policy is one of the other's, for the same resources or fewer.
+    /// Whether each `Allow` of this policy is one of the other's, for the same resources or fewer, and still has the
+    /// `Deny` statements that may limit it.
     func allowsNoMore(than other: PolicyStatements) -> Bool {
         func resources(_ statement: JSONValue) -> [String] {
             statement["Resource"].map { ($0.array ?? [$0]).compactMap(\.string) } ?? [""]
@@ -76,12 +77,20 @@ struct PolicyStatements {
             guard case .object(let members) = statement else { return "" }
             return JSONValue.object(members.filter { !["Resource", "Sid"].contains($0.name) }).canonicalPolicy
         }
-        return statements("allow").allSatisfy { statement in
-            let present = other.statements("allow").filter { terms($0) == terms(statement) }.flatMap(resources)
-            return resources(statement).allSatisfy { resource in
-                present.contains { $0 == resource || $0.hasSuffix("*") && resource.hasPrefix($0.dropLast()) }
+        /// The resources of some statements that no statement on the same terms among the others covers.
+        func uncovered(_ some: [JSONValue], by others: [JSONValue]) -> [String] {
+            some.flatMap { statement in
+                let present = others.filter { terms($0) == terms(statement) }.flatMap(resources)
+                return resources(statement).filter { resource in
+                    !present.contains { $0 == resource || $0.hasSuffix("*") && resource.hasPrefix($0.dropLast()) }
+                }
             }
         }
+        func stem(_ resource: String) -> Substring { resource.prefix { !"*?$".contains($0) } }
+        let allowed = statements("allow").flatMap(resources).map(stem)
+        let freed = uncovered(other.statements("deny"), by: statements("deny")).map(stem)
+        return uncovered(statements("allow"), by: other.statements("allow")).isEmpty
+            && !freed.contains { stem in allowed.contains { $0.hasPrefix(stem) || stem.hasPrefix($0) } }
     }
 }
 

@@ -71,7 +71,16 @@ package struct ListingRepair {
             var scan = ObjectScan(proxy, policy: policy.index, pageSize: Self.sampleSize)
             withObjects.formUnion((try scan.next(limit: Self.sampleSize) ?? []).map(\.bucket))
         }
-        let buckets = try TableSurvey(proxy, only: { _ in true }, checkpoint: checkpoint).buckets
+        let survey = try TableSurvey(proxy, only: { _ in true }, checkpoint: checkpoint)
+        let buckets = survey.buckets
+        let named = withObjects.map { proxy.cluster.hasher.hash(account: $0.account) }
+        for account in survey.unnamedAccounts.subtracting(named).sorted() {
+            try proxy.forEachPage(of: TableTarget(cluster: proxy.cluster, accountHash: account)) { page in
+                try checkpoint()
+                // One without contents may have been created since the survey.
+                for row in page.rows where row.count > 0 { found(BucketName(ofUnknownAccount: row.name), [.table]) }
+            }
+        }
         for name in withObjects.union(buckets.keys).sorted() where buckets[name]?.isPlain != true {
             try checkpoint()
             let state = try ListingState(name, shards: buckets[name]?.shards ?? [], proxy)
@@ -145,7 +154,7 @@ package struct ListingRepair {
             TableChanges.list(loop, row.name, policy: row.policy, in: account, at: row.timestamp, deleted: true) {
                 outcome in
                 if case .unavailable(let failure) = outcome { return done(.failure(failure)) }
-                var report = Report(bucket: BucketName(account: Array("?".utf8), container: row.name))
+                var report = Report(bucket: BucketName(ofUnknownAccount: row.name))
                 (report.losses, report.isGone) = ([.table], true)
                 done(.success(report))
             }

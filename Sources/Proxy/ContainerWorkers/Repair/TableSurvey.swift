@@ -18,6 +18,14 @@ package struct BucketName: Hashable, Comparable, Sendable {
     }
 }
 
+extension BucketName {
+    private static let unknownAccount = Array("?".utf8)
+
+    package var hasUnknownAccount: Bool { account == Self.unknownAccount }
+
+    init(ofUnknownAccount container: [UInt8]) { self.init(account: Self.unknownAccount, container: container) }
+}
+
 /// The buckets that the tables of a cluster mention. It reads each head from one replica, so it only finds suspects.
 struct TableSurvey {
     struct Traces {

@@ -115,7 +115,7 @@ package final class ObjectPermit {
     }
 
     /// Fails if a quota has no room for so many bytes.
-    func checkRoom(for length: UInt64) async throws {
+    package func checkRoom(for length: UInt64) async throws {
         if let check = target.quotaCheck?.value {
             try await request.wait { check.admit(length, to: bucket, then: $0) }.check()
         }

@@ -31,13 +31,13 @@ package final class SpooledBody {
 
     /// Fails with `tooLarge` beyond the maximum size of an object.
     ///
-    /// - Parameter admit: is called before the first piece is stored, and throws if the client may not use space.
-    package func append(_ chunk: ByteBuffer, admit: () async throws -> Void) async throws {
+    /// - Parameter admit: gets the length so far before each piece is stored, and throws if the client may not use it.
+    package func append(_ chunk: ByteBuffer, admit: (UInt64) async throws -> Void) async throws {
         length += UInt64(chunk.readableBytes)
         guard length <= request.constraints.maxFileSize else { throw OperationError(.tooLarge) }
         chunk.withUnsafeReadableBytes { tail.append(contentsOf: $0) }
         guard tail.count >= Self.pieceSize else { return }
-        if storedPieces == 0 { try await admit() }
+        try await admit(length)
         let name = name(ofPiece: storedPieces)
         let encrypted = try await request.onWorker { [box, tail] in try box.seal(tail, context: Array(name.utf8)) }
         tail.removeAll(keepingCapacity: true)
@@ -50,6 +50,14 @@ package final class SpooledBody {
                 deleteAt: request.gateway.now() + Self.lifetime, then: $0)
         }
         if let problem { throw request.operationError(StorageFailure(.io, "cannot spool a body: \(problem)")) }
+    }
+
+    /// Fails if the quota of an account has no room for what was appended.
+    package func checkRoom(in account: [UInt8]) async throws {
+        let state = try await request.loop.read(TableTarget(cluster: request.cluster, account: account))
+        let bucket = TableHead(account: account, container: [], policy: 0, created: .never, put: .never)
+        let quota = Quotas(container: bucket, account: state.head, policy: "").account
+        if quota.isExceeded(by: length, with: (state.bytes, state.count)) { throw WriteRefusal.quota.failure }
     }
 
     /// The next bytes of what was appended; `nil` at the end.

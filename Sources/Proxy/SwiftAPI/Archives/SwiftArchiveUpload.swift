@@ -52,7 +52,12 @@ enum SwiftArchiveUpload {
         var names: [ObjectName] = []
         let archive = ArchiveBody(request, format) {
             guard let chunk = try await request.nextChunk() else { return nil }
-            try await spool.append(chunk) { try await requireWriteAccess(toAnyOf: names, request) }
+            try await spool.append(chunk) { length in
+                do { try await admit(length, in: spool, forAnyOf: &names, request) } catch let failure as StorageFailure
+                {
+                    throw request.operationError(failure)
+                }
+            }
             return chunk
         }
         while let file = try await archive.nextFile() {
@@ -63,18 +68,26 @@ enum SwiftArchiveUpload {
         }
     }
 
-    /// The spool takes space in the store, so it is only for clients that may store a file or create a container.
-    private static func requireWriteAccess(toAnyOf names: [ObjectName], _ request: ProxyRequest) async throws {
-        for name in names {
+    /// The spool takes space in the store, so it is only for clients that may store a file or create a container, and
+    /// within their quotas.
+    ///
+    /// - Parameter names: loses those that are refused, except the last.
+    private static func admit(
+        _ length: UInt64, in spool: SpooledBody, forAnyOf names: inout [ObjectName], _ request: ProxyRequest
+    ) async throws {
+        while let name = names.first {
             do {
-                _ = try await request.gate.permit(.putObject, on: name)
-                return
+                return try await request.gate.permit(.putObject, on: name).checkRoom(for: length)
             } catch let error as OperationError where error.kind == .forbidden || error.kind == .notFound {
-                try request.checkConnected()
-            }
+                if names.count == 1 { break }
+            } catch let failure as StorageFailure where WriteRefusal(failure) != nil && names.count > 1 {}
+            try request.checkConnected()
+            names.removeFirst()
         }
+        let account = request.endpoint.account ?? []
         let container = names.first?.container ?? request.endpoint.container ?? Array("archive".utf8)
-        _ = try await request.gate.permit(.createBucket, onBucket: container, in: request.endpoint.account ?? [])
+        _ = try await request.gate.permit(.createBucket, onBucket: container, in: account)
+        try await spool.checkRoom(in: account)
     }
 
     private static func extract(_ archive: ArchiveBody, to uploads: BulkUpload, _ request: ProxyRequest) async throws {
