@@ -45,7 +45,8 @@ final class MisplacedTables: @unchecked Sendable {
 
     /// On the event loop; never fails.
     func run(
-        _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ ring: Ring
+        _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ ring: Ring,
+        pause: @escaping @Sendable () -> TimeAmount?
     ) -> EventLoopFuture<Remainder> {
         var remainder = Remainder()
         let query = TableQuery(device: device, kind: kind, range: .all, limit: .max)
@@ -53,7 +54,7 @@ final class MisplacedTables: @unchecked Sendable {
             try log.summaries(query).tables.filter { !ring.primaries(of: $0.hash).contains(Int(device)) }
         }
         return found.assumeIsolated().flatMap { [self] tables in
-            BoundedTasks.run(tables.count, width: Self.width, on: eventLoop, pause: control.timeToNextStep) {
+            BoundedTasks.run(tables.count, width: Self.width, on: eventLoop, pause: pause) {
                 [self] index in
                 let summary = tables[index]
                 let table = TableAddress(device: device, kind: kind, hash: summary.hash)

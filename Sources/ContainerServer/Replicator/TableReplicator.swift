@@ -377,13 +377,19 @@ package final class TableReplicator: @unchecked Sendable {
             if mine?.head != table.head || pair.isBehind(table.hash) || pair.log.mayLackRows { return true }
             return isDue(place, lastChange: max(mine?.lastChange ?? .never, table.lastChange))
         }
-        return BoundedTasks.run(wanted.count, width: 4, on: eventLoop, pause: control.timeToNextStep) { [self] index in
+        return BoundedTasks.run(wanted.count, width: 4, on: eventLoop, pause: pause(for: pair.log, pair.ring)) { [self] index in
             _ = control.step(1)
             let hash = wanted[index].hash
             return fetch(pair.table(hash), from: pair.other, log: pair.log, on: pair.node).map { isWhole in
                 if !isWhole { pair.unsettle(hash) }
             }
         }
+    }
+
+    /// With fewer than three replicas, clients get 503 for a table until it has moved. No pace or pause delays that.
+    private func pause(for log: DeviceLog, _ ring: Ring) -> @Sendable () -> TimeAmount? {
+        let isAwaited = ring.replicaCount < 3 && [.accounts, .containers].contains { log.behind($0).values.contains { $0 != nil } }
+        return { [control] in isAwaited ? nil : control.timeToNextStep() }
     }
 
     private func isDue(_ place: Place, lastChange: Timestamp) -> Bool {
@@ -424,7 +430,7 @@ package final class TableReplicator: @unchecked Sendable {
     private func giveAway(
         _ device: UInt16, _ log: DeviceLog, _ kind: StorageWire.TableKind, _ ring: Ring
     ) -> EventLoopFuture<Void> {
-        misplacedTables.run(device, log, kind, ring).map { [self] remainder in
+        misplacedTables.run(device, log, kind, ring, pause: pause(for: log, ring)).map { [self] remainder in
             misplaced[device, default: 0] += remainder.tables
             if remainder.hasRows { holding.insert(device) }
             if !remainder.isComplete { unfinished.insert(device) }

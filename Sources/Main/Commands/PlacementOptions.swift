@@ -77,7 +77,8 @@ struct PlacementOptions: ParsableArguments {
         guard let path = stranger else { return nil }
         guard path.hasPrefix("/"), let label = DeviceLabel.read(in: path) else {
             return
-                "\(path) is not a device of this node: start it without --device, then run `ringfort device add \(Quoting.shell(path))`"
+                "\(path) is not a device of this node: start it without --device. If that is a new disk, "
+                + "then run `ringfort device add \(Quoting.shell(path))`"
         }
         let cluster = (try? directory.load())?.clusterID
         return

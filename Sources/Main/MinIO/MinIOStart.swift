@@ -113,9 +113,9 @@ struct MinIOStart {
         let data = Quoting.shell(volumes.data)
         if let map, map.builders.objects[0].replicas < 2 {
             lines.append(
-                "This store keeps one copy of each object, so a failed disk loses data. For more, name further "
-                    + "directories on the command line, add each with `ringfort device add`, and run `ringfort policy "
-                    + "set \(map.policies[0].name) --replicas 3 --data \(data)`.")
+                "This store keeps one copy of each object, so a failed disk loses data. For more, run `ringfort policy "
+                    + "set \(map.policies[0].name) --replicas 3 --data \(data)`, name further directories on the command "
+                    + "line, and add each with `ringfort device add`.")
         }
         if volumes.folders.count > 1, access("\(volumes.data)/\(RecoveryKey.savedMark)", F_OK) != 0 {
             lines.append(

@@ -44,6 +44,14 @@ class LossTests(CommandTestCase):
         self.command(*change, "11d", "--lifecycle", "none")
         self.assertEqual(ages(self.bucket), [11])
 
+    def test_a_new_age_keeps_the_number_of_versions_that_stay(self):
+        expiry = {"NoncurrentDays": 7, "NewerNoncurrentVersions": 3}
+        old = {"ID": "other", "Status": "Enabled", "Filter": {"Prefix": ""}, "NoncurrentVersionExpiration": expiry}
+        self.bucket.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [old]})
+        self.command("bucket", "set", self.name, "--expire-versions-after", "30d")
+        rules = self.bucket.get_bucket_lifecycle_configuration()["Rules"]
+        self.assertEqual([one["NoncurrentVersionExpiration"] for one in rules], [expiry | {"NoncurrentDays": 30}])
+
     def test_a_quota_above_the_operator_s_fails(self):
         node = ("--data", self.store.data)
         account = self.credentials["ST_USER"].partition(":")[0]

@@ -112,7 +112,7 @@ class DoctorTests(unittest.TestCase):
         two.kill()
         found = self.problems(one)
         self.assertEqual((set(found), self.check(one)), ({"node-unreachable", "too-few-replicas"}, 1))
-        self.assertIn("node remove two --force", found["node-unreachable"]["fix"])
+        self.assertIn("node forget two ", found["node-unreachable"]["fix"])
         self.assertFalse(ringfort_json("status", "--data", one.data)["capacity"]["complete"])
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root")

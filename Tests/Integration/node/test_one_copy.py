@@ -1,6 +1,7 @@
 """A store with one copy: disks that are replaced, late, lost or damaged."""
 # run.py: level=ci part=store
 
+import contextlib
 import json
 import shutil
 import unittest
@@ -96,6 +97,22 @@ class OneCopyTests(unittest.TestCase):
         self.disks[0].rename(self.scratch / "unplugged")
         self.assert_whole()
         self.assertEqual(self.problems(), {})
+
+    def test_a_paused_rebalance_does_not_stop_the_store(self):
+        self.start(["a"])
+        (self.scratch / "b").mkdir()
+        self.command("rebalance", "pause")
+        self.command("device", "add", self.scratch / "b")
+        self.command("device", "drain", "a")
+
+        def serves(bucket):
+            with contextlib.suppress(ClientError):
+                self.s3.put_object(Bucket=bucket, Key="new", Body=b"1")
+                return (self.read(bucket), self.listed(bucket)) == (f"body of {bucket}.", ["key", "new"])
+
+        status = self.node.status
+        eventually(lambda: status()["nodes"][0]["map_version"] == status()["map_version"], "the node has the map")
+        eventually(lambda: all(map(serves, BUCKETS)), "the listings have moved")
 
     def test_an_empty_mount_point_waits_for_its_disk_which_then_serves(self):
         self.start(["a", "b"])

@@ -22,15 +22,17 @@ extension LifecycleDocument {
             return days <= otherDays && keptVersions <= other.keptVersions
         }
 
-        private var keptVersions: Int { action.child("NewerNoncurrentVersions")?.number ?? 0 }
+        var keptVersions: Int { action.child("NewerNoncurrentVersions")?.number ?? 0 }
     }
 
-    /// Sets or, for `nil`, removes that age for the whole bucket, whichever rules have had it. Their other actions stay.
+    /// Sets or, for `nil`, removes that age for the whole bucket, whichever rules have had it. Their other actions stay,
+    /// and so does the number of versions that they keep.
     ///
     /// Returns the names of the rules of other tools that it has changed.
     @discardableResult
     package mutating func set(_ shortcut: Shortcut, days: Int?) -> [String] {
-        let replaced = expiries.filter { $0.kind == shortcut && $0.isOwnAction && $0.filter.isEmpty }.map(\.rule)
+        let old = expiries.filter { $0.kind == shortcut && $0.isOwnAction && $0.filter.isEmpty }
+        let (replaced, kept) = (old.map(\.rule), old.map(\.keptVersions).min() ?? 0)
         let names = replaced.map(name).filter { !$0.hasPrefix(shortcut.rawValue) }
         for index in Set(replaced).sorted().reversed() {
             rules[index].children.removeAll { $0.name.text == shortcut.action.name }
@@ -39,10 +41,11 @@ extension LifecycleDocument {
         guard let days else { return names }
         var id = shortcut.rawValue
         while rules.contains(where: { $0.string("ID") == id }) { id += "-" }
+        let exception = kept > 0 ? [XMLElement("NewerNoncurrentVersions", text: String(kept))] : []
         let members = [
             XMLElement("ID", text: id), XMLElement("Filter", [XMLElement("Prefix", text: "")]),
             XMLElement("Status", text: "Enabled"),
-            XMLElement(shortcut.action.name, [XMLElement(shortcut.action.days, text: String(days))]),
+            XMLElement(shortcut.action.name, [XMLElement(shortcut.action.days, text: String(days))] + exception),
         ]
         rules.append(XMLElement("Rule", members))
         return names

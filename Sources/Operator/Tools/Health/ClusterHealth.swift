@@ -42,10 +42,14 @@ package struct ClusterHealth {
                     .problem("node-unreachable", message, fix: "\(moved) Otherwise let the firewall allow \(address).")
                 ]
             }
+            let absent = nodes.filter { $0.status == nil }.map(\.node.name)
+            let removal =
+                absent.count * 2 < nodes.count || !absent.contains(name)
+                ? "node remove \(name) --force" : "node forget \(absent.joined(separator: " "))"
             let fix =
                 "Run `systemctl start ringfort` on \(name), and check that the firewall allows \(address). "
                 + (nodes.contains { $0.hasMoved }
-                    ? moved : "If it is lost for good: \(command("node remove \(name) --force")).")
+                    ? moved : "If it is lost for good: \(command(removal)).")
             return [.problem("node-unreachable", "Node \(name) is unreachable or still starting.", fix: fix)]
         }
         guard view.hasWrongClock else { return [] }
@@ -84,9 +88,12 @@ package struct ClusterHealth {
                 let message = "Device \(name) (\(device.path)) could not be opened, or is still being opened."
                 return [.problem("device-missing", message, fix: fix).about([device.name])]
             }
+            let move =
+                map.builders.objects[0].replicas < 2
+                ? "add a new disk, and run \(command("device drain \(name)"))" : "run \(replace)"
             let corrupt = Finding.note(
                 "quarantined", "Device \(name) has quarantined \(report.quarantined) corrupt records.",
-                fix: "Those with an intact replica elsewhere are repaired from it. If the number grows, run \(replace)."
+                fix: "Those with an intact replica elsewhere are repaired from it. If the number grows, \(move)."
             )
             let state = finding(for: report, named: name, on: view.node.name, replace: replace)
             return [state, report.quarantined > 0 ? corrupt : nil].compactMap { $0?.about([device.name]) }
@@ -141,7 +148,9 @@ package struct ClusterHealth {
                 fix: "Keep all devices up until then. If it happens again, run \(replace).")
         case "behind":
             return .note(
-                "backfilling", "Device \(name) is backfilling \(device.behindPartitions) partitions.",
+                "backfilling",
+                "Device \(name) is backfilling \(device.behindPartitions) partitions."
+                    + (map.rings.container.replicaCount < 3 ? " A bucket returns 503 while its listing moves." : ""),
                 fix: "Wait for it: \(command("rebalance status --watch")).")
         case "audit overdue":
             return .problem(

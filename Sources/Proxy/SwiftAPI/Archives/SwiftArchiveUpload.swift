@@ -34,7 +34,8 @@ enum SwiftArchiveUpload {
             }
             try await extract(archive, to: uploads, request)
         } catch let problem as TarProblem {
-            failure = OperationError(.invalid, "Invalid Tar File: \(problem.rawValue)")
+            let cause = problem == .damaged ? "the compressed data is damaged" : problem.rawValue
+            failure = OperationError(.invalid, "Invalid Tar File: \(cause)")
         } catch let error as OperationError {
             failure = error
         } catch {
