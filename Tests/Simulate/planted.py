@@ -256,8 +256,8 @@ BUGS += [
     (
         "shards: a fenced table takes rows",
         "DeviceLog/Commit/CommitStream+Decide.swift",
-        "if !passesFence, try",
-        "if !PLANTED, !passesFence, try",
+        "if barrier != .fence, try",
+        "if !PLANTED, barrier != .fence, try",
     ),
     (
         "shards: a listing ignores the tables that are being copied",

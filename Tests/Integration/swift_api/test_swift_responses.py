@@ -100,9 +100,9 @@ class ResponseTests(StoreTestCase):
                 self.assertTrue(self.read(name) == content, name)
 
     def test_a_large_compressed_archive_must_fit_into_the_quota(self):
-        packed = gzip.compress(archive([("a", b"1"), ("b", bytes(9_000_000))]), 0)
-        self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "5000000"})
-        until(lambda: self.client("PUT", f"{self.container}/c", bytes(5_000_001)).status == 413, "the quota")
+        packed = gzip.compress(archive([("a", b"1"), ("b", bytes(4_200_000))]), 0)
+        self.client("POST", self.container, headers={"X-Container-Meta-Quota-Bytes": "10"})
+        until(lambda: self.client("PUT", f"{self.container}/c", bytes(11)).status == 413, "the quota")
         self.client("DELETE", f"{self.container}/c")
         report = self.extract(packed, "tar.gz")
         self.assertEqual((report["Response Status"][:3], report["Number Files Created"]), ("413", 0))
