@@ -308,7 +308,7 @@ BUGS += [
         "if !PLANTED { _ = dropCache() }",
     ),
     (
-        "hangs: a slow disk refuses requests that have no quorum without it",
+        "operator: a slow disk refuses requests that have no quorum without it",
         "DeviceLog/Health/DeviceHealth.swift",
         "isMinority && $0.isMissing",
         "isMinority && ($0.isMissing || PLANTED && $0.condition != .healthy)",
