@@ -66,7 +66,7 @@ struct Store {
     private func number(of body: some Collection<UInt8>) -> Int? {
         guard body.count >= 8 else { return nil }
         let number = body.prefix(8).enumerated().reduce(0) { $0 | Int($1.element) << ($1.offset * 8) }
-        return self.body(number).elementsEqual(body) ? number : nil
+        return number >= 0 && self.body(number).elementsEqual(body) ? number : nil
     }
 
     private static func type(_ number: Int) -> [UInt8] { Array("t/\(number)".utf8) }
