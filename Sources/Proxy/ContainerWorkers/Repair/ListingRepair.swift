@@ -135,7 +135,7 @@ package struct ListingRepair {
         for account in survey.unnamedAccounts.sorted() {
             let rebuilt = Set(
                 rebuilds.keys.filter { proxy.cluster.hasher.hash(account: $0.account) == account }.map(\.container))
-            reports += try removeEntries(of: account, proxy) {
+            reports += try removeEntries(of: account, proxy, progress) {
                 $0.timestamp < began && !rebuilt.contains($0.name)
                     && isWanted(BucketName(account: [], container: $0.name))
             }
@@ -144,12 +144,16 @@ package struct ListingRepair {
     }
 
     /// A bucket's table cannot be restored without its account's name, and its entry would make all its requests fail.
-    private func removeEntries(of hash: PathHash, _ proxy: BlockingProxy, where isLost: (TableRow) -> Bool) throws
+    private func removeEntries(
+        of hash: PathHash, _ proxy: BlockingProxy, _ progress: (Step) throws -> Void, where isLost: (TableRow) -> Bool
+    ) throws
         -> [Report]
     {
         let account = TableTarget(cluster: proxy.cluster, accountHash: hash)
         var lost: [TableRow] = []
         try proxy.forEachPage(of: account) { lost += $0.rows.filter(isLost) }
+        // The caller can still reject the scan here.
+        for row in lost { try progress(.opening(BucketName(ofUnknownAccount: row.name))) }
         return try proxy.map(lost) { loop, row, done in
             TableChanges.list(loop, row.name, policy: row.policy, in: account, at: row.timestamp, deleted: true) {
                 outcome in
