@@ -1,5 +1,6 @@
 import Daemon
 import Glibc
+import TestRun
 import Testing
 
 struct DirectoryLockTests {
@@ -18,6 +19,15 @@ struct DirectoryLockTests {
         do { _ = try DirectoryLock(directory: directory.path) }
         #expect(DirectoryLock.holder(of: directory.path) == nil)
         _ = try DirectoryLock(directory: directory.path)
+    }
+
+    /// A child has such a copy from its start until it runs its program.
+    @Test func lockEndsAlthoughItsDescriptorWasCopied() throws {
+        var lock: DirectoryLock? = try DirectoryLock(directory: directory.path)
+        let copy = try #require(copyOfDescriptor(of: "\(directory.path)/\(DirectoryLock.fileName)"))
+        defer { close(copy) }
+        withExtendedLifetime(lock.take()) {}
+        #expect(DirectoryLock.holder(of: directory.path) == nil)
     }
 
     @Test func idOfALongerProcessNumberIsReplaced() throws {

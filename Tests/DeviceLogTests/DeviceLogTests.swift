@@ -1,5 +1,6 @@
 import Foundation
 import NIOCore
+import TestRun
 import Testing
 
 @testable import DeviceLog
@@ -214,6 +215,15 @@ struct DeviceLogTests {
         }
         #expect(try reader.read(offset: 0, length: content.readableBytes, mayBlock: true) == content)
         log.close()
+    }
+
+    /// A child has such a copy from its start until it runs its program.
+    @Test func theLockEndsAlthoughItsDescriptorWasCopied() throws {
+        let log = try open()
+        let copy = try #require(copyOfDescriptor(of: "\(directory.path)/lock"))
+        defer { Glibc.close(copy) }
+        log.close()
+        try open().close()
     }
 
     @Test func aForeignDirectoryIsRefused() throws {

@@ -119,7 +119,7 @@ package struct POSIXFileSystem: FileSystem {
     }
 
     package func lock(_ path: String) throws(FileError) -> any File {
-        let file = try POSIXFile(path, O_RDWR | O_CREAT)
+        let file = try POSIXFile(path, O_RDWR | O_CREAT, isLock: true)
         guard flock(file.descriptor, LOCK_EX | LOCK_NB) == 0 else { throw FileError(errno: errno) }
         return file
     }
@@ -131,6 +131,7 @@ private final class POSIXFile: File {
     private let path: String
     /// Whether a lease shows that the file is open by any of its names.
     private let hasLeases: Bool
+    private let isLock: Bool
     private let directWriter = Mutex<Int32?>(nil)
     private let directReader = Mutex<Int32?>(nil)
     private let mapping = Mutex<MappedFile?>(nil)
@@ -138,9 +139,10 @@ private final class POSIXFile: File {
     /// The page cache keeps a file in pieces of at most this size.
     private static let largestFolio: Int64 = 2 << 20
 
-    init(_ path: String, _ flags: Int32, hasLeases: Bool = true) throws(FileError) {
+    init(_ path: String, _ flags: Int32, hasLeases: Bool = true, isLock: Bool = false) throws(FileError) {
         self.path = path
         self.hasLeases = hasLeases
+        self.isLock = isLock
         // Updating the access time could make a read from the page cache wait for the journal. Only the owner may omit it.
         let noAccessTime: Int32 = 0o1000000
         let owned = Glibc.open(path, flags | O_CLOEXEC | noAccessTime, 0o600)
@@ -149,6 +151,8 @@ private final class POSIXFile: File {
     }
 
     deinit {
+        // A child that is being started has a copy of the descriptor, which would keep the lock.
+        if isLock, descriptor >= 0 { flock(descriptor, LOCK_UN) }
         if descriptor >= 0 { close(descriptor) }
         for direct in [directWriter.withLock { $0 }, directReader.withLock { $0 }] {
             if let direct, direct >= 0 { close(direct) }

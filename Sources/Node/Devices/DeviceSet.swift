@@ -66,6 +66,8 @@ package final class DeviceSet: Sendable {
     private let unrecorded = Mutex<[DeviceMove]>([])
     private let oldCopies = Mutex<[UInt16: StateReport.OldDisk]>([:])
     private let listeners = Mutex<[@Sendable ([Auditor.Device]) -> Void]>([])
+    /// Devices that may still be closing, also those that were refused and never served.
+    private let closings = Mutex<[(device: NodeDevice, log: DeviceLog, task: DiskTask<Void>)]>([])
     private let ended = Wakeup()
     private let isClosed = Atomic(false)
 
@@ -215,18 +217,19 @@ package final class DeviceSet: Sendable {
     package func close() {
         if !isClosed.exchange(true, ordering: .relaxed) { renewStamps(isLast: true) }
         state.withLock { state in
-            let closing = state.slots.values.compactMap { slot in slot.opened.map { (slot.device, $0.log, close($0)) } }
+            for opened in state.slots.values.compactMap(\.opened) { _ = close(opened) }
+            let closing = closings.withLock { $0 }
             var stuck: Set<UInt16> = []
             var sampled = ContinuousClock.now
             wait {
                 if sampled.duration(to: .now) >= .seconds(1) / DeviceHealth.samplesPerSecond {
                     sampled = .now
-                    for (device, log, _) in closing {
+                    for (device, log, task) in closing where task.result == nil {
                         let health = log.observe()
                         if health.isStuck || health.condition == .hung && log.isAvoided { stuck.insert(device.id) }
                     }
                 }
-                return closing.allSatisfy { stuck.contains($0.0.id) || $0.2.result != nil }
+                return closing.allSatisfy { stuck.contains($0.device.id) || $0.task.result != nil }
             }
             for (device, _, task) in closing where task.result == nil {
                 logger.error("Stopping without closing a hung device", metadata: ["device": "\(device.name)"])
@@ -321,6 +324,7 @@ package final class DeviceSet: Sendable {
                 if let reason = reasonToReopen(opened.log, state) { retire(id, because: CommandError(reason), &state) }
             }
         }
+        closings.withLock { $0.removeAll { $0.task.result != nil } }
         state.abandoned.removeAll { task in
             if case .success(let opened)? = task.result { _ = close(opened) }
             return task.result != nil
@@ -455,7 +459,9 @@ package final class DeviceSet: Sendable {
     private func close(_ opened: Opened) -> DiskTask<Void> {
         // One that an operator holds would hold the closing too.
         registry.remove(opened.compactor)
-        return DiskTask(ended) { opened.log.close() }
+        let task = DiskTask(ended) { opened.log.close() }
+        closings.withLock { $0.append((opened.device, opened.log, task)) }
+        return task
     }
 
     /// Closes a device that has left the node, and deletes its index if that is on another disk.

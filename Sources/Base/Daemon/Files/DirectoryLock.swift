@@ -47,7 +47,11 @@ package final class DirectoryLock: Sendable {
         self.descriptor = descriptor
     }
 
-    deinit { close(descriptor) }
+    deinit {
+        // A child that is being started has a copy of the descriptor, which would keep the lock.
+        release()
+        close(descriptor)
+    }
 
     package func release() { flock(descriptor, LOCK_UN) }
 
@@ -58,8 +62,9 @@ package final class DirectoryLock: Sendable {
         let descriptor = open("\(directory)/\(fileName)", O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
-        if flock(descriptor, LOCK_SH | LOCK_NB) == 0 { return nil }
-        return owner(descriptor)
+        guard flock(descriptor, LOCK_SH | LOCK_NB) == 0 else { return owner(descriptor) }
+        flock(descriptor, LOCK_UN)
+        return nil
     }
 
     private static func record(_ process: Int32, in descriptor: Int32, _ path: String) throws(FileError) {
