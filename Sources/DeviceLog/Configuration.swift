@@ -88,6 +88,8 @@ package struct Configuration: Sendable {
     package var maximumReplayBytes: Int64 = 80 << 20
     /// Evictions that older segments hold back, at least, before those are rewritten for that.
     package var evictionBacklog = 10_000
+    /// The time between two walks over the index for evictions that can be forgotten.
+    package var evictionPeriod = Duration.seconds(3600)
     /// Time between two looks for a segment to compact, with the threaded driver.
     package var compactionPeriod = Duration.seconds(10)
     /// Bodies beyond this have to be blobs.

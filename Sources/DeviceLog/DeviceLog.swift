@@ -56,8 +56,7 @@ package final class DeviceLog: Sendable {
         var isIndexDamaged = false
         /// Segments that hold damaged records and cannot be emptied.
         var stuckSegments: Set<UInt32> = []
-        /// Segments before it are emptied whether they have garbage or not, since too many evictions wait for that.
-        var rewriteBefore: UInt32 = 0
+        var rewrite = EvictionRewrite()
         var onDamage: (@Sendable (ObjectKey) -> Void)?
         /// The log before it is in the index, or on its way there.
         var flushed: LogPosition

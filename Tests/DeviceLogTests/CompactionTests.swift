@@ -292,6 +292,60 @@ struct CompactionTests {
         for number in evicted { #expect(try again.version(of: key(number)) == .absent) }
     }
 
+    @Test func constantGarbageDoesNotHoldUpTheRewriteForEvictions() throws {
+        let log = try open(segmentSize: 64 << 10)
+        let text = String(repeating: "x", count: 400)
+        for number in 1...300 as ClosedRange<UInt64> { log.put(number, at: 1, text).confirm(log) }
+        for number in 1_000..<1_150 as Range<UInt64> {
+            log.put(number, at: 1, "").confirm(log)
+            log.perform(.evict(key(number), timestamp: 1)).confirm(log)
+        }
+        try log.flushIndex()
+        #expect(try log.forgetEvictions() == 0)
+        for time in 1...3000 as ClosedRange<UInt64> { log.put(2_000, at: time, text).confirm(log) }
+        for _ in 0..<10 { #expect(try log.compact()) }
+        #expect(try log.forgetEvictions() == 150)
+    }
+
+    @Test func evictionsAreForgottenWhileCompactionIsBusy() throws {
+        let (device, isLeft) = (Mutex<DeviceLog?>(nil), Mutex<[Bool]>([]))
+        var configuration = Configuration.test
+        configuration.driver = .threads
+        configuration.segmentSize = 8 << 10
+        configuration.gatherMicroseconds = 0
+        configuration.compactionPeriod = .milliseconds(1)
+        configuration.evictionPeriod = .zero
+        @Sendable func writeGarbage(_ log: DeviceLog, round: Int) {
+            for time in 1...40 {
+                log.put(2, at: UInt64(round * 100 + time), String(repeating: "x", count: 500)).confirm(log)
+            }
+        }
+        // More garbage comes with each segment that is compacted.
+        configuration.compactionSteering = CompactionSteering(
+            begin: { _ in }, advance: { _, _ in true },
+            end: {
+                guard let log = device.withLock({ $0 }) else { return }
+                let found = (try? log.catalog.object(key(1))) != nil
+                let round = isLeft.withLock { rounds in
+                    rounds.append(found)
+                    return rounds.count
+                }
+                if found, round < 200 { writeGarbage(log, round: round) }
+            })
+        configuration.evictionBacklog = 0
+        let log = try DeviceLog.open(
+            directory: "/device", identity: testIdentity, fileSystem: fileSystem, configuration: configuration,
+            logger: quietLogger, index: index)
+        defer { log.close() }
+        log.put(1, at: 1).confirm(log)
+        log.perform(.evict(key(1), timestamp: 1)).confirm(log)
+        device.withLock { $0 = log }
+        writeGarbage(log, round: 0)
+        let deadline = ContinuousClock.now + .seconds(120)
+        while isLeft.withLock({ $0.last != false && $0.count < 200 }), .now < deadline { Pause.milliseconds(5) }
+        #expect(isLeft.withLock { $0.last } == false)
+    }
+
     @Test func unconfirmedWritesAreListedAfterARestart() throws {
         let log = try open()
         for number in 1...6 as ClosedRange<UInt64> {

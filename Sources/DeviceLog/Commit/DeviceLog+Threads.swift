@@ -12,8 +12,6 @@ extension DeviceLog {
     private static let draftingPeriod = 50
     /// Written to a segment before the next one is prepared: a device that is hardly used keeps its space.
     private static let busyBytes: Int64 = 8 << 20
-    /// Nanoseconds between two walks over the index for evictions.
-    private static let evictionPeriod: UInt64 = 3600 * 1_000_000_000
     /// Nanoseconds between two wake-ups of compaction on a nearly full device.
     private static let warningPeriod: UInt64 = 100_000_000
     private static let compactionNiceness: Int32 = 10
@@ -140,16 +138,16 @@ extension DeviceLog {
     private func runCompaction() {
         let period = configuration.compactionPeriod.components
         let milliseconds = period.seconds * 1000 + period.attoseconds / 1_000_000_000_000_000
-        var lastWalk = Monotonic.nanoseconds()
+        var nextWalk = ContinuousClock.now + configuration.evictionPeriod
         sweepOrphans()
         while !state.withLock({ $0.isClosed }) {
             compaction.wait(milliseconds: Int(max(1, milliseconds)))
-            compactAll()
+            compactAll(until: nextWalk)
             if !hasFewSegments { measure(withSegments: true) }
-            let now = Monotonic.nanoseconds()
-            guard now - lastWalk >= Self.evictionPeriod else { continue }
-            lastWalk = now
+            guard ContinuousClock.now >= nextWalk else { continue }
             walkEvictions()
+            nextWalk = .now + configuration.evictionPeriod
+            compaction.raise()
         }
     }
 
@@ -160,11 +158,12 @@ extension DeviceLog {
         }
     }
 
-    private func compactAll() {
+    /// On a disk in constant use, there is always another segment to compact.
+    private func compactAll(until deadline: ContinuousClock.Instant) {
         defer { queue.admitWrites(garbage: nil) }
         do throws(DeviceLogError) {
             while !state.withLock({ $0.isClosed }) {
-                guard try compact() else { break }
+                guard try compact(), ContinuousClock.now < deadline else { break }
             }
             try recycleEmptySegments()
         } catch {

@@ -72,7 +72,7 @@ extension DeviceLog {
         let current = stream.writer.segment
         let given = state.withLock { $0.stuckSegments }
         let floor = oldestUnconfirmedSegment
-        let rewriteBefore = state.withLock { $0.rewriteBefore }
+        let rewriteBefore = state.withLock { $0.rewrite.before }
         let pressure = gauge.pressure
         var oldest: UInt32?
         var best: (segment: UInt32, share: Double)?
@@ -89,7 +89,8 @@ extension DeviceLog {
             if segment < rewriteBefore, segment < oldest ?? .max { oldest = segment }
         }
         let live = catalog.memory.withLock { $0.liveBytes.values.reduce(0, +) }
-        return (best?.segment ?? oldest).map { ($0, (garbage, live)) }
+        let chosen = state.withLock { $0.rewrite.choose(oldest, or: best?.segment, hasRoom: pressure == .none) }
+        return chosen.map { ($0, (garbage, live)) }
     }
 
     private func relocateRecords(of segment: UInt32, _ garbage: PressureGauge.Garbage) throws {

@@ -33,7 +33,7 @@ extension DeviceLog {
             }
         }
         forgotten += try forgetEvictedRows(&walk)
-        state.withLock { $0.rewriteBefore = walk.rewriteBefore }
+        state.withLock { $0.rewrite.before = walk.rewriteBefore }
         catalog.memory.withLock { walk.end(forgotten: forgotten, in: &$0.evictions) }
         return forgotten
     }
@@ -58,6 +58,19 @@ extension DeviceLog {
             for case .stored in outcomes { forgotten += 1 }
         } while start != nil
         return forgotten
+    }
+}
+
+/// The rewriting of old segments for which too many evictions wait.
+struct EvictionRewrite {
+    /// Segments before it are emptied whether they have garbage or not.
+    var before: UInt32 = 0
+    private var isItsTurn = false
+
+    /// The oldest of those takes turns with the segment that has the most garbage, of which a busy disk always has one.
+    mutating func choose(_ oldest: UInt32?, or mostGarbage: UInt32?, hasRoom: Bool) -> UInt32? {
+        defer { isItsTurn.toggle() }
+        return isItsTurn && hasRoom ? oldest ?? mostGarbage : mostGarbage ?? oldest
     }
 }
 

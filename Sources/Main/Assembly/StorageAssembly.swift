@@ -42,12 +42,13 @@ final class StorageAssembly: Sendable {
     ) throws {
         registry = try WorkerSettingsFile(directory).registry()
         let processor = ProcessorShare(cores: System.coreCount)
+        let reclaimAfter = Duration.nanoseconds(replication.reclaimAfter.nanoseconds)
         self.devices = try DeviceSet(
             opener: DeviceOpener(
-                clusterID: clusterID, devices: devices.count, indexDirectory: indexDirectory, processor: processor,
-                logger: logger),
+                clusterID: clusterID, devices: devices.count, indexDirectory: indexDirectory,
+                reclaimAfter: reclaimAfter, processor: processor, logger: logger),
             registry: registry, directory: directory, rings: rings, paths: paths,
-            reclaimAfter: .nanoseconds(replication.reclaimAfter.nanoseconds), logger: logger)
+            reclaimAfter: reclaimAfter, logger: logger)
         exchange = member.map { [set = self.devices] in StampExchange($0, devices: set, opening: devices) }
         if isFounding { try directory.beginFirstStart() }
         let served = try self.devices.open(devices, isFounding: directory.isInFirstStart, before: before)

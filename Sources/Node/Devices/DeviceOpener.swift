@@ -25,13 +25,15 @@ package struct DeviceOpener: Sendable {
     let indexDirectory: IndexDirectory?
     private let processor: ProcessorShare
     private let topology: DiskTopology
+    private let reclaimAfter: Duration
 
     /// - Parameter devices: how many the node has at its start. Their block caches share a sixteenth of its memory.
     package init(
-        clusterID: String, devices: Int, indexDirectory: String? = nil,
+        clusterID: String, devices: Int, indexDirectory: String? = nil, reclaimAfter: Duration = .seconds(3600),
         processor: ProcessorShare = ProcessorShare(cores: 1), topology: DiskTopology = .system, logger: Logger
     ) {
         self.topology = topology
+        self.reclaimAfter = reclaimAfter
         self.processor = processor
         self.indexDirectory = indexDirectory.map { IndexDirectory($0, clusterID: clusterID, logger: logger) }
         indexMemory = max(ProcessMemory.available() / 16 / max(devices, 4), 4 << 20)
@@ -58,6 +60,8 @@ package struct DeviceOpener: Sendable {
         var configuration = Configuration()
         configuration.indexMemory = indexMemory
         configuration.processor = processor
+        // A reclaimed tombstone becomes an eviction, so those must not last much longer.
+        configuration.evictionPeriod = min(configuration.evictionPeriod, max(reclaimAfter, .seconds(60)))
         let traits = FileSystemTraits(type: topology.fileSystemType(of: device.directory))
         configuration.adapt(to: traits)
         let models = getenv("RINGFORT_TEST_DISKS").map { String(cString: $0) }
