@@ -116,13 +116,19 @@ class Run:
         time.sleep(self.random.choice((0.1, 1, 4)))
 
     def agree(self, is_calm=False):
-        """Every copy of every object is sound and the newest. Deletes can only be checked when nothing is written."""
-        ended = time.monotonic()
+        """Every copy of every object is sound and the newest. Deletes can only be checked when nothing is written.
+
+        A write that is under way makes copies differ, so unless it is calm each object may be sound at another look.
+        """
+        ended, never_sound = time.monotonic(), None
         while True:
             try:
                 sums, wrong = self.cluster.verify("AUTH_admin")
                 wrong += self.undead() if is_calm else []
                 complete = sums["unread_listings"] == 0
+                if complete and not is_calm:
+                    wrong = [one for one in wrong if never_sound is None or one["name"] in never_sound]
+                    never_sound = {one["name"] for one in wrong}
             except AssertionError as failure:
                 wrong, complete, sums = [str(failure)], False, {}
             if not wrong and complete:
