@@ -483,6 +483,18 @@ struct ObjectReplicatorTests {
         try await cluster.close()
     }
 
+    /// The former holder gives up its copy because the new one has it.
+    @Test(arguments: [false, true])
+    func aPassWithOldRingsKeepsTheCopyOfANewHolder(haveRingsChanged: Bool) async throws {
+        let cluster = try ReplicaCluster(devices: 4, partPower: 3)
+        let (key, old) = (Self.key(1), try ReplicaCluster.ring([0, 1, 2], partPower: 3))
+        for log in cluster.logs.values { log.put(key, at: 10, text: "moved") }
+        cluster.use(haveRingsChanged ? try ReplicaCluster.ring([1, 2, 3], partPower: 3) : old)
+        try await cluster.giveAway(from: 3, by: old)
+        #expect(try cluster.version(key, on: 3).kind == (haveRingsChanged ? .live : .absent))
+        try await cluster.close()
+    }
+
     /// Until then the former holder is part of a majority by the old rings.
     @Test func aSuccessorTakesWritesOnceTheFormerHolderKnows() async throws {
         let cluster = try ReplicaCluster(devices: 4, partPower: 3)

@@ -133,6 +133,17 @@ final class ReplicaCluster: Sendable {
             }, announce: { _, _ in eventLoop.makeSucceededFuture(eventFailure) })
     }
 
+    /// A pass over a device's misplaced objects that began with this ring.
+    func giveAway(from device: UInt16, by ring: Ring) async throws {
+        try await eventLoop.flatSubmit { [self] in
+            MisplacedObjects(
+                device: device, policy: 0, ring: ring, log: logs[device]!, server: servers[device]!,
+                fetcher: replicators[device]!.fetcher, control: WorkerControl(name: "test", unit: .bytes),
+                on: eventLoop, progress: { _ in }
+            ).run()
+        }.get()
+    }
+
     func updater(_ device: UInt16) -> Updater {
         Updater(
             server: servers[device]!, eventLoop: group.next(), logger: Self.logger, rowTarget: { _, _, _ in nil },
