@@ -24,7 +24,7 @@ extension ClusterMap {
         let moved: PerRing<Int>
         // Devices recognize an undone step by the rings before it.
         let undoesStep = ReplicaGrowth(next).isRaisingQuorum
-        do { moved = try next.rebalance(now: now, hasSettled: change == .settle(version: version)) } catch { throw MapRefusal("\(error)") }
+        do { moved = try next.rebalance(now: now, hasSettled: change == .settle(version: version)) } catch { throw MapRefusal(rebalancing: error) }
         // While partitions rest, each has moved once at most since the previous rings, which still tell where its data was.
         let mayForget = !undoesStep && resting.all.allSatisfy { $0 == 0 }
         let hasNewShape = zip(builders.all, next.builders.all).contains { ($0.partPower, $0.replicas) != ($1.partPower, $1.replicas) }
@@ -224,9 +224,7 @@ extension ClusterMap {
     private static let firstWeight = 100.0
 
     private mutating func add(_ device: NewDevice, to node: MapNode) throws(MapRefusal) {
-        guard !devices(of: node.id).contains(where: { $0.name == device.name || $0.path == device.path }) else {
-            throw MapRefusal("node \(node.name) has a device \(device.name) or \(device.path) already")
-        }
+        try devices(of: node.id).checkUnused(device, on: node)
         guard nextDevice < Limit.devices else { throw MapRefusal("all \(Limit.devices) device ids have been used") }
         let id = nextDevice
         nextDevice += 1
@@ -376,6 +374,27 @@ extension ClusterMap {
             do { _ = try map.rebalance(now: now) } catch { throw MapRefusal("\(error)") }
         }
         return map
+    }
+}
+
+extension MapRefusal {
+    fileprivate init(rebalancing error: RingBuilderError) {
+        let advice = if case .tooFewDevices = error { ": add a disk with `ringfort device add` first" } else { "" }
+        self.init("\(error)\(advice)")
+    }
+}
+
+extension [MapDevice] {
+    /// Refuses a new device whose path or name one of these has.
+    fileprivate func checkUnused(_ new: NewDevice, on node: MapNode) throws(MapRefusal) {
+        guard !contains(where: { $0.path == new.path }) else {
+            throw MapRefusal("node \(node.name) has a device at \(new.path) already")
+        }
+        guard !contains(where: { $0.name == new.name }) else {
+            throw MapRefusal(
+                "node \(node.name) has a device named \(new.name) already. The last component of the path is the name, "
+                    + "so use another folder on that disk, such as \(new.path)/d\(count + 1)")
+        }
     }
 }
 

@@ -30,6 +30,15 @@ package struct ReplicaGrowth {
         target(index).map { $0 > count(index) && !hasRoom(for: $0, inPolicy: index) } ?? false
     }
 
+    /// How many more devices are needed before the replicas of forgotten nodes can be rebuilt.
+    package var devicesLacking: Int {
+        let (present, rings) = (Set(map.devices.map(\.id)), map.builders)
+        let replicated = zip(rings.objects, map.policies).filter { $1.erasure == nil }.map(\.0)
+        return ([rings.account, rings.container] + replicated)
+            .filter { $0.partsByDevice.enumerated().contains { $1 > 0 && !present.contains($0) } }
+            .reduce(0) { max($0, Int($1.replicas.rounded(.up)) - map.usableDevices().count) }
+    }
+
     /// Refuses a target that the policy's ring cannot go to.
     func check(target: Int, ofPolicy index: Int) throws(MapRefusal) {
         let (policy, replicas) = (map.policies[index], map.builders.objects[index].replicas)

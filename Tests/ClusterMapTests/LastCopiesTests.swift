@@ -110,6 +110,17 @@ struct LastCopiesTests {
         #expect(later.previous?.objects[0].version == first.rings.objects[0].version)
     }
 
+    @Test func refusalsNameTheNextStep() throws {
+        let map = try store(replicas: 1, devices: 1)
+        let twin = NewDevice(name: map.devices[0].name, path: "/b/data", weight: 100)
+        for (change, advice) in [
+            (MapChange.drainDevice(id: 0), "ringfort device add"), (.addDevice(node: "a", twin), "such as /b/data/d2"),
+        ] {
+            let refusal = #expect(throws: MapRefusal.self) { try map.applying(change, id: "x", now: Self.now) }
+            #expect(refusal?.description.contains(advice) == true)
+        }
+    }
+
     @Test func theLastOfThreeNodesForgetsTheOthersAndGetsNewDisks() throws {
         var map = try store(replicas: 3, devices: 3)
         let node = ClusterMapTests.node(ClusterMapTests.second, "bb")
@@ -120,7 +131,11 @@ struct LastCopiesTests {
         let forget = MapChange.forgetNodes(names: ["a"])
         #expect(refusal(forget, map, statuses(map, missing: [0, 1, 2]))?.contains("--force") == true)
         map = try map.applying(forget, id: "f", now: Self.now).map
-        for name in ["x", "y"] { map = try adding(name, to: map, node: "bb") }
+        for (name, lacking) in [("x", 2), ("y", 1)] {
+            #expect(ReplicaGrowth(map).devicesLacking == lacking)
+            map = try adding(name, to: map, node: "bb")
+        }
+        #expect(ReplicaGrowth(map).devicesLacking == 0)
         #expect(map.rings.all.allSatisfy { $0.partitions(withFewerThan: 3, of: [3, 4, 5]).isEmpty })
     }
 }

@@ -26,11 +26,15 @@ package struct RebalanceReport {
 
     /// Whether all replicators rest between two passes.
     private let isResting: Bool
+    /// Whether some replicas have no device to go to.
+    private let lacksDevices: Bool
 
     static let workers = ["object-replicator", "table-replicator"]
 
     package init(_ map: ClusterMap, statuses: [String: NodeStatus], workers: [String: [WorkerReport]]) {
         version = map.version
+        let growth = ReplicaGrowth(map)
+        lacksDevices = growth.devicesLacking > 0 || map.policies.indices.contains(where: growth.lacksDevices)
         let settling = Settling(map, statuses: statuses)
         self.settling = settling
         let replicators = workers.mapValues { $0.filter { Self.workers.contains($0.name) } }
@@ -58,6 +62,7 @@ package struct RebalanceReport {
 
     /// One line that says it all.
     package var summary: String {
+        if settling.isDone, lacksDevices { return "nothing is moving, but some replicas wait for you to add devices" }
         if settling.isDone { return "settled: all data is in place" }
         let left =
             "\(sum(\.behindPartitions)) partitions behind, \(sum(\.misplacedObjects)) objects "

@@ -67,7 +67,11 @@ struct ListingRepairRun {
         while true {
             let count = try client.statuses(map).values.flatMap(\.devices).reduce(0) { $0 &+ $1.pendingUpdates }
             if count < fewest { (fewest, deadline) = (count, .now + Self.rowPatience) }
-            guard count > 0, .now < deadline else { return }
+            guard count > 0 else { return }
+            guard .now < deadline else {
+                return Terminal.say(
+                    "\(count) listing updates are still queued. If a lost object is listed later, repeat the repair.")
+            }
             usleep(500_000)
         }
     }

@@ -197,9 +197,19 @@ extension ClusterClient {
     }
 }
 
+extension ReplicaGrowth {
+    fileprivate var warnings: [String] {
+        guard devicesLacking > 0 else { return [] }
+        return [
+            "Lost replicas are rebuilt once you add \(devicesLacking) more device(s) with `ringfort device add`. "
+                + "Until then, requests fail wherever half of the replicas or more are lost."
+        ]
+    }
+}
+
 extension ClusterMap {
     fileprivate var policyWarnings: [String] {
-        var warnings: [String] = []
+        var warnings = ReplicaGrowth(self).warnings
         for (index, policy) in policies.enumerated() {
             var found = weaknesses(ofPolicy: index)
             if let weakness = listingReplicas.weakness(ofPolicy: index) {
