@@ -137,7 +137,7 @@ package struct RebalanceReport {
             ])
         return .object([
             JSONMember("map_version", .integer(Int(version))), JSONMember("settled", .bool(settling.isDone)),
-            JSONMember("waiting", .bool(settling.isExpected)),
+            JSONMember("waiting", .bool(settling.isExpected)), JSONMember("lacks_devices", .bool(lacksDevices)),
             JSONMember("paused", .array(paused.map { .string($0) })),
             JSONMember("obstacles", .array(settling.obstacles.map { .string($0) })),
             JSONMember("devices", .array(list)), JSONMember("total", total),

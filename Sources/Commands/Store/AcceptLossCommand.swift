@@ -27,7 +27,24 @@ struct AcceptLossCommand: ParsableCommand {
     private static let backfillTime = Duration.seconds(120)
 
     func run() throws {
-        let (discarded, reports, left) = try store.ask { client in
+        var (discarded, reports): ([String], [ListingRepair.Report]) = ([], [])
+        let outcome = Result { try accept(discarded: &discarded, reports: &reports) }
+        // Also before a failure: nothing else knows these names any more.
+        if !store.json {
+            for line in reports.flatMap(\.lines) { print(line) }
+        } else if (try? outcome.get()) != nil || !discarded.isEmpty || !reports.isEmpty {
+            let members = [
+                JSONMember("discarded", .array(discarded.map { .string($0) })),
+                JSONMember("buckets", .array(reports.map(\.json))),
+            ]
+            print(JSONValue.object(members).text)
+        }
+        try outcome.get()
+        if !store.json { print("Accepted the loss on \(device).") }
+    }
+
+    private func accept(discarded: inout [String], reports: inout [ListingRepair.Report]) throws {
+        try store.ask { client in
             let map = try client.newestMap()
             let found = try ClusterClient.device(named: device, in: map)
             let statuses = try client.statuses(map)
@@ -43,12 +60,11 @@ struct AcceptLossCommand: ParsableCommand {
             }
             try confirmation.ask("Give up the damaged records of \(device)?")
             let losses = try LossHealth(client, in: ClusterDirectory(store.data), nodes: try NodeView.all(map, client))
-            let discarded = try losses.discard(on: found, of: node)
+            discarded = try losses.discard(on: found, of: node)
             if !store.json { for name in discarded { print("Gave up \(name).") } }
-            let reports: [ListingRepair.Report]
             do {
                 reports = try ListingRepairRun(client, data: store.data, waiting: Self.backfillTime).run { _ in true }
-                    .reports
+                    .reports.filter { $0.removed > 0 || !$0.losses.isEmpty }
             } catch {
                 let next = status.state == "records lost" ? "this command again" : "`ringfort bucket repair --all`"
                 throw CommandError(
@@ -57,20 +73,9 @@ struct AcceptLossCommand: ParsableCommand {
             // Last, so that `doctor` reports the loss until the listings match the objects.
             try losses.acceptLostRecords(on: found, of: node)
             let after = try LossHealth(client, in: ClusterDirectory(store.data), nodes: try NodeView.all(map, client))
-            let left = status.quarantined > 0 ? try after.findings().first(where: \.isProblem) : nil
-            return (discarded, reports.filter { $0.removed > 0 || !$0.losses.isEmpty }, left)
+            if status.quarantined > 0, let left = try after.findings().first(where: \.isProblem) {
+                throw CommandError("some losses remain. \(left.message) \(left.fix)")
+            }
         }
-        // Also before a failure: nothing else knows these names any more.
-        if store.json {
-            let members = [
-                JSONMember("discarded", .array(discarded.map { .string($0) })),
-                JSONMember("buckets", .array(reports.map(\.json))),
-            ]
-            print(JSONValue.object(members).text)
-        } else {
-            for line in reports.flatMap(\.lines) { print(line) }
-        }
-        if let left { throw CommandError("some losses remain. \(left.message) \(left.fix)") }
-        if !store.json { print("Accepted the loss on \(device).") }
     }
 }

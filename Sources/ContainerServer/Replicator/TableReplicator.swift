@@ -246,7 +246,7 @@ package final class TableReplicator: @unchecked Sendable {
                     return reclaim.run(device, log, kind, ring, devices: devices, ringsVersion: version)
                 }
         }.flatMap { [self] in
-            RetiredTables(server: server, control: control, eventLoop: eventLoop).run(device, log)
+            RetiredTables(server: server, control: control, eventLoop: eventLoop).run(device, log, pause: pause(for: log, rings[.container]))
         }.map { [self] in if server.devices[device] === log { noteEnd(of: device, log, version, began, isDrained: $0) } }
     }
 
@@ -387,9 +387,12 @@ package final class TableReplicator: @unchecked Sendable {
     }
 
     /// With fewer than three replicas, clients get 503 for a table until it has moved. No pace or pause delays that.
-    private func pause(for log: DeviceLog, _ ring: Ring) -> @Sendable () -> TimeAmount? {
-        let isAwaited = ring.replicaCount < 3 && [.accounts, .containers].contains { log.behind($0).values.contains { $0 != nil } }
-        return { [control] in isAwaited ? nil : control.timeToNextStep() }
+    /// A device that waits in an earlier pass goes on too, or it would miss the next one.
+    private func pause(for log: DeviceLog, _ ring: Ring?) -> @Sendable () -> TimeAmount? {
+        { [control, hasFew = (ring?.replicaCount ?? 3) < 3] in
+            guard let time = control.timeToNextStep() else { return nil }
+            return hasFew && [.accounts, .containers].contains { log.behind($0).values.contains { $0 != nil } } ? nil : time
+        }
     }
 
     private func isDue(_ place: Place, lastChange: Timestamp) -> Bool {

@@ -18,11 +18,11 @@ struct RetiredTables: Sendable {
     }
 
     /// Returns whether no fenced table has rows left, which could undo a deletion in a shard. Never fails.
-    func run(_ device: UInt16, _ log: DeviceLog) -> EventLoopFuture<Bool> {
+    func run(_ device: UInt16, _ log: DeviceLog, pause: @escaping @Sendable () -> TimeAmount?) -> EventLoopFuture<Bool> {
         log.workers.run(on: eventLoop) { try Self.fencedWithRows.first(Self.maxTables, in: log) }.flatMap { tables in
             guard !tables.isEmpty else { return eventLoop.makeSucceededFuture(true) }
             let retired = tables.filter { $0.head.sharding?.stage == .retired }
-            return BoundedTasks.run(retired.count, width: 4, on: eventLoop, pause: control.timeToNextStep) {
+            return BoundedTasks.run(retired.count, width: 4, on: eventLoop, pause: pause) {
                 let (hash, head) = retired[$0]
                 let table = TableAddress(device: device, kind: .container, hash: hash)
                 return drain(table, head, log, after: []).recover {

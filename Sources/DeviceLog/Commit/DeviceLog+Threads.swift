@@ -158,12 +158,12 @@ extension DeviceLog {
         }
     }
 
-    /// On a disk in constant use, there is always another segment to compact.
+    /// On a disk in constant use, there is always another segment to compact. A nearly full one cannot stop for that.
     private func compactAll(until deadline: ContinuousClock.Instant) {
         defer { queue.admitWrites(garbage: nil) }
         do throws(DeviceLogError) {
             while !state.withLock({ $0.isClosed }) {
-                guard try compact(), ContinuousClock.now < deadline else { break }
+                guard try compact(), ContinuousClock.now < deadline || gauge.pressure == .critical else { break }
             }
             try recycleEmptySegments()
         } catch {

@@ -98,12 +98,8 @@ class OneCopyTests(unittest.TestCase):
         self.assert_whole()
         self.assertEqual(self.problems(), {})
 
-    def test_a_paused_rebalance_does_not_stop_the_store(self):
-        self.start(["a"])
-        (self.scratch / "b").mkdir()
-        self.command("rebalance", "pause")
-        self.command("device", "add", self.scratch / "b")
-        self.command("device", "drain", "a")
+    def change_while_paused(self, *words):
+        self.command("device", *words)
 
         def serves(bucket):
             with contextlib.suppress(ClientError):
@@ -113,6 +109,20 @@ class OneCopyTests(unittest.TestCase):
         status = self.node.status
         eventually(lambda: status()["nodes"][0]["map_version"] == status()["map_version"], "the node has the map")
         eventually(lambda: all(map(serves, BUCKETS)), "the listings have moved")
+
+    def test_a_paused_rebalance_does_not_stop_the_store(self):
+        self.start(["a"])
+        (self.scratch / "b").mkdir()
+        self.command("rebalance", "pause")
+        self.command("device", "add", self.scratch / "b")
+        self.change_while_paused("drain", "a")
+
+    def test_a_disk_that_is_paused_while_it_gives_listings_away_takes_others(self):
+        self.start(["a", "b"])
+        (self.scratch / "c").mkdir()
+        self.command("rebalance", "pause")
+        self.change_while_paused("add", self.scratch / "c")
+        self.change_while_paused("drain", "b")
 
     def test_an_empty_mount_point_waits_for_its_disk_which_then_serves(self):
         self.start(["a", "b"])

@@ -43,13 +43,13 @@ package struct ClusterHealth {
                 ]
             }
             let absent = nodes.filter { $0.status == nil }.map(\.node.name)
-            let removal =
-                absent.count * 2 < nodes.count || !absent.contains(name)
-                ? "node remove \(name) --force" : "node forget \(absent.joined(separator: " "))"
+            let hasMajority = absent.count * 2 < nodes.count || !absent.contains(name)
+            let removal = hasMajority ? "node remove \(name) --force" : "node forget \(absent.joined(separator: " "))"
+            let lost = hasMajority || absent.count == 1 ? "it is" : "all of \(absent.joined(separator: ", ")) are"
             let fix =
                 "Run `systemctl start ringfort` on \(name), and check that the firewall allows \(address). "
                 + (nodes.contains { $0.hasMoved }
-                    ? moved : "If it is lost for good: \(command(removal)).")
+                    ? moved : "If \(lost) lost for good: \(command(removal)).")
             return [.problem("node-unreachable", "Node \(name) is unreachable or still starting.", fix: fix)]
         }
         guard view.hasWrongClock else { return [] }
