@@ -308,7 +308,8 @@ struct CompactionTests {
     }
 
     @Test func evictionsAreForgottenWhileCompactionIsBusy() throws {
-        let (device, isLeft) = (Mutex<DeviceLog?>(nil), Mutex<[Bool]>([]))
+        let device = Mutex<DeviceLog?>(nil)
+        let isLeft = Mutex<[Bool]>([])
         var configuration = Configuration.test
         configuration.driver = .threads
         configuration.segmentSize = 8 << 10
