@@ -302,8 +302,11 @@ struct CompactionTests {
         }
         try log.flushIndex()
         #expect(try log.forgetEvictions() == 0)
-        for time in 1...3000 as ClosedRange<UInt64> { log.put(2_000, at: time, text).confirm(log) }
-        for _ in 0..<10 { #expect(try log.compact()) }
+        // Some records stay, because a segment without any needs no compaction.
+        for time in 1...3000 as ClosedRange<UInt64> {
+            log.put(time % 50 == 0 ? 2_000 + time : 2_000, at: time, text).confirm(log)
+        }
+        for _ in 0..<12 { #expect(try log.compact()) }
         #expect(try log.forgetEvictions() == 150)
     }
 
@@ -317,8 +320,10 @@ struct CompactionTests {
         configuration.compactionPeriod = .milliseconds(1)
         configuration.evictionPeriod = .zero
         @Sendable func writeGarbage(_ log: DeviceLog, round: Int) {
-            for time in 1...40 {
-                log.put(2, at: UInt64(round * 100 + time), String(repeating: "x", count: 500)).confirm(log)
+            for step in 1...40 as ClosedRange<UInt64> {
+                // The first segment has the most garbage, and each later one has something to copy.
+                let (time, stays) = (UInt64(round) * 100 + step, round > 0 && step % 5 == 0)
+                log.put(stays ? time : 2, at: time, String(repeating: "x", count: 500)).confirm(log)
             }
         }
         // More garbage comes with each segment that is compacted.
