@@ -14,7 +14,8 @@ final class PassRetries: @unchecked Sendable {
     private let eventLoop: any EventLoop
     private let interval: TimeAmount
     private let isSettled: @Sendable () -> Bool
-    private let pass: @Sendable () -> EventLoopFuture<Void>
+    /// Each is repeated by itself, so that a paused one holds up no other.
+    private let passes: [@Sendable () -> EventLoopFuture<Void>]
     /// Counts the calls of `begin`. Each of them ends the retries before it.
     private var round = 0
     private let isStopped = Atomic(false)
@@ -22,12 +23,12 @@ final class PassRetries: @unchecked Sendable {
     /// - Parameter interval: between regular passes. The delay doubles with each retry, and they end when it is as long.
     init(
         on eventLoop: any EventLoop, interval: TimeAmount, isSettled: @escaping @Sendable () -> Bool,
-        pass: @escaping @Sendable () -> EventLoopFuture<Void>
+        passes: [@Sendable () -> EventLoopFuture<Void>]
     ) {
         self.eventLoop = eventLoop
         self.interval = interval
         self.isSettled = isSettled
-        self.pass = pass
+        self.passes = passes
     }
 
     /// Starts again with the shortest delay. From any thread.
@@ -35,18 +36,18 @@ final class PassRetries: @unchecked Sendable {
         guard interval > Self.shortInterval else { return }
         eventLoop.execute { [self] in
             round += 1
-            retry(in: Self.firstDelay, round: round)
+            for pass in passes { retry(pass, in: Self.firstDelay, round: round) }
         }
     }
 
     /// From any thread.
     func stop() { isStopped.store(true, ordering: .relaxed) }
 
-    private func retry(in delay: TimeAmount, round: Int) {
+    private func retry(_ pass: @escaping @Sendable () -> EventLoopFuture<Void>, in delay: TimeAmount, round: Int) {
         guard delay < interval else { return }
         eventLoop.scheduleTask(in: delay) { [weak self] in
             guard let self, round == self.round, !isStopped.load(ordering: .relaxed), !isSettled() else { return }
-            pass().hop(to: eventLoop).whenComplete { _ in self.retry(in: delay * 2, round: round) }
+            pass().hop(to: eventLoop).whenComplete { _ in self.retry(pass, in: delay * 2, round: round) }
         }
     }
 }

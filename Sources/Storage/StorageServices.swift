@@ -180,7 +180,7 @@ package final class StorageServices: Sendable {
         retries = PassRetries(
             on: eventLoop, interval: times.interval,
             isSettled: { [handler] in handler.isSettled },
-            pass: { [replicator, tableReplicator] in replicator.runPass().and(tableReplicator.runPass()).map { _ in } })
+            passes: [{ [replicator] in replicator.runPass() }, { [tableReplicator] in tableReplicator.runPass() }])
         notifications = Self.notifications(of: containers, rings, times, surroundings)
         expirer = Expirer(
             server: objects, eventLoop: repairs.next(), logger: logger, interval: times.interval,

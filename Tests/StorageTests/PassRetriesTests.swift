@@ -15,13 +15,17 @@ struct PassRetriesTests {
         var passTime = TimeAmount.zero
         private var second = 0
 
-        func retries(interval: TimeAmount = .seconds(30)) -> PassRetries {
-            PassRetries(
+        func retries(interval: TimeAmount = .seconds(30), besidePaused: Bool = false) -> PassRetries {
+            let own: @Sendable () -> EventLoopFuture<Void> = { [self] in
+                passes.append(second)
+                return loop.scheduleTask(in: passTime) {}.futureResult
+            }
+            let paused: @Sendable () -> EventLoopFuture<Void> = { [self] in
+                loop.scheduleTask(in: .seconds(100)) {}.futureResult
+            }
+            return PassRetries(
                 on: loop, interval: interval, isSettled: { [self] in isSettled },
-                pass: { [self] in
-                    passes.append(second)
-                    return loop.scheduleTask(in: passTime) {}.futureResult
-                })
+                passes: besidePaused ? [paused, own] : [own])
         }
 
         func wait(_ seconds: Int, for retries: PassRetries) {
@@ -40,6 +44,13 @@ struct PassRetriesTests {
         let retries = node.retries()
         retries.begin()
         node.wait(200, for: retries)
+        #expect(node.passes == [1, 3, 7, 15, 31])
+    }
+
+    @Test func aPausedReplicatorHoldsUpNoOther() {
+        let retries = node.retries(besidePaused: true)
+        retries.begin()
+        node.wait(600, for: retries)
         #expect(node.passes == [1, 3, 7, 15, 31])
     }
 

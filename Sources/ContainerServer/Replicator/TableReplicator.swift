@@ -218,7 +218,7 @@ package final class TableReplicator: @unchecked Sendable {
         let devices = server.devices
         remainders.withLock { $0 = $0.filter { devices[$0.key] != nil } }
         settled.withLock { $0 = $0.filter { devices[$0.key] != nil } }
-        return lanes.run(devices) { pass($0, $1) }.map { [self] in
+        return endingWhenHeld(lanes.run(devices) { pass($0, $1) }).map { [self] in
             current.passes += 1
             if lanes.isIdle { control.endPass() } else { current.isComplete = false }
             publish()
@@ -391,8 +391,23 @@ package final class TableReplicator: @unchecked Sendable {
     private func pause(for log: DeviceLog, _ ring: Ring?) -> @Sendable () -> TimeAmount? {
         { [control, hasFew = (ring?.replicaCount ?? 3) < 3] in
             guard let time = control.timeToNextStep() else { return nil }
-            return hasFew && [.accounts, .containers].contains { log.behind($0).values.contains { $0 != nil } } ? nil : time
+            return hasFew && Self.awaitsTables(log) ? nil : time
         }
+    }
+
+    private static func awaitsTables(_ log: DeviceLog) -> Bool {
+        [.accounts, .containers].contains { log.behind($0).values.contains { $0 != nil } }
+    }
+
+    /// Ends a pass early if a pace or pause holds one device back while clients wait for the next pass of another.
+    private func endingWhenHeld(_ pass: EventLoopFuture<Void>) -> EventLoopFuture<Void> {
+        guard rings().values.contains(where: { $0.replicaCount < 3 }) else { return pass }
+        let promise = eventLoop.makePromise(of: Void.self)
+        pass.cascade(to: promise)
+        let watch = eventLoop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { [self] _ in
+            if control.timeToNextStep() != nil, server.devices.values.contains(where: Self.awaitsTables) { promise.succeed() }
+        }
+        return promise.futureResult.always { _ in watch.cancel() }
     }
 
     private func isDue(_ place: Place, lastChange: Timestamp) -> Bool {

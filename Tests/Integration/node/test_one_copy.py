@@ -17,7 +17,7 @@ BUCKETS = [f"bucket-{number}" for number in range(12)]
 
 
 class OneCopyTests(unittest.TestCase):
-    def start(self, disks, *more):
+    def start(self, disks):
         self.scratch = scratch_directory(self.addCleanup)
         self.disks = [self.scratch / name for name in disks]
         options = [word for disk in self.disks for word in ("--device", disk)]
@@ -25,7 +25,7 @@ class OneCopyTests(unittest.TestCase):
             disk.mkdir()
         self.node = Node(self.scratch, "one")
         self.addCleanup(self.node.kill)
-        self.node.up("--replicas", 1, *options, *more)
+        self.node.up("--replicas", 1, *options)
         self.s3 = connect(self.node, retries={"total_max_attempts": 1})
         self.addCleanup(self.s3.close)
         for bucket in BUCKETS:
@@ -111,14 +111,14 @@ class OneCopyTests(unittest.TestCase):
         eventually(lambda: all(map(serves, BUCKETS)), "the listings have moved")
 
     def test_a_paused_rebalance_does_not_stop_the_store(self):
-        self.start(["a"], "--replicate-every", 2)
+        self.start(["a"])
         (self.scratch / "b").mkdir()
         self.command("rebalance", "pause")
         self.command("device", "add", self.scratch / "b")
         self.change_while_paused("drain", "a")
 
     def test_a_disk_that_is_paused_while_it_gives_listings_away_takes_others(self):
-        self.start(["a", "b"], "--replicate-every", 2)
+        self.start(["a", "b"])
         (self.scratch / "c").mkdir()
         self.command("rebalance", "pause")
         self.change_while_paused("add", self.scratch / "c")
