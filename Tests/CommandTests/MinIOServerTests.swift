@@ -4,10 +4,15 @@ import Testing
 @testable import CommandKit
 
 struct MinIOServerTests {
+    private static let ann = MinIORoot(name: "ann", password: "password", isDefault: false)
+    private static let named = ["MINIO_ROOT_USER": "ann", "MINIO_ROOT_PASSWORD": "password"]
+
+    /// It listens on loopback unless an address is given.
     private func server(
         _ line: String = "server /data", _ environment: [String: String] = [:], files: [String: String] = [:]
     ) throws -> MinIOServer {
         let words = line.split(separator: " ").map(String.init)
+        let environment = environment.merging(["MINIO_ADDRESS": "127.0.0.1:9000"]) { given, _ in given }
         return try MinIOServer(words: words, environment: environment, homes: ["/h"]) { files[$0] }
     }
 
@@ -23,9 +28,9 @@ struct MinIOServerTests {
         "--quiet server --address=0.0.0.0:9100 /data --console-address :9101",
     ])
     func optionsComeAnywhereAndOverrideVariables(line: String) throws {
-        let found = try server(line, ["MINIO_ADDRESS": ":1", "MINIO_CONSOLE_ADDRESS": ":2"])
+        let found = try server(line, Self.named.merging(["MINIO_ADDRESS": ":1", "MINIO_CONSOLE_ADDRESS": ":2"]) { $1 })
         #expect(found.options == ["--listen=0.0.0.0", "--port=9100", "--cloud-port=9101"])
-        #expect(found.folders == ["/data"] && found.ignored.isEmpty && found.root.isDefault)
+        #expect(found.folders == ["/data"] && found.ignored.isEmpty && found.root == Self.ann)
     }
 
     @Test func variablesGiveAddressesAndSettings() throws {
@@ -35,6 +40,7 @@ struct MinIOServerTests {
                 "MINIO_VOLUMES": "/d{08...10}", "MINIO_ADDRESS": "[::]:9000", "MINIO_CONSOLE_ADDRESS": "127.0.0.1:9001",
                 "MINIO_SERVER_URL": "https://s3.test", "MINIO_BROWSER_REDIRECT_URL": "https://ui.test/",
                 "MINIO_DOMAIN": "s3.test", "MINIO_REGION": "eu", "MINIO_UPDATE": "off", "MINIO_BUCKET": "", "A": "b",
+                "MINIO_ROOT_USER": "ann", "MINIO_ROOT_PASSWORD": "password",
             ])
         #expect(found.folders == ["/d08", "/d09", "/d10"])
         #expect(found.options.first == "--listen=::" && found.options.contains("--public-url=https://s3.test"))
@@ -57,10 +63,59 @@ struct MinIOServerTests {
             ["MINIO_ROOT_USER_FILE": "who", "MINIO_ROOT_PASSWORD_FILE": "/p", "MINIO_ROOT_PASSWORD": "overridden"],
             ["MINIO_CONFIG_ENV_FILE": "/env", "MINIO_ROOT_USER": "overridden", "MINIO_ROOT_PASSWORD": "password"],
         ]
-        let ann = MinIORoot(name: "ann", password: "password", isDefault: false)
+        let ann = Self.ann
         for environment in environments { #expect(try server("server /data", environment, files: files).root == ann) }
         let secrets = ["/run/secrets/access_key": "ann", "/run/secrets/secret_key": "password"]
         #expect(try server(files: secrets).root == ann)
+    }
+
+    @Test(arguments: [
+        "\tMINIO_ROOT_USER=ann\n\tMINIO_ROOT_PASSWORD=password",
+        "export\tMINIO_ROOT_USER=ann\nexport  MINIO_ROOT_PASSWORD=password",
+        "MINIO_ROOT_USER=ann\n\t\n\t# a\nMINIO_ROOT_PASSWORD=password",
+        "MINIO_ROOT_USER\t=\tann\t\r\nMINIO_ROOT_PASSWORD = 'password' \r\n",
+        "\u{A0}MINIO_ROOT_USER=ann\rMINIO_ROOT_PASSWORD=password",
+    ])
+    func whiteSpaceInTheFileOfVariablesDoesNotMatter(text: String) throws {
+        let found = try server("server /data", ["MINIO_CONFIG_ENV_FILE": "/env"], files: ["/env": text])
+        #expect(found.root == Self.ann && found.ignored.isEmpty)
+    }
+
+    @Test func aSecretIsTrimmedButNotToNothing() throws {
+        let environment = ["MINIO_ROOT_USER": "ann", "MINIO_ROOT_PASSWORD_FILE": "/p"]
+        #expect(try server("server /data", environment, files: ["/p": "\tpassword "]).root == Self.ann)
+        #expect(refusal("server /data", environment, files: ["/p": " "]).contains("MINIO_ROOT_PASSWORD_FILE is empty"))
+    }
+
+    @Test func noLineOfTheFileOfVariablesIsDroppedSilently() throws {
+        let environment = ["MINIO_CONFIG_ENV_FILE": "/env"]
+        let other = try server("server /data", environment, files: ["/env": "minio_root_user=ann\nGOGC=1"])
+        #expect(other.ignored == ["GOGC", "minio_root_user"])
+        let shared = environment.merging(["RINGFORT_REPLICAS": "3"]) { $1 }
+        #expect(try server("server /data", shared, files: ["/env": "RINGFORT_REPLICAS=3"]).ignored.isEmpty)
+        for (line, cause) in [
+            ("set MINIO_ROOT_PASSWORD=hidden", "line 3"), ("MINIO_ROOT_PASSWORD: hidden", "line 3"),
+            ("=hidden", "line 3"), ("RINGFORT_REPLICAS=3", "RINGFORT_REPLICAS"),
+        ] {
+            let message = refusal("server /data", environment, files: ["/env": "# a\n\n" + line])
+            #expect(message.contains(cause) && !message.contains("hidden"))
+        }
+    }
+
+    @Test(arguments: [
+        ("--address 127.0.0.1:9000", true), ("--address [::1]:9000 --console-address localhost:9001", true),
+        ("--address :9000", false), ("--address 10.0.0.1:9000", false), ("--address 127.example.com:9000", false),
+        ("--address 127.0.0.1:9000 --console-address :9001", false),
+    ])
+    func theDefaultPasswordServesOnlyLoopback(options: String, isLocal: Bool) throws {
+        let line = "server /data " + options
+        if isLocal {
+            #expect(try server(line).root.isDefault)
+        } else {
+            #expect(refusal(line).contains("MINIO_ROOT_USER"))
+        }
+        let chosen = ["MINIO_ROOT_USER": "minioadmin", "MINIO_ROOT_PASSWORD": "minioadmin"]
+        #expect(try server(line, chosen).root.password == "minioadmin")
     }
 
     @Test func certificatesTurnTLSOn() throws {
@@ -96,7 +151,7 @@ struct MinIOServerTests {
         "server /d{2...1}", "server /d{1...4", "server /d...", "server /d{1...300}", "server /{1...99}/{1...99}",
     ])
     func wrongCommandLinesAreRefused(line: String) {
-        #expect(!refusal(line).isEmpty)
+        #expect(!refusal(line, Self.named).isEmpty)
     }
 
     @Test func aChangedRootReplacesOnlyItsOwnKeyPair() throws {

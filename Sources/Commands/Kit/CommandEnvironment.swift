@@ -161,6 +161,8 @@ package struct CommandEnvironment {
 }
 
 extension Substring {
-    /// Without spaces at either end.
-    package var withoutSpaces: String { String(drop { $0 == " " }.reversed().drop { $0 == " " }.reversed()) }
+    /// Without white space at either end.
+    package var withoutSpaces: String {
+        String(drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
+    }
 }

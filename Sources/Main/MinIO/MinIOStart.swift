@@ -43,7 +43,7 @@ struct MinIOStart {
                 try root.apply(to: &users, now: now)
             }
         } catch { throw CommandError("cannot set the root user: \(error)") }
-        if root.isDefault {
+        if root.password == MinIORoot.standard {
             logger.warning("The root user has MinIO's default password; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD")
         }
     }

@@ -87,6 +87,10 @@ class EntryPointTests(unittest.TestCase):
             self.assertNotIn("one copy", server.out.read_text())
             self.assertEqual(server.stop(), 0)
 
+    def test_no_store_is_created_with_a_default_password_for_everybody(self):
+        self.assert_refused("set MINIO_ROOT_USER", "minio", "server", self.volume)
+        self.assertFalse(self.volume.exists())
+
     def test_the_data_of_minio_is_left_untouched(self):
         (self.volume / ".minio.sys").mkdir(parents=True)
         for words in (["server", "volume"], ["minio", "server", self.volume], ["--quiet", "server", self.volume]):

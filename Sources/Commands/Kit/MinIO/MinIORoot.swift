@@ -10,7 +10,7 @@ package struct MinIORoot: Equatable, Sendable {
     /// The user of the store, as commands name it.
     package static let userName = String(
         decoding: MinIORootUser.account + [UInt8(ascii: ":")] + MinIORootUser.name, as: UTF8.self)
-    private static let standard = "minioadmin"
+    package static let standard = "minioadmin"
 
     /// The older pair of variables counts only without the newer one.
     static func named(by variables: inout MinIOVariables) throws -> MinIORoot {

@@ -1,9 +1,15 @@
+import Access
+
 /// What MinIO's command line and variables ask for, in the terms of a node (decision 94).
 package struct MinIOServer {
     /// Where a listener accepts connections.
     package struct Address: Equatable, Sendable {
         package let host: String
         package let port: Int
+
+        var isLoopback: Bool {
+            host == "localhost" || host == "::1" || AddressRange("127.0.0.0/8")?.contains(host) == true
+        }
     }
 
     /// One for each drive.
@@ -11,6 +17,8 @@ package struct MinIOServer {
     package let root: MinIORoot
     package let region: String?
     package let hasPublicMetrics: Bool
+    /// Whether other machines can reach either port.
+    private var isExposed = false
     /// `nil` without a dashboard.
     package private(set) var console: Address?
     package private(set) var redirectsBrowsers: Bool
@@ -48,11 +56,17 @@ package struct MinIOServer {
         settings["s3.domains"] = try variables.take("MINIO_DOMAIN")
         settings[Self.corsSetting] = try variables.take("MINIO_API_CORS_ALLOW_ORIGIN")
         ignored += try variables.finish()
+        guard !root.isDefault || !isExposed else {
+            throw CommandError(
+                "there is no default password beyond loopback: set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD. Clients that "
+                    + "use minioadmin keep working if you set both to that, but so does everybody else")
+        }
     }
 
     private mutating func readAddresses(_ line: MinIOCommandLine, _ variables: inout MinIOVariables) throws {
         let (api, browser) = (try variables.take("MINIO_ADDRESS"), try variables.take("MINIO_CONSOLE_ADDRESS"))
         let address = try Self.address(line.options["address"] ?? api ?? ":9000", "--address")
+        isExposed = !address.isLoopback
         options += ["--listen=\(address.host)", "--port=\(address.port)"]
         if let url = try variables.take("MINIO_SERVER_URL") {
             guard Self.isOrigin(url) else { throw CommandError("MINIO_SERVER_URL is http://HOST[:PORT] or https://…") }
@@ -67,6 +81,7 @@ package struct MinIOServer {
             throw CommandError("--address and --console-address need different ports")
         }
         console = dashboard
+        isExposed = isExposed || !dashboard.isLoopback
         options.append("--cloud-port=\(dashboard.port)")
         guard let url = try variables.take("MINIO_BROWSER_REDIRECT_URL") else { return }
         if Self.isOrigin(url) {

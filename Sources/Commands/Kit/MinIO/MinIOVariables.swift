@@ -37,28 +37,39 @@ struct MinIOVariables {
     private static let maxSessionSeconds = 86_400.0
 
     init(_ environment: [String: String], read: @escaping FileReader) throws {
-        values = environment
+        values = environment.filter { $0.key.hasPrefix("MINIO_") }
         self.read = read
         // As in MinIO, the file overrides the environment.
-        for line in try file(of: "MINIO_CONFIG_ENV")?.split(whereSeparator: \.isNewline) ?? [] {
-            let statement = line.withoutSpaces
-            guard !statement.isEmpty, !statement.hasPrefix("#") else { continue }
-            let parts = statement.trimmingPrefix("export ").split(
-                separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            guard parts.count == 2 else {
-                throw CommandError("MINIO_CONFIG_ENV_FILE has a line that is not NAME=VALUE")
+        let lines = try file(of: "MINIO_CONFIG_ENV")?.split(
+            omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        for (index, line) in (lines ?? []).enumerated() {
+            guard let (name, value) = try Self.assignment(in: line.withoutSpaces, line: index + 1) else { continue }
+            if !name.hasPrefix("RINGFORT_") {
+                values[name] = value
+            } else if environment[name] != value {
+                throw CommandError("\(name) has no effect in MINIO_CONFIG_ENV_FILE: set it in the environment")
             }
-            let value = parts[1].withoutSpaces
-            let isQuoted = value.count >= 2 && value.first == value.last && (value.first == "\"" || value.first == "'")
-            values[parts[0].withoutSpaces] = isQuoted ? String(value.dropFirst().dropLast()) : value
         }
-        values = values.filter { $0.key.hasPrefix("MINIO_") && !$0.value.isEmpty }
+        values = values.filter { !$0.value.isEmpty }
     }
 
-    /// The content of the file that `NAME_FILE` names, or else the variable's value.
+    /// `nil` for a comment or an empty line. No error shows the line, which may have a secret.
+    private static func assignment(in statement: String, line: Int) throws -> (name: String, value: String)? {
+        guard !statement.isEmpty, !statement.hasPrefix("#") else { return nil }
+        guard let match = statement.wholeMatch(of: /(?:export\s+)?([A-Za-z_][A-Za-z0-9_.\-]*)\s*=(.*)/) else {
+            throw CommandError("line \(line) of MINIO_CONFIG_ENV_FILE is not NAME=VALUE")
+        }
+        let (name, value) = (String(match.1), match.2.withoutSpaces)
+        let isQuoted = value.count >= 2 && value.first == value.last && (value.first == "\"" || value.first == "'")
+        return (name, isQuoted ? String(value.dropFirst().dropLast()) : value)
+    }
+
+    /// The trimmed content of the file that `NAME_FILE` names, or else the variable's value.
     mutating func take(_ name: String) throws -> String? {
         used.insert(name)
-        return try file(of: name) ?? values[name]
+        guard let content = try file(of: name).map({ $0[...].withoutSpaces }) else { return values[name] }
+        guard !content.isEmpty else { throw CommandError("the file of \(name)_FILE is empty") }
+        return content
     }
 
     /// A variable that is `on` unless it says otherwise.
