@@ -42,8 +42,13 @@ struct UserPolicyCommand: ParsableCommand {
         @Argument(help: "The file with the policy document; - is standard input.") var file: String
         @Flag(help: "The document was written for MinIO. Rewrite it so that it means the same here.") var minio = false
 
+        /// Leaves room for indentation, which does not count towards a policy's limit.
+        private static let maxFileSize = 1 << 20
+
         func run() throws {
-            var document = try FileOwner.asCaller { try RingFileAccess.read(file == "-" ? "/dev/stdin" : file) }
+            var document = try FileOwner.asCaller {
+                try RingFileAccess.read(file == "-" ? "/dev/stdin" : file, of: "a policy", limit: Self.maxFileSize)
+            }
             if minio { document = MinIOPolicy.translate(userPolicy: document) }
             do { try UserPolicy.check(document) } catch { throw CommandError("\(file): \(error.message)") }
             let text = String(decoding: SavedText.utf8(document), as: UTF8.self)

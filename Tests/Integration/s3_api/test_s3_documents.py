@@ -190,6 +190,8 @@ class DocumentTests(PolicyTestCase):
             self.assertEqual(json.loads(ringfort("user", "policy", "show", *arguments).stdout), policy)
         file.write_text(text.replace('"Allow",', '"Allow",,'))
         self.assertIn("line 3", ringfort("user", "policy", "set", *arguments, file, check=False).stderr)
+        endless = ringfort("user", "policy", "set", *arguments, "/dev/zero", check=False)
+        self.assertIn("too large for a policy", endless.stderr)
 
     def test_bulk_delete_files(self):
         names = f"/{self.name}/a\r\n/{self.name}/b\r\n"

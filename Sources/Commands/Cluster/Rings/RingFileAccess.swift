@@ -4,7 +4,7 @@ import Ring
 
 /// Reads and writes the files of the ring commands.
 enum RingFileAccess {
-    static func read(_ path: String) throws -> [UInt8] {
+    static func read(_ path: String, of kind: String = "a ring", limit: Int = RingFile.Limit.fileBytes) throws -> [UInt8] {
         let file = open(path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw failure(path) }
         defer { close(file) }
@@ -16,7 +16,7 @@ enum RingFileAccess {
             guard count >= 0 else { throw failure(path) }
             if count == 0 { return bytes }
             bytes += buffer[..<count]
-            guard bytes.count <= RingFile.Limit.fileBytes else { throw RingFailure("\(path): too large for a ring") }
+            guard bytes.count <= limit else { throw RingFailure("\(path): too large for \(kind)") }
         }
     }
 
