@@ -76,7 +76,7 @@ class EveryDoorTests(CommandTestCase):
         self.assertEqual([sign_in(cloud.port, "web:carl", key).status for key in (carl, "wrong")], [200, 401])
 
         login = self.succeed("login", "--list", "--json")["logins"][-1]["application_credential_id"]
-        made = self.succeed("user", "revoke", login, "--dry-run", *root, "--json")["kept"]
+        made = self.succeed("user", "revoke", login, "--dry-run", *root, "--json")["ended"]
         self.assertLessEqual({"lab:bea", pair["access_key"]}, {credential["id"] for credential in made})
         for name in ("lab:bea", "carl"):
             self.succeed("user", "disable", name, *root)

@@ -39,13 +39,13 @@ class Incident:
         eventually(lambda: self.working() == dict.fromkeys(everything, len(self.nodes)), "every credential works")
         self.leak()
 
-        plan = self.revoke(self.user, "--dry-run")
+        plan = self.revoke(self.user, "--dry-run", "--keep-applications")
         kinds = {"token", "access key", "application credential", "trust", "session", "link key", "share link"}
         self.test.assertEqual({one["kind"] for one in plan["ended"]}, kinds)
         self.test.assertEqual({one["kind"] for one in plan["kept"]}, {"access key", "role", "link keys"})
         self.test.assertTrue(next(one for one in plan["ended"] if one["id"] == self.pair[0])["last_used"])
         self.test.assertEqual(self.working(), dict.fromkeys(everything, len(self.nodes)))
-        self.revoke(self.user, "--applications")
+        self.revoke(self.user)
         self.test.assertEqual(self.working(), dict.fromkeys(everything, 0))
         self.test.assertEqual([self.set_link_key(key, self.new_token()) for key in ("k", "another")], [400, 204])
         refused = self.audit("--credential", f"user/{self.user}", "--result", "refused")

@@ -16,7 +16,7 @@ package struct CredentialRevoker {
     }
 
     /// Whether to end keys and roles that act as someone else, and the link keys that the origin could read.
-    package var includesApplications = false
+    package var includesApplications = true
     package var isDryRun = false
 
     private let sources: any CredentialSources

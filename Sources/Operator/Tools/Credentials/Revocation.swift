@@ -31,7 +31,7 @@ package struct Revocation: Sendable {
                     + "A node applies a revocation when it is back and runs this version.")
         }
         if !kept.isEmpty {
-            notes.append("Applications may depend on what is kept. To end that too, add --applications.")
+            notes.append("What is kept still works. To end it too, run this without --keep-applications.")
         }
         if CredentialChain.Prefix.user.rest(of: origin) != nil {
             notes.append("The password is not changed. To keep the user out, change it or disable the user.")

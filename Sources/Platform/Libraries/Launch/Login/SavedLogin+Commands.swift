@@ -42,7 +42,9 @@ extension SavedLogin {
 
     var revocationAdvice: String {
         let pair = keyPair.map { " and the S3 key \($0.access)" } ?? ""
-        let session = storeSession.map { "An administrator can end its session: ringfort user revoke \($0.access)" }
+        let session = storeSession.map {
+            "An administrator can end its session: ringfort user revoke \($0.access) --keep-applications"
+        }
         let own = credential.map {
             "To end its access, delete the application credential \($0.name)\(pair) in the dashboard."
         }
