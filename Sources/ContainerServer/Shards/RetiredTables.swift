@@ -18,7 +18,9 @@ struct RetiredTables: Sendable {
     }
 
     /// Returns whether no fenced table has rows left, which could undo a deletion in a shard. Never fails.
-    func run(_ device: UInt16, _ log: DeviceLog, pause: @escaping @Sendable () -> TimeAmount?) -> EventLoopFuture<Bool> {
+    func run(_ device: UInt16, _ log: DeviceLog, pause: @escaping @Sendable () -> TimeAmount?)
+        -> EventLoopFuture<Bool>
+    {
         log.workers.run(on: eventLoop) { try Self.fencedWithRows.first(Self.maxTables, in: log) }.flatMap { tables in
             guard !tables.isEmpty else { return eventLoop.makeSucceededFuture(true) }
             let retired = tables.filter { $0.head.sharding?.stage == .retired }
