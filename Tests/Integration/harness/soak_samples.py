@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import http.client
 import os
 import pathlib
 import re
@@ -11,7 +12,9 @@ import time
 from harness import levelling
 
 # What a resource may gain in the last quarter, however low its level. A disk's segments have 12 MiB.
-SLACK = {"memory, MiB": 8, "open files": 4, "threads": 2, "processes": 4, "disk, MiB": 32, "node files, MiB": 8}
+SLACK = {"memory, MiB": 8, "open files": 4, "threads": 2, "processes": 4, "data, MiB": 32, "node files, MiB": 8}
+# Compaction lets a busy disk have three bytes of garbage for each live one.
+SLACK["garbage, MiB"] = 3 * SLACK["data, MiB"]
 
 
 def of_process(process):
@@ -42,10 +45,11 @@ def own_processes(node):
 
 
 def of_node(node):
-    disk = os.statvfs(node.device)
+    garbage, disk = int(node.metric("ringfort_device_garbage_bytes")), os.statvfs(node.device)
     return of_process(node) | {
         "processes": own_processes(node),
-        "disk, MiB": (disk.f_blocks - disk.f_bfree) * disk.f_frsize >> 20,
+        "data, MiB": ((disk.f_blocks - disk.f_bfree) * disk.f_frsize - garbage) >> 20,
+        "garbage, MiB": garbage >> 20,
         "node files, MiB": node_files_mib(node),
     }
 
@@ -75,7 +79,7 @@ class Sampler(threading.Thread):
         """A node in a fault has no process, or a disk that is filled or unmounted."""
         for node in self.nodes:
             began = time.monotonic()
-            with contextlib.suppress(OSError, AttributeError):
+            with contextlib.suppress(OSError, AttributeError, http.client.HTTPException):
                 if node.is_quiet(began) and (values := of_node(node)) and node.is_quiet(began):
                     yield node.name, values
         for name, process in self.processes.items():
@@ -85,7 +89,7 @@ class Sampler(threading.Thread):
     def reset_by(self, name, resource):
         """The fault that takes this series back to its start, so that it can show no leak."""
         node = next((node for node in self.nodes if node.name == name), None)
-        if node and node.may_wipe and resource == "disk, MiB":
+        if node and node.may_wipe and resource in ("data, MiB", "garbage, MiB"):
             return "wiped"
         if node and node.may_restart and resource in ("memory, MiB", "open files", "threads"):
             return "restarted"
