@@ -30,6 +30,24 @@ struct DiskFaultTests {
         #expect(try log.text(1) == "body")
     }
 
+    /// The refused upload removes its blob, so its record must not replace the object after a crash.
+    @Test(arguments: [false, true])
+    func noPartOfABatchThatAFullDiskHasRefusedCounts(losesPower: Bool) throws {
+        let log = try open(disk)
+        #expect(log.put(1, at: 1).isStored)
+        let statistics = log.statistics()
+        let answers = Answers()
+        log.submit(.put(key(1), timestamp: 2, metadata: bytes("m"), body: .inline(bytes("new"))), completion: answers)
+        let long = bytes(String(repeating: "x", count: 2000))
+        log.submit(.put(key(2), timestamp: 2, metadata: bytes("m"), body: .inline(long)), completion: answers)
+        disk.plan.capacity = statistics.totalBytes - statistics.freeBytes + 1000
+        #expect(log.commitOnce())
+        #expect(answers.outcomes == [.failed(.full), .failed(.full)])
+        disk.plan.capacity = statistics.totalBytes
+        if losesPower { disk.losePower() } else { disk.killProcess() }
+        #expect(try open(disk).text(1) == "body")
+    }
+
     @Test func aCommitIsNotAcknowledgedWhileAFailingSyncOfZerosHasNotReturned() throws {
         let hooked = HookedFileSystem(disk)
         let log = try open(hooked)

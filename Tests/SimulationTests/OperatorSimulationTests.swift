@@ -44,6 +44,7 @@ struct OperatorSimulationTests {
         2_002_443,  // A bucket loses everything but its entry in an account without a head.
         2_100_716,  // A new replica fetches a failed write, whose only row is then damaged.
         2_101_995,  // The only disk pauses between the reservation of an upload and the sync of its body.
+        189_725_421,  // A full disk takes the record of a write that it refuses.
     ])
     func seedsThatHaveFailed(seed: UInt64) throws {
         #expect(try OperatorSimulation(seed: seed).brokenPromise()?.description == nil)

@@ -134,7 +134,8 @@ final class CommitStream: @unchecked Sendable {
         if error == nil, buffer.records > 0 { error = use.measure(scheduler, queue, writeBuffer) }
         if let error {
             // What of the batch is on the disk nobody knows, and a record there has to find its body. Without a record the next start removes it.
-            if failure != nil { waiting.withUnsafeBufferPointer { releaseBlobs($0) } }
+            // A full disk may have taken the batch's first records too.
+            if failure != nil || !writer.eraseFailedBatch() { waiting.withUnsafeBufferPointer { releaseBlobs($0) } }
             nextPending = firstPending
             for index in outcomes.indices { outcomes[index] = .failed(error) }
         } else {

@@ -196,6 +196,16 @@ final class LogWriter: @unchecked Sendable {
         offset = UInt32(end)
     }
 
+    /// Removes what a batch has left after the head when the disk was full. Returns whether that is durably gone.
+    func eraseFailedBatch() -> Bool {
+        guard let file, isGrowing else { return false }
+        do {
+            try file.truncate(to: Int64(offset))
+            try sync(file)
+            return true
+        } catch { return false }
+    }
+
     /// Fills one piece behind the head with zeros, so that a sync has no new blocks to record; false when far enough
     /// ahead.
     func zeroPiece(ahead: Int) throws(FileError) -> Bool {

@@ -353,8 +353,10 @@ package final class FaultyFileSystem: FileSystem {
             }
             guard var inode = state.inodes.removeValue(forKey: id) else { return }
             for write in inode.unsynced {
-                write.bytes.withUnsafeBytes { inode.durable.overwrite(at: write.offset, with: $0) }
-                inode.recordedLength = inode.recordedLength.map { max($0, write.offset + write.bytes.count) }
+                // What has been truncated since is not written.
+                let kept = write.bytes.prefix(max(0, inode.live.count - write.offset))
+                kept.withUnsafeBytes { inode.durable.overwrite(at: write.offset, with: $0) }
+                inode.recordedLength = inode.recordedLength.map { max($0, write.offset + kept.count) }
             }
             inode.unsynced = []
             state.inodes[id] = inode
