@@ -89,7 +89,7 @@ extension DeviceLog {
             if segment < rewriteBefore, segment < oldest ?? .max { oldest = segment }
         }
         let live = catalog.memory.withLock { $0.liveBytes.values.reduce(0, +) }
-        let chosen = state.withLock { $0.rewrite.choose(oldest, or: best?.segment, hasRoom: pressure == .none) }
+        let chosen = state.withLock { $0.rewrite.choose(oldest, or: best?.segment, isNearlyFull: pressure > .none) }
         return chosen.map { ($0, (garbage, live)) }
     }
 

@@ -68,9 +68,9 @@ struct EvictionRewrite {
     private var isItsTurn = false
 
     /// The oldest of those takes turns with the segment that has the most garbage, of which a busy disk always has one.
-    mutating func choose(_ oldest: UInt32?, or mostGarbage: UInt32?, hasRoom: Bool) -> UInt32? {
+    mutating func choose(_ oldest: UInt32?, or mostGarbage: UInt32?, isNearlyFull: Bool) -> UInt32? {
         defer { isItsTurn.toggle() }
-        return isItsTurn && hasRoom ? oldest ?? mostGarbage : mostGarbage ?? oldest
+        return isItsTurn && !isNearlyFull ? oldest ?? mostGarbage : mostGarbage ?? oldest
     }
 }
 
