@@ -12,9 +12,9 @@ import time
 from harness import levelling
 
 # What a resource may gain in the last quarter, however low its level. A disk's segments have 12 MiB.
-SLACK = {"memory, MiB": 8, "open files": 4, "threads": 2, "processes": 4, "data, MiB": 32, "node files, MiB": 8}
-# Compaction lets a busy disk have three bytes of garbage for each live one.
-SLACK["garbage, MiB"] = 3 * SLACK["data, MiB"]
+SLACK = {"memory, MiB": 8, "open files": 4, "threads": 2, "processes": 4, "disk, MiB": 32, "node files, MiB": 8}
+# The disk without its garbage, which tells a leak from compaction that is behind.
+SLACK["data, MiB"] = SLACK["disk, MiB"]
 
 
 def of_process(process):
@@ -46,10 +46,11 @@ def own_processes(node):
 
 def of_node(node):
     garbage, disk = int(node.metric("ringfort_device_garbage_bytes")), os.statvfs(node.device)
+    used = (disk.f_blocks - disk.f_bfree) * disk.f_frsize
     return of_process(node) | {
         "processes": own_processes(node),
-        "data, MiB": ((disk.f_blocks - disk.f_bfree) * disk.f_frsize - garbage) >> 20,
-        "garbage, MiB": garbage >> 20,
+        "disk, MiB": used >> 20,
+        "data, MiB": (used - garbage) >> 20,
         "node files, MiB": node_files_mib(node),
     }
 
@@ -89,7 +90,7 @@ class Sampler(threading.Thread):
     def reset_by(self, name, resource):
         """The fault that takes this series back to its start, so that it can show no leak."""
         node = next((node for node in self.nodes if node.name == name), None)
-        if node and node.may_wipe and resource in ("data, MiB", "garbage, MiB"):
+        if node and node.may_wipe and resource in ("disk, MiB", "data, MiB"):
             return "wiped"
         if node and node.may_restart and resource in ("memory, MiB", "open files", "threads"):
             return "restarted"

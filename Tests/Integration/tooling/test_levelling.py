@@ -58,7 +58,7 @@ class LevellingTests(unittest.TestCase):
         sampler = Sampler(10, log=None)
         sampler.nodes = [types.SimpleNamespace(name="n1", may_wipe=False, may_restart=False)]
         for resource in SLACK:
-            gain = 20 if resource in ("memory, MiB", "data, MiB") else 0
+            gain = 20 if resource in ("memory, MiB", "disk, MiB") else 0
             sampler.series["n1", resource] = [(moment, 100 + gain * (moment >= 2700)) for moment in range(0, HOUR, 10)]
         self.assertEqual(sampler.report(HOUR, is_judged=True)[1], ["memory, MiB of n1"])
 
