@@ -52,6 +52,12 @@ BUGS = [
         "guard hasFewReplicas else",
         "guard hasFewReplicas, !PLANTED else",
     ),
+    (
+        "operator: a pass with old rings drops a new holder's copy",
+        "ObjectServer/Replicator/MisplacedObjects.swift",
+        "let ring = fetcher.rings()[policy] ?? ring",
+        "let ring = PLANTED ? ring : fetcher.rings()[policy] ?? ring",
+    ),
     ("no sync before the answer", "DeviceLog/Commit/LogWriter.swift", "try sync(file)\n        if !isGrowing", "if !PLANTED { try sync(file) }\nif !isGrowing"),
     ("answered after one replica", "Proxy/ObjectOperations/Quorum/WriteQuorum.swift", "majority = Quorum(", "majority = PLANTED ? 1 : Quorum("),
     (
