@@ -17,7 +17,7 @@ extension ClusterMap {
         next.recentChanges = Array((recentChanges + [id]).suffix(Limit.recentChanges))
         if !mustRebalance { next.listingReplicas.expectStep() }
         guard mustRebalance else { return .unmoved(next) }
-        let now = next.previous?.restingTime(in: next.builders) ?? now
+        let now = next.previous == nil ? now : next.builders.restingTime ?? now
         try next.applyClasses(now: now)
         let resting = next.builders.map { next.previous != nil ? $0.restingPartitions(now: now) : 0 }
         try next.checkErasureCoding(before: self)
@@ -65,7 +65,7 @@ extension ClusterMap {
         case .removeDevice(let id, let force): try remove(id, force: force)
         case .replaceDevice(let id, let path):
             let index = try indexOfDevice(id)
-            try devices.replaceDisk(at: index, with: path)
+            try devices.replaceDisk(at: index, with: path, in: version + 1)
             return false
         case .moveDevices(let moves):
             try devices.move(moves)
@@ -293,7 +293,7 @@ extension ClusterMap {
 
     /// Lets one replica of a partition move (those of removed devices all at once).
     ///
-    /// Data of earlier changes may still be where the previous rings say: partitions that those have moved rest for `min_part_hours`, or a
+    /// Data of earlier changes may still be where the previous rings say: partitions that those have moved rest (`restingTime`), or a
     /// majority of their replicas could be empty. When nothing is under way, every partition may move.
     private mutating func rebalance(now: Int, hasSettled: Bool = false) throws(RingBuilderError) -> PerRing<Int> {
         let isSettled = previous == nil
@@ -398,12 +398,11 @@ extension [MapDevice] {
     }
 }
 
-extension PerRing<Ring> {
-    /// With fewer than three replicas, partitions that have moved since these rings rest until the cluster has settled,
-    /// however long that takes: a new holder knows only one former holder. So the builders' clock stops meanwhile.
-    fileprivate func restingTime(in builders: PerRing<RingBuilder>) -> Int? {
-        guard hasFewReplicas else { return nil }
-        return builders.all.map { $0.secondsUntilMovable(now: 0) - $0.minPartHours * 3600 }.filter { $0 > 0 }.min()
+extension PerRing<RingBuilder> {
+    /// Partitions that have moved rest until the cluster has settled, however long that takes: a new holder knows only
+    /// one former holder. So the builders' clock stops meanwhile, at this time.
+    fileprivate var restingTime: Int? {
+        all.map { $0.secondsUntilMovable(now: 0) - $0.minPartHours * 3600 }.filter { $0 > 0 }.min()
     }
 }
 

@@ -251,7 +251,7 @@ extension MapDevice {
             JSONMember("id", .integer(id)), JSONMember("node", .string(node)), JSONMember("name", .string(name)),
             JSONMember("path", .string(path)), JSONMember("weight", .number(weight)),
             JSONMember("state", .string(state.rawValue)),
-        ] + disk.members)
+        ] + disk.members + (replacedIn.map { [JSONMember("replaced_in", .integer(Int(clamping: $0)))] } ?? []))
     }
 
     /// `nil` when a member is missing or out of range.
@@ -264,6 +264,7 @@ extension MapDevice {
         else { return nil }
         self.init(id: id, node: node, name: name, path: path, weight: weight, state: state)
         disk = DiskFacts(json: json)
+        replacedIn = json["replaced_in"]?.integer.map { UInt64(clamping: $0) }
     }
 }
 

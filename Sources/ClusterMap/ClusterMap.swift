@@ -155,6 +155,8 @@ package struct MapDevice: Equatable, Sendable {
     package var weight: Double
     package var state: PlaceState
     package var disk = DiskFacts()
+    /// The version of the map in which its disk was last replaced.
+    var replacedIn: UInt64?
 
     package var deviceClass: DeviceClass? { disk.deviceClass }
     package var size: Int64? { disk.size }

@@ -40,11 +40,12 @@ extension [MapDevice] {
     }
 
     /// Gives the device at an index the path of a new disk.
-    mutating func replaceDisk(at index: Int, with path: String) throws(MapRefusal) {
+    mutating func replaceDisk(at index: Int, with path: String, in version: UInt64) throws(MapRefusal) {
         let node = self[index].node
         if let same = first(where: { $0.node == node && $0.path == path }) {
             throw MapRefusal("device \(same.id) is at \(path) already")
         }
         self[index].path = path
+        self[index].replacedIn = version
     }
 }

@@ -44,9 +44,11 @@ package struct LastCopies: Equatable, Sendable {
         var (inSync, growing) = (Set<Int>(), Set<Int>())
         for member in devices where !leaving.contains(member.device.id) {
             guard let status = member.status, !["hung", "failing"].contains(status.state) else { continue }
+            // A node with older rings may report on a replaced disk, and does not know yet what its devices lack.
+            let version = statuses[member.node.id]?.ringsVersion ?? 0
+            guard version >= member.device.replacedIn ?? 0 else { continue }
             let gain = gains[member.device.id] ?? 0
-            // A node with older rings does not know yet what its devices lack.
-            if status.behindPartitions == 0, gain == 0 || statuses[member.node.id]?.ringsVersion == map.version {
+            if status.behindPartitions == 0, gain == 0 || version == map.version {
                 inSync.insert(member.device.id)
             } else if status.behindPartitions <= gain {
                 growing.insert(member.device.id)
@@ -174,7 +176,7 @@ extension MapChange {
 
 extension PerRing<Ring> {
     /// Whether a moving partition can be without a quorum that has its data. A removed policy's ring has one partition.
-    package var hasFewReplicas: Bool { all.contains { $0.replicaCount < 3 && $0.partitionCount > 1 } }
+    fileprivate var hasFewReplicas: Bool { all.contains { $0.replicaCount < 3 && $0.partitionCount > 1 } }
 }
 
 extension Settling.Device {

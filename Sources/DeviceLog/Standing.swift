@@ -65,7 +65,7 @@ final class Standing: Sendable {
         /// See `DeviceLog.place`.
         mutating func place(
             _ space: PartitionSpace, partPower: Int, new: [UInt32: UInt16?], all: Set<UInt32>,
-            predecessors: [UInt32: UInt16]
+            predecessors: [UInt32: UInt16], isPrimary: (UInt16, UInt32) -> Bool
         ) {
             var behind = spaces[space] ?? Behind()
             while !behind.partitions.isEmpty, behind.partPower < partPower {
@@ -78,6 +78,9 @@ final class Standing: Sendable {
                 behind.partitions[partition] = .some((behind.partitions[partition] ?? nil) ?? predecessors[partition])
             }
             behind.partitions = behind.partitions.filter { all.contains($0.key) }
+            for case (let partition, let source?) in behind.partitions where isPrimary(source, partition) {
+                behind.partitions[partition] = .some(nil)
+            }
             spaces[space] = behind.partitions.isEmpty ? nil : behind
         }
     }
@@ -286,11 +289,14 @@ extension DeviceLog {
     ///   - new: partitions that the device belongs to since now, with the device whose place it took.
     ///   - all: all partitions that it belongs to; it is behind in all of them when it was opened as a newcomer and not placed yet.
     ///   - predecessors: the devices that it replaces in a ring change that has not settled, which an empty disk cannot know.
+    ///   - isPrimary: whether a device belongs to a partition. A former holder that has come back has nothing to hand over.
     package func place(
         _ space: PartitionSpace, partPower: Int, new: [UInt32: UInt16?], all: Set<UInt32>,
-        predecessors: [UInt32: UInt16] = [:]
+        predecessors: [UInt32: UInt16] = [:], isPrimary: (UInt16, UInt32) -> Bool = { _, _ in false }
     ) throws(DeviceLogError) {
-        try standing.change { $0.place(space, partPower: partPower, new: new, all: all, predecessors: predecessors) }
+        try standing.change {
+            $0.place(space, partPower: partPower, new: new, all: all, predecessors: predecessors, isPrimary: isPrimary)
+        }
         standing.setMembers(space, partPower: partPower, all)
     }
 

@@ -29,7 +29,7 @@ extension ClusterRings {
             let isSingle = ring.replicaCount == 1
             let present = ring.devices.compactMap { $0?.id }.filter { self.devices?.contains($0) ?? true }
             for device in devices {
-                var own = DevicePlacement.Space(space: space, partPower: ring.partPower, all: all[device] ?? [])
+                var own = DevicePlacement.Space(space: space, partPower: ring.partPower, all: all[device] ?? [], ring: ring)
                 if isSingle { own.singleAmong = Set(present.map { UInt16(truncatingIfNeeded: $0) }) }
                 for partition in own.all {
                     // In the rings before the changes whose data may still be under way each partition has moved once at most since.
@@ -82,6 +82,7 @@ package struct DevicePlacement: Sendable {
         let space: PartitionSpace
         let partPower: Int
         let all: Set<UInt32>
+        var ring: Ring?
         var new: [UInt32: UInt16?] = [:]
         var predecessors: [UInt32: UInt16] = [:]
         /// The ring's devices, if it keeps a single replica.
@@ -97,7 +98,9 @@ package struct DevicePlacement: Sendable {
     /// Blocks.
     package func apply(to log: DeviceLog) throws(DeviceLogError) {
         for own in spaces {
-            try log.place(own.space, partPower: own.partPower, new: own.new, all: own.all, predecessors: own.predecessors)
+            try log.place(own.space, partPower: own.partPower, new: own.new, all: own.all, predecessors: own.predecessors) {
+                own.ring?.primaries(of: Int($1)).contains(Int($0)) == true
+            }
         }
         try log.placed()
         for own in spaces {

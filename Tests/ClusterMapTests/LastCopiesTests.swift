@@ -90,6 +90,17 @@ struct LastCopiesTests {
         #expect(refusal(.rebalance(settled: true), map, statuses(map, behind: [1: 5]))?.contains("--force") == true)
     }
 
+    @Test func aNodeWithOlderRingsMayReportOnAReplacedDisk() throws {
+        let before = try store(replicas: 2, devices: 2)
+        let map = try before.applying(.replaceDevice(id: 0, path: "/new"), id: "r", now: Self.now).map
+        let remove = MapChange.removeDevice(id: 1, force: true)
+        #expect(try LastCopies.check(remove, in: map, statuses: statuses(before), force: true).isFinal)
+        // One long request keeps a node at the rings from before a change.
+        let later = try ClusterMap(decoding: map.applying(.encryptLinks(true), id: "e", now: Self.now).map.encoded())
+        #expect(try LastCopies.check(remove, in: later, statuses: statuses(before), force: true).isFinal)
+        #expect(try LastCopies.check(remove, in: later, statuses: statuses(map), force: true).lines.isEmpty)
+    }
+
     @Test func tooFewFragmentsAreALoss() throws {
         var map = try store(replicas: 3, devices: 6)
         map = try map.applying(
@@ -101,12 +112,13 @@ struct LastCopiesTests {
     }
 
     /// Its next holder would know only the last one, and miss what is still on the first.
-    @Test func aSingleReplicaMovesAgainOnlyAfterItHasSettled() throws {
-        let first = try store(replicas: 1, devices: 1)
+    @Test(arguments: [1, 2, 3]) func aReplicaMovesAgainOnlyAfterItHasSettled(replicas: Int) throws {
+        let first = try store(replicas: replicas, devices: replicas)
         let moving = try adding("b", to: first)
         let later = try adding("c", to: moving, now: Self.now + 86_400)
         let (before, after) = (moving.rings.objects[0], later.rings.objects[0])
-        #expect((0..<512).allSatisfy { !before.primaries(of: $0).contains(1) || after.primaries(of: $0).contains(1) })
+        let moved = (0..<512).filter { before.primaries(of: $0).contains(replicas) }
+        #expect(!moved.isEmpty && moved.allSatisfy { after.primaries(of: $0).elementsEqual(before.primaries(of: $0)) })
         #expect(later.previous?.objects[0].version == first.rings.objects[0].version)
     }
 

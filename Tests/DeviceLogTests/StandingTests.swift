@@ -23,6 +23,15 @@ struct StandingTests {
         log.close()
     }
 
+    @Test func aFormerHolderThatHasComeBackIsNotWaitedFor() throws {
+        let log = try open(MemoryFileSystem())
+        try log.place(.objects(0), partPower: 4, new: [3: 9, 5: 9], all: [3, 5])
+        try log.place(.objects(0), partPower: 4, new: [:], all: [3, 5]) { $0 == 9 && $1 == 3 }
+        #expect(log.standing(.objects(0), hash(3)) == .behind(source: nil))
+        #expect(log.standing(.objects(0), hash(5)) == .behind(source: 9))
+        log.close()
+    }
+
     @Test func aNewcomerIsBehindUntilItCaughtUp() throws {
         let files = MemoryFileSystem()
         var log = try open(files, isNewcomer: true)

@@ -45,6 +45,9 @@ struct OperatorSimulationTests {
         2_100_716,  // A new replica fetches a failed write, whose only row is then damaged.
         2_101_995,  // The only disk pauses between the reservation of an upload and the sync of its body.
         189_725_421,  // A full disk takes the record of a write that it refuses.
+        189_725_515,  // One of two disks is replaced, and the other is removed before its node knows.
+        189_725_657,  // A former holder gets its partitions back.
+        189_725_669,  // One of three replicas moves twice during a long rebalance.
     ])
     func seedsThatHaveFailed(seed: UInt64) throws {
         #expect(try OperatorSimulation(seed: seed).brokenPromise()?.description == nil)

@@ -154,10 +154,10 @@ struct NodeCommand: ParsableCommand {
             commandName: "rebalance",
             abstract: "Move the partitions that earlier changes could not move yet.",
             discussion: """
-                Only one replica of a partition moves at a time. The partition then cannot move for min_part_hours, so \
-                that its data can be replicated; the cluster detects when that has finished (`ringfort rebalance \
+                Only one replica of a partition moves at a time. The partition then cannot move until its data has \
+                been replicated; the cluster detects when that has finished (`ringfort rebalance \
                 status`). --settled declares that all data is in place, so that every partition can move again. If you \
-                use it too early, objects can appear to be missing until replication catches up.
+                use it too early, objects can be missing or outdated until replication catches up.
 
                 Examples:
                   ringfort node rebalance --data ./data

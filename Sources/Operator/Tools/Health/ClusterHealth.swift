@@ -121,10 +121,10 @@ package struct ClusterHealth {
                 "index-damaged", "The index of device \(name) is corrupt.",
                 fix: "\(node) rebuilds it as soon as its other devices are healthy.")
         case "full":
-            let isStuck = map.previous?.hasFewReplicas == true
+            let isStuck = map.previous != nil
             let undo =
                 " If a rebalance has filled it, lower its weight and run \(command("node rebalance --settled --force")). "
-                + "Objects can then appear to be missing until they have moved."
+                + "Objects can then be missing or outdated until they have moved."
             return .problem("device-full", "Device \(name) is full (\(free)).", fix: grow + (isStuck ? undo : ""))
         case _ where Double(device.freeBytes) < Double(device.totalBytes) * Self.minFreeShare:
             return .problem("device-nearly-full", "Device \(name) is nearly full (\(free)).", fix: grow)
