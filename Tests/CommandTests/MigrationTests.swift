@@ -64,7 +64,7 @@ struct MigrationTests {
         for index in items.indices { items[index].mayUpdateInUse = { true } }
         var held = ItemSync(record, isDryRun: false)
         var conflicts: [String] = []
-        try held.run(items + [store.item("lifecycle", "2")], objection: { "in use" }) { conflicts.append($0.name) }
+        try held.run(items + [store.item("lifecycle", "2")], objection: { _ in "in use" }) { conflicts.append($0.name) }
         #expect(conflicts == ["new", "theirs", "lifecycle"])
         #expect(store.values == ["policy": "2", "lifecycle": "1", "theirs": "x"])
     }
@@ -141,10 +141,13 @@ struct MigrationTests {
              "K2":{"parent":"root","secretKey":"v","status":"off","sessionPolicy":\(allow)},
              "K3":{"parent":"uid=eve,dc=example","secretKey":"w"},
              "K4":{"parent":"ann","secretKey":"x","expiration":"2001-01-01T00:00:00Z"},
+             "K6":{"parent":"ann","secretKey":"z"},
              "K5":{"parent":"ann","secretKey":"y","claims":{"sa-policy":"embedded-policy"}}}
             """,
         ]
-        return try MinIOIdentities(exportedBy: accessKey, now: ObjectTime(seconds: 1_700_000_000)) { path in
+        return try MinIOIdentities(exportedBy: accessKey, now: ObjectTime(seconds: 1_700_000_000)) { key in
+            .fields(["expiration": key == "K6" ? .string("2033-05-18T03:33:20Z") : nil])
+        } file: { path in
             files.first { path == "iam-assets/\($0.key).json" }.map { Array($0.value.utf8) }
         }
     }
@@ -155,12 +158,27 @@ struct MigrationTests {
         #expect(found.users["ann"]?.policies == ["readonly", "readwrite"])
         #expect(found.users["ann"]?.groups == ["old"] && found.groups["old"] == [])
         #expect(found.users["ann"]?.isEnabled == false && found.users["bob"]?.isEnabled == false)
-        #expect(found.keys.keys.sorted() == ["K1", "K2"] && found.orphanKeys == ["K3"])
+        #expect(found.keys.keys.sorted() == ["K1", "K2", "K6"] && found.orphanKeys == ["K3"])
+        #expect(found.keys["K6"]?.expiration == ObjectTime(seconds: 2_000_000_000))
         let (plain, ofRoot) = (try #require(found.keys["K1"]), try #require(found.keys["K2"]))
         #expect(plain.parent == "ann" && plain.policy == nil && plain.expiration == nil)
         #expect(ofRoot.parent == nil && ofRoot.policy != nil && !ofRoot.isEnabled)
         #expect(try identities(by: "ann").orphanKeys == ["K2", "K3"])
         #expect(try !identities(by: "K2").isByRoot)
+    }
+
+    @Test func aPolicyOpensTheBucketsThatItsResourcesMayName() throws {
+        func opens(_ member: String) throws -> Bool {
+            let text = #"{"Statement":[{"Effect":"Allow",\#(member)}]}"#
+            return try PolicyStatements(policy: JSONValue(parsing: text.utf8)).mayOpen("pay")
+        }
+        for name in ["*", "p*", "pay", "pay*", "pay/2026/*", "${aws:username}/*"] {
+            #expect(try opens(#""Resource":"arn:aws:s3:::\#(name)""#), "\(name)")
+        }
+        for name in ["p", "p/*", "payroll", "payroll/*", "payroll*"] {
+            #expect(try !opens(#""Resource":"arn:aws:s3:::\#(name)""#), "\(name)")
+        }
+        #expect(try opens(#""NotResource":"arn:aws:s3:::other""#) && PolicyStatements.unlimited.mayOpen("pay"))
     }
 
     @Test func policiesAreComparedByTheirMeaning() throws {

@@ -30,7 +30,7 @@ struct MigrateCommand: EndpointCommand {
     var skip: [Migration.Part] = []
     @Option(
         help: ArgumentHelp(
-            "Apply the source's settings to this bucket, although they also act on others' objects. Can be repeated.",
+            "Let the source's users and settings act on others' objects in this bucket. Can be repeated.",
             valueName: "name"),
         transform: BucketCommand.bucket(named:))
     var adopt: [S3Location] = []
@@ -92,7 +92,8 @@ struct MigrateCommand: EndpointCommand {
         )
         if !dryRun, !adopt.isEmpty {
             let names = adopt.map(\.bucket).joined(separator: ", ")
-            try confirmation.ask("Let the source's lifecycle rules, policy and lock act on all objects in \(names)?")
+            try confirmation.ask(
+                "Let the source's users, lifecycle rules, policy and lock act on all objects in \(names)?")
         }
         if !dryRun, let maxDelete, maxDelete > 0 {
             try confirmation.ask("Delete up to \(maxDelete) version(s) in each bucket that the source no longer has?")

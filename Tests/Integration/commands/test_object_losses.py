@@ -205,6 +205,42 @@ class MigrationTests(CommandTestCase):
         self.assertEqual(self.held_back("--skip", "encryption"), ["policy"])
         self.assertEqual(call(self.store.port, "GET", f"/{self.name}/payroll").status, 403)
 
+    def test_a_public_access_block_moves_with_the_policy_that_it_limits(self):
+        def status(key):
+            return call(self.store.port, "GET", f"/{self.name}/{key}").status
+
+        block = dict.fromkeys(
+            ("BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets"), True
+        )
+        self.set_policy(self.old, Allow="*")
+        self.old.put_public_access_block(PublicAccessBlockConfiguration=block)
+        self.migrate()
+        self.assertEqual(status("moved"), 403)
+        self.assertEqual(self.bucket.get_public_access_block()["PublicAccessBlockConfiguration"], block)
+
+        self.put({"payroll": b"private"})
+        self.old.delete_public_access_block()
+        self.assertEqual((self.held_back(), status("payroll")), (["public-access-block"], 403))
+        self.bucket.delete_object(Key="payroll")
+        self.migrate()
+        self.assertEqual(status("moved"), 200)
+
+    def test_without_its_block_a_policy_only_denies(self):
+        self.set_policy(self.old, Allow="*", Deny="secret/*")
+        self.migrate()
+        self.put({"payroll": b"private"})
+        self.old.put_public_access_block(PublicAccessBlockConfiguration={"RestrictPublicBuckets": True})
+        self.assert_needs("public-access-block")
+        statements = json.loads(self.bucket.get_bucket_policy()["Policy"])["Statement"]
+        self.assertEqual([statement["Effect"] for statement in statements], ["Deny"])
+
+        stricter = {"RestrictPublicBuckets": True, "IgnorePublicAcls": True}
+        self.bucket.put_public_access_block(PublicAccessBlockConfiguration=stricter)
+        self.assertEqual(self.migrate("--adopt", self.name, status=1)["failures"], [])
+        self.assertLessEqual(
+            stricter.items(), self.bucket.get_public_access_block()["PublicAccessBlockConfiguration"].items()
+        )
+
     def test_settings_do_not_act_on_the_objects_of_others(self):
         self.set_policy(self.old, Allow="*")
         self.old.put_bucket_lifecycle_configuration(LifecycleConfiguration={"Rules": [rule("month", 30)]})

@@ -251,6 +251,23 @@ class MinIOTests(GuideTestCase):
         for key in ("member", "member-key", "app-key"):
             s3_client(self.store.port, key, "the-secret").put_object(Bucket="files", Key=key, Body=b"")
 
+    def test_users_get_no_access_to_the_objects_of_others(self):
+        self.shell("mc admin user add old wide the-secret; mc admin policy attach old readwrite --user wide")
+        payroll = Bucket(self.administrator(), "payroll")
+        payroll.create_bucket()
+        payroll.put_object(Key="ann", Body=b"private")
+        held = self.migrate("old", status=1)
+        self.assertEqual(differences(held), [("conflict", "user wide"), ("conflict", "root key old-root")])
+        self.assertIn("--adopt payroll", held["differences"][0]["reason"])
+        self.assert_refused("InvalidAccessKeyId", "wide", "the-secret", "payroll")
+        s3_client(self.store.port, "app", "app-secret").list_objects_v2(Bucket="files")
+
+        self.migrate("old --adopt payroll")
+        s3_client(self.store.port, "wide", "the-secret").head_object(Bucket="payroll", Key="ann")
+        self.shell("mc admin user disable old wide")
+        self.migrate("old")
+        self.assert_refused("AccessDenied|InvalidAccessKeyId", "wide", "the-secret", "payroll")
+
     @full_only
     def test_a_key_that_minio_does_not_list(self):
         self.old.put_object(Bucket="files", Key="a/b", Body=b"1")

@@ -85,6 +85,15 @@ extension S3Client {
         return entries
     }
 
+    func hasVersions(in bucket: S3Location) throws -> Bool {
+        var isEmpty = true
+        try pages(of: bucket, versions: true, query: ["max-keys": "1"]) { page in
+            isEmpty = page.isEmpty
+            return isEmpty
+        }
+        return !isEmpty
+    }
+
     func entries(under prefix: S3Location, _ choice: VersionChoice) throws -> [ObjectEntry] {
         var entries: [ObjectEntry] = []
         try list(prefix, choice) { try entries.appendWithinLimit($0) }

@@ -13,6 +13,8 @@ struct BucketItems {
     let account: [UInt8]
     /// False in the dry run for a bucket that has yet to be created.
     var existsHere = true
+    /// Whether the policy may grant access without the source's public access block.
+    var ignoresBlock = false
 
     static func name(_ part: Migration.Part, of bucket: S3Location) -> String { "\(bucket) \(part.rawValue)" }
 
@@ -21,6 +23,7 @@ struct BucketItems {
         switch part {
         case .users: return nil
         case .policy: return try policy()
+        case .publicAccessBlock: return try block()
         case .quota: return try source.isMinIO ? quota() : nil
         case .retention: return try retention()
         case .lifecycle: return try setting(part, "lifecycle", "LifecycleConfiguration", Self.withoutTransitions)
@@ -44,7 +47,7 @@ struct BucketItems {
             ("replication rules", has("replication", "ReplicationConfiguration", isSet)),
             ("access logging", has("logging", "BucketLoggingStatus", isSet)),
             ("ACL", has("acl", "AccessControlPolicy") { $0.child("AccessControlList")?.children.count ?? 0 > 1 }),
-            ("public access block", has("publicAccessBlock", "PublicAccessBlockConfiguration", isSet)),
+            ("policy's Allow statements, which wait for the public access block", lacksBlock()),
             (
                 "lifecycle transitions",
                 has("lifecycle", "LifecycleConfiguration") {
@@ -105,6 +108,49 @@ struct BucketItems {
         return item
     }
 
+    private func block(at client: S3Client) throws -> XMLElement? {
+        try client.configuration("publicAccessBlock", "PublicAccessBlockConfiguration", of: bucket)
+    }
+
+    private func block() throws -> MigrationItem {
+        let flags = try setting(.publicAccessBlock, "publicAccessBlock", "PublicAccessBlockConfiguration")
+        var item = item(.publicAccessBlock, wanted: flags.wanted, read: flags.read) {
+            if flags.wanted == nil, case let policy = try policy(), try policy.read() != policy.wanted {
+                throw CommandError("the policy that it limits is not the source's")
+            }
+            try flags.write()
+        }
+        item.restrictions = try block(at: source.client)?.children.compactMap(Self.state) ?? []
+        item.mayDeleteInUse = false
+        return item
+    }
+
+    /// Whether the source may keep strangers from what its policy grants, and this store would not.
+    private func lacksBlock() throws -> Bool {
+        func restricts(at client: S3Client) throws -> Bool {
+            try block(at: client)?.string("RestrictPublicBuckets") == "true"
+        }
+        guard !ignoresBlock, try S3Failure.ignoring(403, in: { try restricts(at: source.client) }) != false else {
+            return false
+        }
+        return try !(existsHere && restricts(at: client))
+    }
+
+    /// A policy can be older than the source's `BlockPublicPolicy`. The copy of that is lifted while it is written.
+    private func put(policy: [UInt8]?) throws {
+        do { try put("policy", policy) } catch let refusal as S3Failure where refusal.status == 403 {
+            guard let present = try block(at: client), present.string("BlockPublicPolicy") == "true",
+                try Self.state(present) == Self.state(block(at: source.client))
+            else { throw refusal }
+            var lifted = present
+            lifted.children.removeAll { $0.has("BlockPublicPolicy") }
+            try put("publicAccessBlock", Array(lifted.written().readableBytesView))
+            let result = Result { try put("policy", policy) }
+            try put("publicAccessBlock", Array(present.written().readableBytesView))
+            try result.get()
+        }
+    }
+
     private func policy() throws -> MigrationItem {
         func read(_ client: S3Client) throws -> JSONValue? {
             let request = S3Request("GET", bucket, query: ["policy": ""])
@@ -113,14 +159,14 @@ struct BucketItems {
             guard let body = response?.body, body.first != UInt8(ascii: "<"), !body.isEmpty else { return nil }
             return try JSONValue(parsing: body)
         }
-        let wanted = try read(source.client).map { policy in
-            guard source.isMinIO else { return policy }
+        let wanted = try read(source.client).flatMap { policy -> JSONValue? in
+            guard source.isMinIO else { return try lacksBlock() ? PolicyStatements(policy: policy).denying : policy }
             return try JSONValue(parsing: MinIOPolicy.translate(bucketPolicy: policy.encoded, account: account))
         }
         var policy = item(.policy, wanted: wanted?.canonicalPolicy) {
             try read(client)?.canonicalPolicy
         } write: {
-            try put("policy", wanted?.encoded)
+            try put(policy: wanted?.encoded)
         }
         let statements = wanted.map(PolicyStatements.init)
         policy.restrictions = statements?.denials ?? []

@@ -131,6 +131,11 @@ struct IdentityItems {
         item.secret = wanted.secret
         item.hasSecret = { try !wanted.isEnabled || signsIn(name, wanted.secret) }
         item.needs = wanted.policies.map { "policy \($0)" } + wanted.groups.map { "group \($0)" }
+        let attached = wanted.policies + wanted.groups.flatMap { identities.groups[$0] ?? [] }
+        item.grants = attached.compactMap { identities.policies[$0] ?? identities.builtInPolicies[$0] }
+            .map(PolicyStatements.init)
+        // Otherwise access that was revoked at the source would remain here.
+        item.mayUpdateInUse = { true }
         return item
     }
 
@@ -177,6 +182,8 @@ struct IdentityItems {
         item.secret = "\(wanted.parent ?? "") \(wanted.secret)"
         item.hasSecret = { try !canSignIn || signsIn(accessKey, wanted.secret) }
         item.needs = wanted.parent.map { ["user \($0)"] } ?? []
+        if wanted.parent == nil { item.grants = [wanted.policy.map(PolicyStatements.init) ?? .unlimited] }
+        item.mayUpdateInUse = { true }
         return item
     }
 

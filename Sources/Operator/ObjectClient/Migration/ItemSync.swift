@@ -17,18 +17,18 @@ struct ItemSync {
 
     /// An item can need only those of an earlier call. Throws if the store here is unreachable.
     ///
-    /// - Parameter objection: says why no item may be written. Those of an earlier run may still be deleted,
-    ///   and updated if they say so.
+    /// - Parameter objection: says why an item may not be written. Those of an earlier run may still be deleted
+    ///   or updated if they say so.
     mutating func run(
-        _ items: [MigrationItem], objection: () throws -> String? = { nil }, onFinding: (ImportFinding) -> Void
-    )
-        throws
-    {
+        _ items: [MigrationItem], objection: (MigrationItem) throws -> String? = { _ in nil },
+        onFinding: (ImportFinding) -> Void
+    ) throws {
         var due: [(item: MigrationItem, exists: Bool)] = []
         for item in items where item.wanted != nil || record.entries[item.name] != nil {
             do {
                 guard let exists = try plan(item, onFinding) else { continue }
-                if item.wanted != nil, try !(exists && item.mayUpdateInUse()), let reason = try objection() {
+                let isHarmless = try item.wanted == nil ? item.mayDeleteInUse : exists && item.mayUpdateInUse()
+                if !isHarmless, let reason = try objection(item) {
                     report(.conflict, item, reason, onFinding)
                 } else {
                     due.append((item, exists))

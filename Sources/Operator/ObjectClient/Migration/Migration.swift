@@ -10,6 +10,7 @@ package struct Migration {
     /// What can be left out. The raw values are those of `--skip`.
     package enum Part: String, CaseIterable, Sendable {
         case users, policy, lifecycle, retention, encryption, tags, cors, website, quota
+        case publicAccessBlock = "public-access-block"
     }
 
     /// The user's choices.
@@ -76,8 +77,8 @@ package struct Migration {
     package mutating func run() throws -> MigrationReport {
         defer { progress.end() }
         let buckets = try sourceBuckets(source)
-        let settings = Part.allCases.filter { $0 != .encryption && $0 != .lifecycle }
-        if let stray = options.adopted.first(where: { !buckets.contains($0) }) {
+        let adoptable = options.buckets.isEmpty ? bucketsHere.union(buckets) : Set(buckets)
+        if let stray = options.adopted.subtracting(adoptable).first {
             throw CommandError("--adopt names \(stray.bucket), which is not among the buckets to move")
         }
         report.buckets = buckets.count
@@ -86,12 +87,9 @@ package struct Migration {
             try migration.copyObjects(of: bucket)
         }
         try noteUnlistedKeys()
-        try moveIdentities()
-        try forEach(buckets, "Configuring") { migration, bucket in
-            try migration.sync(settings, of: bucket)
-            migration.report.notMoved += try migration.items(of: bucket).notes()
-        }
         try deleteBuckets(besides: buckets)
+        try moveIdentities()
+        try forEach(buckets, "Configuring") { try $0.configure($1) }
         if !isDryRun { try compareObjects() }
         try forEach(buckets, "Configuring") { try $0.sync([.lifecycle], of: $1) }
         guard !isDryRun else { return report }
@@ -163,9 +161,9 @@ package struct Migration {
         try sync([.encryption], of: bucket)
     }
 
-    /// The users' grants are moved in any case, so no object is copied without the settings that protect it.
+    /// Users may have access already, so no object is copied without the settings that protect it.
     private mutating func requireRestrictions(of bucket: S3Location) throws {
-        for part in [Part.policy, .encryption] where !options.skipped.contains(part) {
+        for part in [Part.publicAccessBlock, .policy, .encryption] where moves(part) {
             let recorded = record.entries[BucketItems.name(part, of: bucket)]
             // A setting that cannot be read may be a restriction.
             if (try? items(of: bucket).item(part)?.lacksRestriction(recorded: recorded)) != false {
@@ -317,6 +315,7 @@ package struct Migration {
                 return report.differences.add(
                     ImportFinding(kind: .conflict, name: "\(bucket)", reason: "it is not empty"))
             }
+            if !isDryRun { bucketsHere.remove(bucket) }
             report.itemsDeleted += 1
         }
         record.buckets[bucket.bucket] = nil
@@ -329,12 +328,13 @@ package struct Migration {
 
     private func items(of bucket: S3Location) -> BucketItems {
         BucketItems(
-            bucket: bucket, source: source, client: client, account: account, existsHere: bucketsHere.contains(bucket))
+            bucket: bucket, source: source, client: client, account: account, existsHere: bucketsHere.contains(bucket),
+            ignoresBlock: isDryRun || !moves(.publicAccessBlock))
     }
 
     private mutating func sync(_ parts: [Part], of bucket: S3Location) throws {
         var found: [MigrationItem] = []
-        for part in parts where !options.skipped.contains(part) {
+        for part in parts where moves(part) {
             do {
                 if let item = try items(of: bucket).item(part) { found.append(item) }
             } catch  where !(error is HTTPClientError) {
@@ -343,14 +343,28 @@ package struct Migration {
                 note(ImportFinding(kind: .failed, name: BucketItems.name(part, of: bucket), reason: reason))
             }
         }
-        try sync([found], of: bucket)
+        try sync([found]) { migration, _ in try migration.objection(to: bucket) }
     }
 
-    private mutating func sync(_ phases: [[MigrationItem]], of bucket: S3Location? = nil) throws {
+    /// A public access block comes before the policy that it limits, and goes after it.
+    private mutating func configure(_ bucket: S3Location) throws {
+        let settings = Part.allCases.filter { ![.encryption, .lifecycle, .publicAccessBlock].contains($0) }
+        let hasBlock = (try? items(of: bucket).item(.publicAccessBlock))?.wanted != nil
+        try sync(hasBlock ? [.publicAccessBlock] : settings, of: bucket)
+        try sync(hasBlock ? settings : [.publicAccessBlock], of: bucket)
+        report.notMoved += try items(of: bucket).notes()
+    }
+
+    /// MinIO has no public access blocks, and without the policy there is nothing to block.
+    private func moves(_ part: Part) -> Bool {
+        !options.skipped.contains(part) && (part != .publicAccessBlock || !source.isMinIO && moves(.policy))
+    }
+
+    private mutating func sync(
+        _ phases: [[MigrationItem]], objection: (inout Migration, MigrationItem) throws -> String?
+    ) throws {
         var sync = ItemSync(record, isDryRun: !writes)
-        for items in phases {
-            try sync.run(items, objection: { try bucket.flatMap { try objection(to: $0) } }, onFinding: { note($0) })
-        }
+        for items in phases { try sync.run(items, objection: { try objection(&self, $0) }, onFinding: { note($0) }) }
         guard !isComparing else { return }
         report.itemsWritten += sync.written
         report.itemsDeleted += sync.deleted
@@ -367,13 +381,20 @@ package struct Migration {
             let admin = MinIOAdmin(source.client)
             let (archive, endpoint) = (try ZipArchive(admin.send("GET", "export-iam")), source.client.endpoint)
             let identities = try MinIOIdentities(
-                exportedBy: endpoint.sessionToken == nil ? endpoint.accessKey : nil, now: .now, file: archive.file)
+                exportedBy: endpoint.sessionToken == nil ? endpoint.accessKey : nil, now: .now,
+                describe: { try admin.readIfAvailable("info-service-account", ["accessKey": $0], isSealed: true) },
+                file: archive.file)
             let items = try IdentityItems(identities, from: endpoint, to: client, record: record)
             let lost = items.deletedUsers.count
             guard !identities.users.isEmpty || lost <= options.objects.maxDeletions ?? 1 else {
                 throw CommandError("the source has no users. If that is right, pass --max-delete \(lost)")
             }
-            try sync(items.phases)
+            let inUse = bucketsInUse()
+            try sync(items.phases) { _, item in
+                inUse.first { bucket in item.grants.contains { $0.mayOpen(bucket.bucket) } }.map {
+                    Self.heldBack($0, "it would have access to objects in \($0.bucket) that the source lacks")
+                }
+            }
             guard !isComparing else { return }
             report.foreignUsers = try items.foreignUsers()
             report.notMoved += identities.notes + (try Self.serverNotes(admin))
@@ -382,6 +403,13 @@ package struct Migration {
             let reason =
                 "\(error)" + (isRefused ? " (Use an administrator's key at both stores, or --skip users.)" : "")
             note(ImportFinding(kind: .failed, name: "users", reason: reason))
+        }
+    }
+
+    /// The buckets here that may hold objects of others, and that the user has not adopted.
+    private func bucketsInUse() -> [S3Location] {
+        bucketsHere.subtracting(options.adopted).sorted { $0.bucket < $1.bucket }.filter { bucket in
+            foreignVersions[bucket].map { $0 > 0 } ?? (try? client.hasVersions(in: bucket)) ?? true
         }
     }
 

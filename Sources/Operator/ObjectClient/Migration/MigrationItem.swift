@@ -21,6 +21,10 @@ struct MigrationItem {
     var restrictions: [String] = []
     /// Whether the migration updates what it has written even in a bucket that holds the objects of others.
     var mayUpdateInUse: () throws -> Bool = { false }
+    /// Whether it deletes that there.
+    var mayDeleteInUse = true
+    /// The policies that give a user or a key its rights.
+    var grants: [PolicyStatements] = []
 
     enum Step {
         case none, write, conflict
@@ -55,9 +59,29 @@ struct MigrationItem {
     static func digest(_ state: String?) -> String { state.map(Checksum.sha256Hex) ?? "absent" }
 }
 
-/// The statements of a bucket policy.
+/// The statements of a policy.
 struct PolicyStatements {
     let policy: JSONValue
+
+    static let unlimited = PolicyStatements(policy: .fields(["Statement": .fields(["Effect": .string("Allow")])]))
+
+    /// Empty text stands for a statement that has none, such as one with `NotResource`.
+    private func resources(_ statement: JSONValue) -> [String] {
+        statement["Resource"].map { ($0.array ?? [$0]).compactMap(\.string) } ?? [""]
+    }
+
+    /// The part before the first wildcard or variable.
+    private func stem(_ resource: String) -> Substring { resource.prefix { !"*?$".contains($0) } }
+
+    /// Whether an `Allow` may apply to a bucket or its objects.
+    func mayOpen(_ bucket: String) -> Bool {
+        let name = "arn:aws:s3:::" + bucket
+        return statements("allow").flatMap(resources).contains { resource in
+            let stem = stem(resource)
+            let isOpenEnded = resource.isEmpty || stem != resource
+            return (stem + "/").hasPrefix(name + "/") || isOpenEnded && name.hasPrefix(stem)
+        }
+    }
 
     private func statements(_ effect: String) -> [JSONValue] {
         guard let statements = policy["Statement"] else { return [] }
@@ -67,12 +91,15 @@ struct PolicyStatements {
     /// A policy's `Deny` statements, as they appear in `canonicalPolicy`.
     var denials: [String] { statements("deny").map(\.canonicalPolicy) }
 
+    /// The policy with only those; `nil` if it has none.
+    var denying: JSONValue? {
+        let denials = statements("deny")
+        return denials.isEmpty ? nil : .fields(["Version": policy["Version"], "Statement": .array(denials)])
+    }
+
     /// Whether each `Allow` of this policy is one of the other's, for the same resources or fewer, and still has the
     /// `Deny` statements that may limit it.
     func allowsNoMore(than other: PolicyStatements) -> Bool {
-        func resources(_ statement: JSONValue) -> [String] {
-            statement["Resource"].map { ($0.array ?? [$0]).compactMap(\.string) } ?? [""]
-        }
         func terms(_ statement: JSONValue) -> String {
             guard case .object(let members) = statement else { return "" }
             return JSONValue.object(members.filter { !["Resource", "Sid"].contains($0.name) }).canonicalPolicy
@@ -86,7 +113,6 @@ struct PolicyStatements {
                 }
             }
         }
-        func stem(_ resource: String) -> Substring { resource.prefix { !"*?$".contains($0) } }
         let allowed = statements("allow").flatMap(resources).map(stem)
         let freed = uncovered(other.statements("deny"), by: statements("deny")).map(stem)
         return uncovered(statements("allow"), by: other.statements("allow")).isEmpty

@@ -56,8 +56,9 @@ struct MinIOAdmin: Sendable {
     }
 
     /// `nil` if the server lacks the route, the key may not use it, or a proxy keeps it closed.
-    func readIfAvailable(_ route: String, isSealed: Bool = false) throws -> JSONValue? {
-        do { return try read(route, isSealed: isSealed) } catch is Failure { return nil }
+    func readIfAvailable(_ route: String, _ query: [String: String] = [:], isSealed: Bool = false) throws -> JSONValue?
+    {
+        do { return try read(route, query, isSealed: isSealed) } catch is Failure { return nil }
     }
 
     /// `nil` if there is no such thing.

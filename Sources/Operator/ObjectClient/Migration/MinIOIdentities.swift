@@ -48,8 +48,12 @@ struct MinIOIdentities {
 
     /// - Parameters:
     ///   - accessKey: the key that made the export; `nil` for that of a session.
+    ///   - describe: asks MinIO about an access key; `nil` if it does not tell.
     ///   - file: returns one of the archive's files.
-    init(exportedBy accessKey: String?, now: ObjectTime, file: (String) throws -> [UInt8]?) throws {
+    init(
+        exportedBy accessKey: String?, now: ObjectTime, describe: (String) throws -> JSONValue?,
+        file: (String) throws -> [UInt8]?
+    ) throws {
         func members(_ name: String) throws -> [JSONMember] {
             guard let bytes = try file("iam-assets/\(name).json"), let document = try? JSONValue(parsing: bytes) else {
                 throw CommandError("MinIO's IAM export has no valid \(name).json")
@@ -80,7 +84,7 @@ struct MinIOIdentities {
         for group in try members("groups") { add(group, policies: ofGroups[group.name] ?? []) }
         let accounts = try members("svcaccts")
         isByRoot = accessKey.map { key in users[key] == nil && !accounts.contains { $0.name == key } } ?? false
-        for account in accounts { try add(account, root: isByRoot ? accessKey : nil, now: now) }
+        for account in accounts { try add(account, root: isByRoot ? accessKey : nil, now: now, describe) }
         let external =
             try ofUsers.keys.filter { users[$0] == nil } + ofGroups.keys.filter { groups[$0] == nil }
             + (file("iam-assets/stsuser_mappings.json") == nil ? [] : members("stsuser_mappings").map(\.name))
@@ -104,13 +108,19 @@ struct MinIOIdentities {
         notes.append("the status of the disabled group \(group.name); its members are disabled: \(members.abridged)")
     }
 
-    private mutating func add(_ account: JSONMember, root: String?, now: ObjectTime) throws {
+    private mutating func add(
+        _ account: JSONMember, root: String?, now: ObjectTime, _ describe: (String) throws -> JSONValue?
+    ) throws {
         let fields = account.value
         guard let parent = fields["parent"]?.string, users[parent] != nil || parent == root else {
             return orphanKeys.append(account.name)
         }
         guard let secret = fields["secretKey"]?.string else { throw Self.noSecret(account.name) }
-        let expiration = Self.expiration(in: fields)
+        // Before April 2024, MinIO's export lacked the expiry.
+        guard let details = try fields["expiration"] == nil ? describe(account.name) : fields else {
+            return notes.append("the access key \(account.name), whose expiry MinIO does not tell")
+        }
+        let expiration = Self.expiration(in: details)
         if let expiration, expiration <= now { return notes.append("the expired access key \(account.name)") }
         let policy = fields["sessionPolicy"].flatMap { $0["Statement"].items.isEmpty ? nil : $0 }
         // A key whose own policy is lost would get all rights of its user.
