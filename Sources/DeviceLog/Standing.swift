@@ -294,9 +294,7 @@ extension DeviceLog {
         _ space: PartitionSpace, partPower: Int, new: [UInt32: UInt16?], all: Set<UInt32>,
         predecessors: [UInt32: UInt16] = [:], isPrimary: (UInt16, UInt32) -> Bool = { _, _ in false }
     ) throws(DeviceLogError) {
-        try standing.change {
-            $0.place(space, partPower: partPower, new: new, all: all, predecessors: predecessors, isPrimary: isPrimary)
-        }
+        try standing.change { $0.place(space, partPower: partPower, new: new, all: all, predecessors: predecessors, isPrimary: isPrimary) }
         standing.setMembers(space, partPower: partPower, all)
     }
 

@@ -13,7 +13,7 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COPY, BUILD = ROOT / ".build/planted/source", ROOT / ".build/planted/build"
-SEEDS = 1_000
+SEEDS = 3_000
 
 SWITCH = 'import Glibc\nlet planted = getenv("PLANTED").map { atoi($0) } ?? 0\n'
 

@@ -97,7 +97,7 @@ final class SimulatedNode: @unchecked Sendable {
     private static let sync: ClosedRange<UInt64> = 100...6_000
     private static let slowSync: ClosedRange<UInt64> = 50_000...900_000
     private static let crawl: ClosedRange<UInt64> = 500_000...1_200_000
-    private static let work: ClosedRange<UInt64> = 2...1_500
+    static let work: ClosedRange<UInt64> = 2...1_500
     private static let compaction: ClosedRange<UInt64> = 1_000_000...8_000_000
     private static let confirmation: ClosedRange<UInt64> = 900_000...1_100_000
     private static let audit: ClosedRange<UInt64> = 2_000_000...15_000_000
@@ -118,6 +118,8 @@ final class SimulatedNode: @unchecked Sendable {
     private(set) var isShort = false
     /// Whether all that it holds is read again and again.
     var audits = false
+    /// The microseconds that a disk's workers take for a job.
+    var jobTime = SimulatedNode.work
     /// Bytes of a segment of its logs.
     var segmentSize = 256 << 10
     var maximumMetadata = 2 << 10
@@ -263,7 +265,7 @@ final class SimulatedNode: @unchecked Sendable {
     func open(_ disk: Disk, _ life: Life) throws -> DeviceLog {
         var configuration = Configuration()
         configuration.workers = WorkerPool { [unowned self, id = disk.id] work in
-            onDisk(id, takes: world.microseconds(Self.work), in: life) { work(.active) }
+            onDisk(id, takes: world.microseconds(jobTime), in: life) { work(.active) }
         }
         configuration.isRotational = number % 2 == 0
         configuration.driver = .manual

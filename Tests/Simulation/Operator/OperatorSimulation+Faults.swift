@@ -14,6 +14,7 @@ extension OperatorSimulation {
             { [self] in $0.pause(for: duration) }, cutOff, fill, pauseDisk, startWithoutDisk, rot, killDisk, killNodes,
         ]
         let kinds = all.filter { _ in world.chance(0.4) }
+        if hasBusyDisks { keepDisksBusy() }
         repeatWhileLoading(every: 200_000...5_000_000) { [self] in
             guard !kinds.isEmpty, case let node = world.pick(nodes), node.running != nil, !node.disks.isEmpty else {
                 return
@@ -81,6 +82,16 @@ extension OperatorSimulation {
         timeline.add("the disks of \(node.name) are nearly full")
         node.setFree(Int64(world.pick(0...100_000)))
         world.after(duration, in: outside) { node.setFree(nil) }
+    }
+
+    /// Each job of a disk is slow, and one pass of the replicators follows the other.
+    private func keepDisksBusy() {
+        repeatWhileLoading(every: 100_000...400_000) { [self] in
+            for node in nodes {
+                node.jobTime = 1_000...300_000
+                node.running?.services.catchUp()
+            }
+        }
     }
 
     private func pauseDisk(of node: SimulatedNode) {
@@ -174,6 +185,7 @@ extension OperatorSimulation {
         timeline.add("the faults end")
         network.healAll()
         for node in nodes {
+            node.jobTime = SimulatedNode.work
             node.mend()
             start(node)
         }

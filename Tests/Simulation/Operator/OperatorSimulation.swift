@@ -21,6 +21,8 @@ package final class OperatorSimulation: SeededRun {
     package let replicas: Int
     /// The only faults are disks that pause in turn, and no request may fail.
     let isCalm: Bool
+    /// Whether the rings change in the middle of the replicators' passes.
+    let hasBusyDisks: Bool
 
     /// The newest map. Its agreement has a simulation of its own.
     private(set) var map: ClusterMap
@@ -64,6 +66,7 @@ package final class OperatorSimulation: SeededRun {
         timeline = Timeline(world, report)
         replicas = world.pick([1, 1, 2, 3, 3])
         isCalm = world.chance(0.06)
+        hasBusyDisks = seed % 8 == 7
         let devices = replicas + (isCalm ? 3 : world.pick([0, 0, 1, 2]))
         var builder = try RingBuilder(partPower: 5, replicas: Double(replicas), minPartHours: 1)
         for id in 0..<devices {
