@@ -54,6 +54,11 @@ package struct LastCopies: Equatable, Sendable {
                 growing.insert(member.device.id)
             }
         }
+        let responding = Set(devices.filter { $0.status?.isSick == false }.map(\.device.id))
+        // Those of a replica that was added and undone are in neither the present nor the previous rings.
+        let mayHaveOthers = devices.contains {
+            leaving.contains($0.device.id) && $0.status.map { $0.misplacedObjects > 0 || map.previous != nil } == true
+        }
         let policies = [nil, nil] + map.policies
         for (index, ring) in map.rings.all.enumerated() where policies[index]?.isRemoved != true {
             let erasure = policies[index]?.erasure
@@ -65,15 +70,18 @@ package struct LastCopies: Equatable, Sendable {
                 let devices = Array(ring.primaries(of: partition))
                 let former = previous.map { Array($0.primaries(of: partition)) } ?? []
                 if index == 1, devices.count(where: inSync.contains) < 2 { leavesListingUnchecked = true }
-                guard !leaving.isDisjoint(with: devices + former) else { continue }
+                let isOrphan = mayHaveOthers && responding.isDisjoint(with: devices + former)
+                guard isOrphan || !leaving.isDisjoint(with: devices + former) else { continue }
                 let replicas = records.primaries(of: partition)
                 func holds(_ device: Int) -> Bool {
                     inSync.contains(device) || growing.contains(device) && former.contains(device)
                 }
                 let copies = replicas.count(where: holds)
+                let isGrowing = former.count == 1 && replicas.count > 1
                 if copies == 0 || devices.count(where: holds) < erasure?.data ?? 1 {
                     loss.gone += 1
-                } else if copies < Quorum(replicas: replicas.count).witnesses {
+                } else if copies < Quorum(replicas: replicas.count).witnesses || isGrowing && !holds(former[0]) {
+                    // A second replica can be in sync before every proxy writes to it.
                     loss.outdated += 1
                 }
             }

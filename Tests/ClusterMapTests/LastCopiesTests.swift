@@ -122,6 +122,34 @@ struct LastCopiesTests {
         #expect(later.previous?.objects[0].version == first.rings.objects[0].version)
     }
 
+    @Test func aDiskThatMayHaveTheCopiesOfALostOneListsThem() throws {
+        let map = try adding("new", to: store(replicas: 1, devices: 2))
+        func gone(missing: Set<Int>) throws -> Int? {
+            let removal = MapChange.removeDevice(id: 1, force: true)
+            return try LastCopies.check(removal, in: map, statuses: statuses(map, missing: missing), force: true)
+                .losses.last?.gone
+        }
+        let ring = map.rings.objects[0]
+        let onFirst = (0..<ring.partitionCount).count { ring.primaries(of: $0).contains(0) }
+        let withAll = try #require(try gone(missing: []))
+        #expect(try gone(missing: [0]) == withAll + onFirst)
+    }
+
+    @Test func aNewSecondReplicaMayLackTheLatestWrites() throws {
+        var map = try store(replicas: 1, devices: 3)
+        var policy = map.policies[0]
+        policy.targetReplicas = 2
+        map = try map.applying(.changePolicy(name: policy.name, policy), id: "more", now: Self.now).map
+        for step in 1...5 where map.rings.objects[0].replicaCount < 2 {
+            map = try map.applying(.settle(version: map.version), id: "\(step)", now: Self.now + step).map
+        }
+        let former = try #require(map.previous?.objects[0])
+        let copies = try LastCopies.check(
+            .removeDevice(id: 0, force: true), in: map, statuses: statuses(map), force: true)
+        #expect(
+            copies.losses.last?.outdated == (0..<former.partitionCount).count { former.primaries(of: $0).contains(0) })
+    }
+
     @Test func refusalsNameTheNextStep() throws {
         let map = try store(replicas: 1, devices: 1)
         let twin = NewDevice(name: map.devices[0].name, path: "/b/data", weight: 100)

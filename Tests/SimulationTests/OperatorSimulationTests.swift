@@ -48,6 +48,7 @@ struct OperatorSimulationTests {
         189_725_515,  // One of two disks is replaced, and the other is removed before its node knows.
         189_725_657,  // A former holder gets its partitions back.
         189_725_669,  // One of three replicas moves twice during a long rebalance.
+        640_002_032,  // The only disk is lost, and the disk with its undone second replica is removed.
     ])
     func seedsThatHaveFailed(seed: UInt64) throws {
         #expect(try OperatorSimulation(seed: seed).brokenPromise()?.description == nil)

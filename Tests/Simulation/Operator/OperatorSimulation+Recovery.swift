@@ -80,8 +80,9 @@ extension OperatorSimulation {
     private func firstProblem() -> String? {
         let node = world.pick(nodes)
         var found: [Int] = []
-        for key in keys {
-            let outcome = call(node) { $0.get(key, newest: true, $1) }
+        // All are read, so that the next advice covers all the damage.
+        let outcomes = keys.map { key in call(node) { $0.get(key, newest: true, $1) } }
+        for (key, outcome) in zip(keys, outcomes) {
             guard case .register(let register)? = outcome else { return "\(key) is \(String(describing: outcome))" }
             observe(key, register.body, isFinal: true)
             found.append(register.body)
