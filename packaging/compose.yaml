@@ -7,7 +7,6 @@ x-environment: &environment
   RINGFORT_ADMIN_ACCESS_KEY: ${ADMIN_ACCESS_KEY:-admin}
   RINGFORT_ADMIN_SECRET_KEY: ${ADMIN_SECRET_KEY:?set it in .env}
   RINGFORT_ADMIN_PASSWORD: ${ADMIN_PASSWORD:-}
-  RINGFORT_ENCRYPT: "true"
 
 x-node: &node
   image: ${IMAGE:?set it in .env to the name of the loaded image}

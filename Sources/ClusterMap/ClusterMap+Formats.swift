@@ -23,6 +23,7 @@ extension ClusterMap {
             throw MapRefusal("\(unknown.name) has just joined, and its version was not checked: try again")
         }
         let hadClasses = isUpgraded
+        if formats < .release1Point1 { encryptsLinks = true }  // It cuts no client off.
         finishedFormats = level
         return !hadClasses && hasMixedClasses
     }

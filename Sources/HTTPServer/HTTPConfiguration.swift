@@ -13,6 +13,8 @@ package struct HTTPConfiguration: Sendable {
     package var encryption: (@Sendable () -> any ChannelHandler)?
     /// Whether an IP address is a reverse proxy whose `X-Forwarded-For` names the client; `nil` trusts none.
     package var isTrustedProxy: (@Sendable (String) -> Bool)?
+    /// Whether the `X-Forwarded-Proto` of an IP address counts.
+    package var trustsScheme: @Sendable (String) -> Bool = { _ in false }
 
     /// From the first byte of a head to its last; then 408.
     package var headTimeout = TimeAmount.seconds(10)

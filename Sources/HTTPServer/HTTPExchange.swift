@@ -39,9 +39,9 @@ package final class HTTPExchange: @unchecked Sendable {
         return ForwardedFor.client(of: forwarding.head, peer: peer, isTrusted: forwarding.isTrusted)
     }
 
-    /// Whether `X-Forwarded-Proto` counts: from trusted proxies only, or from anyone if the listener has none.
+    /// Whether `X-Forwarded-Proto` counts. False when the connection is gone.
     package var trustsForwardedScheme: Bool {
-        forwarding.map { peer?.ipAddress.map($0.isTrusted) ?? false } ?? true
+        peer?.ipAddress.flatMap { active?.loop.configuration.trustsScheme($0) } ?? false
     }
 
     /// Whether nobody between the client and this server can read along. False when the connection is gone.

@@ -62,11 +62,17 @@ struct Ringfort: ParsableCommand {
             CommandGroup(name: "Separate process", subcommands: [StorageCommand.self, ProxyCommand.self]),
         ])
 
+    private static let secretOptions: Set = [
+        "--admin-password", "--admin-secret-key", "--bucket-key", "--key", "--metrics-token", "--peer-secret",
+        "--secret-key", "--token", "--cloud-database",
+    ]
+
     static func main() {
         CryptographyLibrary.staysUntilTheEnd()
         // Without root, Dispatch logs that it cannot raise a thread's priority.
         setenv("LIBDISPATCH_LOG", "NO", 0)
         var isServing = false
+        ProcessEnvironment.hideValues(of: secretOptions)
         do {
             var command = try parseWithEnvironment()
             isServing = command is any ServingCommand

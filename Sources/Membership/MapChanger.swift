@@ -160,8 +160,8 @@ package struct MapChanger {
     /// A node that others can't reach would take partitions and serve none.
     private func checkReachable(_ node: MapNode) throws {
         let others = (service.map?.nodes ?? []).filter { $0.id != node.id }
-        let isLocal = Self.isLoopback(node.host)
-        if let other = others.first(where: { Self.isLoopback($0.host) != isLocal }) {
+        let isLocal = AddressRange.isLoopback(node.host)
+        if let other = others.first(where: { AddressRange.isLoopback($0.host) != isLocal }) {
             throw MapRefusal(
                 isLocal
                     ? "\(node.host) is an address of the node's own machine, but node \(other.name) is at \(other.host): "
@@ -193,9 +193,6 @@ package struct MapChanger {
         }
     }
 
-    static func isLoopback(_ host: String) -> Bool {
-        host == "localhost" || host == "::1" || host.hasPrefix("127.")
-    }
 }
 
 /// One attempt to decide the next map: asks the members, feeds their answers to the decision. Blocks.

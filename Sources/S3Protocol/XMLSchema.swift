@@ -203,13 +203,14 @@ package struct XMLSchema: Sendable {
     private static func tag(_ name: [UInt8]) -> String { "<\(String(decoding: name.prefix(100), as: UTF8.self))>" }
 
     private static func malformed(_ element: XMLElement, _ cause: String) -> S3Error {
-        S3Error(.malformedXML, "\(tag(element.name)) at line \(element.line) \(cause)")
+        // An element that was made from JSON has no line.
+        S3Error(.malformedXML, "\(tag(element.name))\(element.line > 0 ? " at line \(element.line)" : "") \(cause)")
     }
 }
 
 extension S3Error {
     /// Returns the error with the rule that it is about added to its message.
     func located(in rule: XMLElement, number: Int) -> S3Error {
-        S3Error(code, "\(message) (rule \(number), line \(rule.line))", details: details)
+        S3Error(code, "\(message) (rule \(number)\(rule.line > 0 ? ", line \(rule.line)" : ""))", details: details)
     }
 }

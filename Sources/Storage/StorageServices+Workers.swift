@@ -1,4 +1,5 @@
 internal import ContainerServer
+internal import Daemon
 internal import NIOCore
 internal import Proxy
 internal import Ring
@@ -106,14 +107,41 @@ extension StorageServices {
             let pages = RuleWorker.items.map {
                 containers.containers(on: device, from: first, withItem: $0, limit: 64, eventLoop: eventLoop)
             }
-            // A bucket can come more than once, which does no harm.
-            return EventLoopFuture.whenAllSucceed(pages, on: eventLoop).map { pages in
-                (tables: pages.flatMap { $0.tables }, next: pages.compactMap { $0.next }.min())
-            }
+            return merged(pages, on: eventLoop)
         }
         return RuleWorker(
             eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
             timestamps: surroundings.timestamps, source: source)
+    }
+
+    static func upgrades(
+        of containers: ContainerServer, _ rings: CurrentRings, _ times: ReplicationTimes, _ surroundings: Surroundings,
+        isInMinIOsPlace: @escaping @Sendable () -> Bool
+    ) -> UpgradeWorker {
+        let eventLoop = surroundings.group.next()
+        let source = TableSource(containers, rings, surroundings) { device, first in
+            let isMinIO = isInMinIOsPlace()
+            let pages = (rings.now.formats < .release1Point1 ? [] : [TableKind.account, .container]).map { kind in
+                containers.tables(
+                    kind, on: device, from: first, selectedAs: "upgrade \(isMinIO)", limit: 64, eventLoop: eventLoop
+                ) {
+                    UpgradeWorker.concerns($0, isInMinIOsPlace: isMinIO)
+                }
+            }
+            return merged(pages, on: eventLoop)
+        }
+        return UpgradeWorker(
+            eventLoop: eventLoop, workers: surroundings.workers, interval: times.interval,
+            timestamps: surroundings.timestamps, source: source)
+    }
+
+    /// A table can come more than once, which does no harm.
+    private static func merged(
+        _ pages: [EventLoopFuture<(tables: [TableHead], next: PathHash?)>], on eventLoop: any EventLoop
+    ) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)> {
+        EventLoopFuture.whenAllSucceed(pages, on: eventLoop).map { pages in
+            (tables: pages.flatMap { $0.tables }, next: pages.compactMap { $0.next }.min())
+        }
     }
 
     static func sharder(

@@ -51,12 +51,13 @@ package final class StorageServices: Sendable {
     private let expirer: Expirer
     private let reaper: AccountReaper
     private let sync: ContainerSync
-    private let subjects = Mutex<PolicySubjects?>(nil)
+    private let subjects = KnownSubjects()
     private let sweeper: UploadSweeper
     private let lifecycle: LifecycleWorker
     private let notifications: NotificationWorker
     private let inventory: InventoryWorker
     private let rules: RuleWorker
+    private let upgrades: UpgradeWorker
     private let sharder: ShardWorker
     private let containers: ContainerServer
     package let bucketReplication: ReplicationWorker
@@ -196,6 +197,9 @@ package final class StorageServices: Sendable {
         bucketReplication = Self.bucketReplication(of: containers, rings, times, surroundings)
         sharder = Self.sharder(of: containers, sharderRings, times, surroundings)
         rules = Self.rules(of: containers, rings, times, surroundings)
+        upgrades = Self.upgrades(of: containers, rings, times, surroundings) { [subjects, clock = surroundings.clock] in
+            subjects.value.withLock { $0 }?.hasMinIORoot(now: UInt64(clamping: clock.seconds)) ?? false
+        }
         self.containers = containers
         containers.use { [sharder] in sharder.forward($0) }
         reporter = AccountReporter(
@@ -209,13 +213,14 @@ package final class StorageServices: Sendable {
 
     /// What operators have set for the proxies counts for workers too.
     package func use(_ settings: ProxySettings?, users: () -> UserDirectory? = { nil }) {
-        let known = subjects.withLock { $0 } ?? users().map { PolicySubjects($0) }
-        subjects.withLock { $0 = known }
+        let known = subjects.value.withLock { $0 } ?? users().map { PolicySubjects($0) }
+        subjects.value.withLock { $0 = known }
         sync.use(settings, subjects: known)
         notifications.use(settings, subjects: known)
         lifecycle.use(settings, subjects: known)
         inventory.use(settings, subjects: known)
         rules.use(known)
+        upgrades.use(known)
         bucketReplication.use(settings, subjects: known)
     }
 
@@ -224,7 +229,7 @@ package final class StorageServices: Sendable {
         [
             updater.control, replicator.control, tableReplicator.control, expirer.control, reaper.control, sync.control,
             sweeper.control, lifecycle.control, notifications.control, inventory.control, bucketReplication.control,
-            sharder.control, rules.control,
+            sharder.control, rules.control, upgrades.control,
         ]
     }
 
@@ -243,6 +248,7 @@ package final class StorageServices: Sendable {
         notifications.start()
         inventory.start()
         rules.start()
+        upgrades.start()
         bucketReplication.start()
         sharder.start()
         if startsBehind {
@@ -272,6 +278,7 @@ package final class StorageServices: Sendable {
         notifications.stop()
         inventory.stop()
         rules.stop()
+        upgrades.stop()
         bucketReplication.stop()
         sharder.stop()
         containers.use(forwarder: nil)
@@ -291,4 +298,9 @@ package final class StorageServices: Sendable {
         catchUp()
         retries.begin()
     }
+}
+
+/// The users, once they have been read.
+private final class KnownSubjects: Sendable {
+    let value = Mutex<PolicySubjects?>(nil)
 }

@@ -191,16 +191,37 @@ private func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
 
     @Test(arguments: ["test:ann", "token/1", "links/test"])
     func aLinkKeyEndsWithItsMakerButLaterOnesCount(revoked: String) throws {
-        let (key, storage, maker) = (bytes("k"), bytes("AUTH_test"), CredentialChain(["token/1", "test:ann"]))
-        func note() -> [UInt8] { users.note(forLinkKey: key, account: storage, container: [], madeBy: maker, now: 10) }
-        func isValid(_ note: [UInt8]?) -> Bool {
-            users.check(linkKey: key, note: note, account: storage, container: [], now: 10).isValid
-        }
+        let maker = CredentialChain(["token/1", "test:ann"])
+        func note() -> [UInt8] { users.note(for: link(), madeBy: maker, namesMaker: true, now: 10) }
+        func isValid(_ note: [UInt8]?) -> Bool { users.check(link(note), now: 10).isValid }
         let first = note()
         #expect(isValid(first) && isValid(nil))
         try revoke(revoked)
         #expect(!isValid(first) && isValid(note()))
         #expect(isValid(nil) == (revoked != "links/test"))
+    }
+
+    private func link(_ note: [UInt8]? = nil) -> LinkKey {
+        LinkKey(bytes("the key"), account: bytes("AUTH_test"), container: [], note: note)
+    }
+
+    @Test func aLinkKeyEndsWithItsUserAndNoNamesakeRevivesIt() throws {
+        let key = link(users.note(for: link(), madeBy: CredentialChain(["test:ann"]), namesMaker: true, now: 10))
+        #expect(users.check(key, now: 10).isValid)
+        try users.edit { file throws(UserFile.Failure) in try file.remove(account: account, name: ann, now: 6) }
+        #expect(!users.check(key, now: 10).isValid)
+        try users.edit { file throws(UserFile.Failure) in
+            try file.add(account: account, name: ann, key: bytes("secret"), roles: [], now: 7)
+        }
+        #expect(!users.check(key, now: 10).isValid)
+    }
+
+    @Test func aStoredLinkKeyIsEncryptedAndAPlainOneIsStillRead() throws {
+        let stored = try users.encrypted(link())
+        #expect(!stored.contains(bytes("the key")) && LinkKey.isEncrypted(stored))
+        #expect(try stored == users.encrypted(link()))
+        #expect(users.linkKey(stored: stored) == bytes("the key") && users.linkKey(stored: bytes("a")) == bytes("a"))
+        #expect(users.linkKey(stored: stored.dropLast()) == nil)
     }
 
     @Test func aShareLinkOutlastsASignOutButNotItsMaker() throws {

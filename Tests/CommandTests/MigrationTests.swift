@@ -178,6 +178,7 @@ struct MigrationTests {
         for name in ["p", "p/*", "payroll", "payroll/*", "payroll*"] {
             #expect(try !opens(#""Resource":"arn:aws:s3:::\#(name)""#), "\(name)")
         }
+        #expect(try !opens(#""Action":["s3:ListAllMyBuckets"],"Resource":"arn:aws:s3:::*""#))
         #expect(try opens(#""NotResource":"arn:aws:s3:::other""#) && PolicyStatements.unlimited.mayOpen("pay"))
     }
 

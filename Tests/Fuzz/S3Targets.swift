@@ -97,7 +97,7 @@ func policy(_ input: [UInt8]) {
             check(hasDenials || question.budget.isExhausted, "only a Deny denies")
         }
     }
-    for text in Set([text, MinIOPolicy.translate(bucketPolicy: text, account: account)]) {
+    for text in Set([text, MinIOPolicy.translate(bucketPolicy: text, account: account, .withVersions)]) {
         guard let policy = try? BucketPolicy(stored: text, bucket: bucket) else { continue }
         checkVerdicts(hasDenials: policy.hasDenials, policy.judge)
         _ = (policy.isPublic, policy.named, policy.problem)

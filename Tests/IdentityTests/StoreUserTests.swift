@@ -143,10 +143,41 @@ private final class Seconds: Sendable {
         #expect(token() == nil)
     }
 
-    @Test func aLocalUserOfTheSameNameIsSomebodyElse() throws {
-        try grantRole()
-        try ask("POST", ["users"], ["user": ["name": "lab:bea", "password": "local"]])
-        #expect(token("local") != nil && token("local", inProject: true) == nil && token(inProject: true) != nil)
+    @Test func aLocalUserCannotTakeTheName() throws {
+        let other = try ask("POST", ["users"], ["user": ["name": "lab:carl"]])?["user"]?["id"]?.string ?? ""
+        for (method, path) in [("POST", ["users"]), ("PATCH", ["users", other])] {
+            let fault = #expect(throws: Fault.self) { try ask(method, path, ["user": ["name": "lab:bea"]]) }
+            #expect(fault?.status == 409)
+        }
+    }
+
+    @Test func hashesAreEncryptedAlsoThoseOfAnEarlierRelease() throws {
+        func stored() throws -> String {
+            try identity.database.read { try $0.row("SELECT password FROM user WHERE name = 'admin'") }?.text(
+                "password") ?? ""
+        }
+        #expect(try !stored().contains("scrypt") && identity.hashes.isRight("admin's", for: stored()))
+        let plain = try Password.hash("old", cost: 8)
+        _ = try identity.database.write {
+            try $0.run("UPDATE user SET password = ? WHERE name = 'admin'", [.text(plain)])
+        }
+        #expect(identity.hashes.isRight("old", for: plain))
+        while try !identity.hashes.encryptPlain(in: identity.database) {}
+        #expect(try !stored().contains("scrypt") && identity.hashes.isRight("old", for: stored()))
+        #expect(try !identity.hashes.isRight("new", for: stored()) && !identity.hashes.isRight("", for: nil))
+    }
+
+    @Test func aDeletedUsersLinkKeysEnd() throws {
+        let makers = LinkKeyMakers(users: identity.storeUsers)
+        let id = try ask("POST", ["users"], ["user": ["name": "carl"]])?["user"]?["id"]?.string ?? ""
+        var key = LinkKey(bytes("k"), account: bytes("AUTH_admin"), container: [])
+        try makers.endKeysOfDeletedUsers()
+        key.note = users.note(for: key, madeBy: CredentialChain(["token/1", "user/\(id)"]), namesMaker: true, now: now)
+        try makers.endKeysOfDeletedUsers()
+        #expect(users.check(key, now: now).isValid)
+        try ask("DELETE", ["users", id])
+        try makers.endKeysOfDeletedUsers()
+        #expect(!users.check(key, now: now).isValid)
     }
 
     @Test func anOutdatedNodeUndoesNothing() throws {

@@ -52,7 +52,7 @@ import Testing
             for number in 0..<10 { unlink("\(directory)/\(number)") }
             rmdir(directory)
         }
-        let keys = try FernetKeys(directory: directory)
+        let keys = try FernetKeys(directory: KeyDirectory(directory))
         var texts: [String] = []
         let scopes: [Token.Scope] = [
             .nothing, .project("admin"), .project("0123456789abcdef0123456789abcdef"), .domain("default"), .system,
@@ -89,7 +89,7 @@ import Testing
         }
         // The next rotation opens them still, the third one no more.
         for rotation in 1...3 {
-            try FernetKeys.rotate(directory: directory, endsTokens: true)
+            try FernetKeys.rotate(directory: KeyDirectory(directory), endsTokens: true)
             let opened = Token(texts[0].utf8, keys, now: 1_700_000_001 + Int64(rotation))
             #expect((opened != nil) == (rotation < 2), "rotation \(rotation)")
         }
@@ -103,12 +103,12 @@ import Testing
             for number in 0...3 { unlink("\(directory)/\(number)") }
             rmdir(directory)
         }
-        _ = try FernetKeys(directory: directory)
-        try FernetKeys.rotate(directory: directory)
+        _ = try FernetKeys(directory: KeyDirectory(directory))
+        try FernetKeys.rotate(directory: KeyDirectory(directory))
         // The first key was in use a moment ago.
-        #expect(throws: FernetKeys.Damaged.self) { try FernetKeys.rotate(directory: directory) }
+        #expect(throws: FernetKeys.Damaged.self) { try FernetKeys.rotate(directory: KeyDirectory(directory)) }
         #expect(access("\(directory)/1", F_OK) == 0 && access("\(directory)/3", F_OK) != 0)
-        try FernetKeys.rotate(directory: directory, endsTokens: true)
+        try FernetKeys.rotate(directory: KeyDirectory(directory), endsTokens: true)
         #expect(access("\(directory)/1", F_OK) != 0 && access("\(directory)/3", F_OK) == 0)
     }
 

@@ -23,7 +23,8 @@ import Testing
     }
 
     private func bucket(_ statements: String...) throws -> BucketPolicy {
-        let text = MinIOPolicy.translate(bucketPolicy: Self.document(statements), account: Array("AUTH_a".utf8))
+        let text = MinIOPolicy.translate(
+            bucketPolicy: Self.document(statements), account: Array("AUTH_a".utf8), .strict)
         return try BucketPolicy(text, bucket: Array("b".utf8))
     }
 
@@ -42,6 +43,28 @@ import Testing
         #expect(denied.judge(ask("s3:DeleteObjectVersion", "b/k")) == .denied)
         let inverse = try user(#"{"Effect":"Allow","NotAction":"s3:GetObject","Resource":"*"}"#)
         #expect(inverse.judge(ask("s3:GetObjectVersion", "b/k")) == .silent)
+    }
+
+    @Test func anActionForVersionsAloneGrantsNothing() throws {
+        let policy = try user(Self.statement("Allow", "s3:DeleteObjectVersion", "b/*"))
+        #expect(policy.judge(ask("s3:DeleteObjectVersion", "b/k")) == .silent)
+    }
+
+    @Test func aDenialSparesSignedRequestsOnce() throws {
+        let given = Self.document([Self.statement("Deny", "s3:GetObject", "b/*", #","Principal":"*""#)])
+        let text = MinIOPolicy.translate(bucketPolicy: given, account: [], .anonymous)
+        #expect(MinIOPolicy.translate(bucketPolicy: text, account: [], .anonymous) == text)
+        #expect(try !BucketPolicy(text, bucket: Array("b".utf8)).deniesSignedRequests)
+        #expect(try BucketPolicy(given, bucket: Array("b".utf8)).deniesSignedRequests)
+    }
+
+    @Test func whatIsStricterHereIsNamed() {
+        func differences(_ statement: String) -> [String] {
+            MinIOPolicy.differences(in: Self.document([statement]), ofUser: true)
+        }
+        #expect(differences(Self.all) == [] && differences(Self.statement("Deny", "s3:*", "b/*")) == [])
+        #expect(differences(Self.statement("Allow", "s3:*", "b/${ldap:user}/*")) == ["ldap:user cannot be evaluated"])
+        #expect(differences(Self.statement("Deny", "s3:ListBucket", "b")).count == 1)
     }
 
     @Test func theObjectsOfABucketIncludeTheBucketAndNothingElse() throws {
@@ -80,7 +103,7 @@ import Testing
     @Test func aBucketsPolicyOnlyGetsStricter() throws {
         let (anybody, named) = (#","Principal":{"AWS":["*"]}"#, #","Principal":{"AWS":["arn:aws:iam:::user/alice"]}"#)
         let download = Self.document([Self.statement("Allow", "s3:GetObject", "b/*", anybody)])
-        #expect(MinIOPolicy.translate(bucketPolicy: download, account: []) == download)
+        #expect(MinIOPolicy.translate(bucketPolicy: download, account: [], .anonymous) == download)
         let question = ask("s3:GetObjectVersion", "b/k")
         #expect(try bucket(Self.statement("Deny", "s3:GetObject", "b/*", anybody)).judge(question) == .denied)
         #expect(try bucket(Self.statement("Allow", "s3:*", "b/*", named)).judge(question) == .silent)

@@ -32,8 +32,8 @@ class Target:
 
 
 def measure(options, figures):
-    store, cluster = Store(), Cluster(proxies=2, replicate_every=3600)
-    private = Cluster(proxies=2, replicate_every=3600, options=["--encrypt"])
+    store, cluster = Store(), Cluster(proxies=2, replicate_every=3600, options=["--no-encrypt"])
+    private = Cluster(proxies=2, replicate_every=3600)
     try:
         single = Target(store.start().client(), [store.port])
         several = Target(cluster.start().client(), [proxy.port for proxy in cluster.proxies])

@@ -6,6 +6,13 @@ extension AddressRange {
         "fc00::/7", "fe80::/10", "fec0::/10", "ff00::/8",
     ].compactMap { AddressRange($0) }
 
+    private static let loopbackNetworks = ["127.0.0.0/8", "::1"].compactMap { AddressRange($0) }
+
+    /// Whether a host's name or numeric address stands for this machine alone.
+    package static func isLoopback(_ host: String) -> Bool {
+        host == "localhost" || loopbackNetworks.contains { $0.contains(host) }
+    }
+
     /// Whether a numeric address is public or in one of `allowed`: the rule for connecting to URLs that users choose.
     /// An address that cannot be parsed, such as one with a zone, is neither.
     package static func isPublic(_ address: String, orIn allowed: [AddressRange]) -> Bool {

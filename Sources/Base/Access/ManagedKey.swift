@@ -28,8 +28,8 @@ package struct ManagedKey: Equatable, Sendable {
 
 /// What the store asks the key manager for.
 package enum KeyQuery: Hashable, Sendable {
-    /// For a write: the key that a client has named, in the account of the bucket.
-    case newest(account: [UInt8], name: [UInt8])
+    /// For a write: the key that a client has named, in the account of the bucket. With `creates`, it may be new.
+    case newest(account: [UInt8], name: [UInt8], creates: Bool = false)
     /// For a read.
     case version(Int, of: String)
 }
@@ -49,7 +49,7 @@ package enum KeyRefusal: String, Error, CaseIterable, Sendable {
     /// For clients of both APIs.
     package var message: String {
         switch self {
-        case .unknown: "The bucket's project has no such encryption key."
+        case .unknown: "The bucket's project has no such encryption key. `ringfort kms create` makes one."
         case .unsuitable:
             "The key must be a secret of the bucket's project: 32 binary bytes, not private, without an expiration."
         case .disabled: "The encryption key is disabled."

@@ -71,6 +71,7 @@ package final class UserDirectory: TokenVerifier {
     private let signer: MessageAuthenticator
     let sessions: SealedBox
     let linkSigner: MessageAuthenticator
+    let linkKeys: SealedBox
     private let recoveryKeys: BucketRecoveryKeys
     package let ledger = CredentialLedger()
     private let lifetime: UInt64
@@ -97,6 +98,7 @@ package final class UserDirectory: TokenVerifier {
         signer = MessageAuthenticator(key: clusterKey.derive("v1 tokens"))
         sessions = SealedBox(key: clusterKey.derive("sessions"))
         linkSigner = MessageAuthenticator(key: clusterKey.derive("links"))
+        linkKeys = clusterKey.box("link keys")
         recoveryKeys = BucketRecoveryKeys(clusterKey: clusterKey)
         lifetime = UInt64(clamping: max(1, tokenLifetime.components.seconds))
         let version = try store.version()

@@ -98,7 +98,9 @@ package struct UserFile: Sendable {
             case .wrongClusterKey(let line): "the key in line \(line) belongs to another cluster or user"
             case .tooManyUsers: "there are \(UserFile.maximumUsers) users at most, recently removed ones included"
             case .tooLarge: "the users file is too large"
-            case .badName: "not a name for a user"
+            case .badName:
+                "a name of a user, group, role or policy has 1 to \(UserFile.maximumNameLength) bytes, no blanks, "
+                    + "none of :,/% and no leading period"
             case .badKey: "not a key: 1 to \(UserFile.maximumKeyLength) printable characters"
             case .userExists: "there is such a user"
             case .noSuchUser: "there is no such user"

@@ -115,7 +115,17 @@ package struct SealedBox: Sendable {
     }
 
     package func seal(_ message: [UInt8], context: [UInt8]) throws(CryptographyError) -> [UInt8] {
-        let nonce = try RandomBytes.make(Self.nonceLength)
+        try seal(message, context: context, nonce: RandomBytes.make(Self.nonceLength))
+    }
+
+    /// For a result that is the same each time.
+    ///
+    /// - Parameter code: a `MessageAuthenticator`'s code of the message and the context, under another key.
+    package func seal(_ message: [UInt8], context: [UInt8], code: [UInt8]) throws(CryptographyError) -> [UInt8] {
+        try seal(message, context: context, nonce: Array(code.prefix(Self.nonceLength)))
+    }
+
+    private func seal(_ message: [UInt8], context: [UInt8], nonce: [UInt8]) throws(CryptographyError) -> [UInt8] {
         guard let cipher = EVP_CIPHER_CTX_new() else { throw .sealingFailed }
         defer { EVP_CIPHER_CTX_free(cipher) }
         var output = [UInt8](repeating: 0, count: message.count)

@@ -68,31 +68,23 @@ struct CloudAccessOptions: ParsableArguments {
 }
 
 extension CloudSession {
-    private static let maxFileBytes = 64 << 10
-
     /// Signs in as the administrator of the node in `directory`.
     package static func signIn(openrcIn directory: String) throws -> CloudSession {
-        let variables = try exports(in: directory + "/openrc")
+        let variables = try exports(in: ClusterDirectory(directory))
         var credentials = try CloudCredentials { variables[$0] }
         credentials.operatorHeaders = ClusterDirectory(directory).operatorHeaders
         return try CloudSession(credentials)
     }
 
     /// The variables of a file that a node has written.
-    private static func exports(in path: String) throws -> [String: String] {
+    private static func exports(in directory: ClusterDirectory) throws -> [String: String] {
+        let path = directory.file("openrc")
         guard access(path, R_OK) == 0 || errno != EACCES else {
             throw CommandError("cannot read \(path). Run the command with sudo, or set the OS_* variables.")
         }
-        guard let bytes = try AtomicFile.read(path, limit: maxFileBytes) else {
+        guard let variables = try directory.exportedVariables(in: "openrc") else {
             throw CommandError(
                 "\(path) does not exist. Pass --data DIR of a node with cloud services, or set the OS_* variables.")
-        }
-        var variables: [String: String] = [:]
-        for line in SavedText.utf8(bytes).split(separator: 10) where line.starts(with: "export ".utf8) {
-            let assignment = line.dropFirst("export ".count)
-            let name = assignment.prefix { $0 != UInt8(ascii: "=") }
-            let value = Quoting.unquoted(Array(assignment.dropFirst(name.count + 1)))
-            variables[String(decoding: name, as: UTF8.self)] = String(decoding: value, as: UTF8.self)
         }
         return variables
     }

@@ -31,6 +31,7 @@ struct LoginCommand: ParsableCommand {
     var fingerprint: String?
     @Option(help: "Save the login under this name. The first is called default, and others USER@HOST.")
     var name: String?
+    @Flag(help: "Send the password to an http URL on another machine.") var allowHttp = false
     @Flag(help: "List the saved logins.") var list = false
     @Option(help: ArgumentHelp("Choose the saved login that commands use.", valueName: "name"), completion: .logins)
     var use: String?
@@ -70,6 +71,7 @@ struct LoginCommand: ParsableCommand {
         login.project = project
         login.authorityFile = caFile
         login.fingerprint = fingerprint
+        login.allowsHTTP = allowHttp
         return try login.run()
     }
 }

@@ -69,7 +69,7 @@ struct AlertCommand: ParsableCommand {
 
         private func channel() throws -> AlertChannel {
             func read(_ file: String) throws -> String {
-                try CommandEnvironment.contents(ofFile: file == "-" ? "/dev/stdin" : file)
+                try ProcessEnvironment.contents(ofFile: file == "-" ? "/dev/stdin" : file)
             }
             let usesOAuth = [oauthUrl, oauthClient, oauthSecretFile, oauthScope].contains { $0 != nil }
             let mailOptions = [smtp, from, to.first, user, passwordFile, helo]

@@ -51,7 +51,7 @@ struct BenchEndpointOptions: ParsableArguments {
             throw ValidationError("The endpoint must be an http or https URL without credentials, a path or a query.")
         }
         guard let accessKey = accessKey ?? variable("AWS_ACCESS_KEY_ID"),
-            let secret = try secretFile.map(CommandEnvironment.contents(ofFile:)) ?? variable("AWS_SECRET_ACCESS_KEY")
+            let secret = try secretFile.map(ProcessEnvironment.contents(ofFile:)) ?? variable("AWS_SECRET_ACCESS_KEY")
         else {
             throw ValidationError(
                 "No keys: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or pass --access-key and --secret-key-file.")
@@ -73,11 +73,8 @@ struct BenchEndpointOptions: ParsableArguments {
     }
 
     private static func credentials(in directory: String) throws -> [String: String] {
-        var values: [String: String] = [:]
-        for line in try CommandEnvironment.contents(ofFile: directory + "/credentials.env").split(separator: "\n") {
-            let parts = line.trimmingPrefix("export ").split(separator: "=", maxSplits: 1)
-            guard parts.count == 2 else { continue }
-            values[String(parts[0])] = String(decoding: Quoting.unquoted(Array(parts[1].utf8)), as: UTF8.self)
+        guard let values = try ClusterDirectory(directory).exportedVariables(in: "credentials.env") else {
+            throw CommandError("\(directory)/credentials.env does not exist")
         }
         return values
     }

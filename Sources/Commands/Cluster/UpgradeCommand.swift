@@ -1,3 +1,4 @@
+import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
@@ -44,11 +45,13 @@ struct UpgradeCommand: ParsableCommand {
             }
             print("")
             if status.isFinished { return print(UpgradeCommand.finished) }
-            print("The upgrade to \(FormatLevel.current) is not finished. You can roll back to \(status.formats).")
-            if status.formats < .release1 {
-                print("That release accepts sessions, links and signed-out tokens that you have revoked with this one.")
+            print(
+                "The upgrade to \(FormatLevel.current) is not finished. You can roll back to \(status.rollbackTarget).")
+            if status.rollbackTarget != status.formats {
+                print(
+                    "Do not go back further: \(status.formats) would accept sessions and links that have been revoked.")
             }
-            if status.formats == .original, status.nodes.contains(where: \.node.hasCloudPort) {
+            if status.rollbackTarget == .original, status.nodes.contains(where: \.node.hasCloudPort) {
                 print("For that, the OpenStack services need the backup of their tables from before the upgrade.")
             }
             print(UpgradeCommand.advice(status.obstacles))
@@ -124,7 +127,11 @@ struct UpgradeCommand: ParsableCommand {
     private static func status(_ options: RunningStoreOptions) throws -> UpgradeStatus {
         try options.ask { client in
             let map = try client.newestMap()
-            return UpgradeStatus(formats: map.formats, nodes: try NodeView.all(map, client))
+            var status = UpgradeStatus(formats: map.formats, nodes: try NodeView.all(map, client))
+            let directory = ClusterDirectory(options.data)
+            status.hasRevocations =
+                try map.formats < .release1 && directory.users(directory.open()).load().hasRevocations
+            return status
         }
     }
 }

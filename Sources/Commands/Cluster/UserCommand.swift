@@ -42,6 +42,23 @@ struct UserCommand: ParsableCommand {
         var auditedAccount: [UInt8]? { AllUsers.StoreName(text).map { StorageAccount.name(of: $0.account) } }
     }
 
+    /// The key (password) that a user is to have.
+    struct KeyOptions: ParsableArguments {
+        @Option(help: "The user's key (password).") var key: String?
+        @Option(
+            help: ArgumentHelp("Read the key from a file; - is standard input.", valueName: "file"), completion: .file()
+        )
+        var keyFile: String?
+
+        func validate() throws {
+            guard key == nil || keyFile == nil else { throw ValidationError("give either --key or --key-file") }
+        }
+
+        func read() throws -> String? {
+            try keyFile.map { try ProcessEnvironment.contents(ofFile: $0 == "-" ? "/dev/stdin" : $0) } ?? key
+        }
+    }
+
     struct Add: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "create",
@@ -57,14 +74,14 @@ struct UserCommand: ParsableCommand {
                 """)
         @OptionGroup var options: AdminOptions
         @Argument(help: Name.help) var name: Name
-        @Option(help: "The user's key (password).") var key: String?
+        @OptionGroup var key: KeyOptions
         @Option(name: .customLong("role"), help: "A role; repeat for several.") var roles: [String] = []
         @Option(help: "The project in which a user of the identity service gets the roles, or else member.")
         var project: String?
         @Option(help: "The domain of a user of the identity service.") var domain: String?
 
         func run() throws {
-            let request = AddUser(name: name.text, key: key, roles: roles, project: project, domain: domain)
+            let request = AddUser(name: name.text, key: try key.read(), roles: roles, project: project, domain: domain)
             if let problem = request.problem { throw ValidationError(problem) }
             try options.show(request)
         }
@@ -100,9 +117,9 @@ struct UserCommand: ParsableCommand {
                 """)
         @OptionGroup var options: AdminOptions
         @Argument(help: Name.help) var name: Name
-        @Option(help: "The new key.") var key: String?
+        @OptionGroup var key: KeyOptions
 
-        func run() throws { try options.show(SetUserKey(name: name.text, key: key)) }
+        func run() throws { try options.show(SetUserKey(name: name.text, key: key.read())) }
     }
 
     struct Disable: ParsableCommand {

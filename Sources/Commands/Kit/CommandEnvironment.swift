@@ -31,7 +31,6 @@ package struct CommandEnvironment {
         """
     package static let joinURLVariable = "RINGFORT_JOIN_URL"
     private static let prefix = "RINGFORT_"
-    private static let maxFileSize = 1 << 16
 
     /// Only `commands` take options from the environment. An option on the command line overrides its variable.
     package init(arguments given: [String], commands: [any ParsableCommand.Type]) throws {
@@ -74,20 +73,9 @@ package struct CommandEnvironment {
         }
         guard let path = read(variable + "_FILE") else { return read(variable) }
         guard read(variable) == nil else { throw CommandError("set either \(variable) or \(variable)_FILE, not both") }
-        do { return try contents(ofFile: path) } catch { throw CommandError("\(variable)_FILE: \(error)") }
-    }
-
-    /// Reads a one-line file, such as a secret, without a byte order mark or its final line break.
-    package static func contents(ofFile path: String) throws -> String {
-        guard let saved = try FileOwner.asCaller({ try AtomicFile.read(path, limit: maxFileSize) }) else {
-            throw CommandError("\(path) does not exist")
+        do { return try ProcessEnvironment.contents(ofFile: path) } catch {
+            throw CommandError("\(variable)_FILE: \(error)")
         }
-        var bytes = SavedText.utf8(saved)
-        while bytes.last == 10 || bytes.last == 13 { bytes.removeLast() }
-        guard !bytes.isEmpty, let text = String(validating: bytes, as: UTF8.self) else {
-            throw CommandError("\(path) is empty or is not UTF-8 text")
-        }
-        return text
     }
 
     /// The `RINGFORT_*` variables that name no option, probably because of a typing mistake.
@@ -132,7 +120,7 @@ package struct CommandEnvironment {
     private static func overridden(by arguments: [String]) -> Set<String> {
         let rivals = [
             "no-tls": ["tls", "tls-cert", "tls-key"], "tls": ["no-tls"], "tls-cert": ["tls", "no-tls"],
-            "device": ["devices"], "devices": ["device"],
+            "device": ["devices"], "devices": ["device"], "encrypt": ["no-encrypt"], "no-encrypt": ["encrypt"],
         ]
         let names = arguments.filter { $0.hasPrefix("--") }.map { argument in
             String(argument.dropFirst(2).prefix { $0 != "=" })
@@ -157,12 +145,5 @@ package struct CommandEnvironment {
         case "false", "no", "off", "0": false
         default: throw CommandError("\(variable) must be true or false")
         }
-    }
-}
-
-extension Substring {
-    /// Without white space at either end.
-    package var withoutSpaces: String {
-        String(drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
     }
 }

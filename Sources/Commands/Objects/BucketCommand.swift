@@ -26,7 +26,7 @@ enum BucketCommand {
             let bucket = Bucket(name, client)
             let quota = try settings.quotaAccess(to: bucket)
             try settings.rules.confirmLock(of: bucket, present: nil, settings.confirmation)
-            try bucket.create(withLock: settings.rules.lock != nil)
+            try bucket.create(withLock: settings.rules.lock != nil, dialect: settings.dialect)
             do { try settings.apply(to: bucket, quota) } catch {
                 throw CommandError("the bucket \(bucket.name) was created, but not configured: \(error)")
             }
@@ -185,6 +185,9 @@ enum BucketCommand {
         }
         if let isPublic = try bucket.isPublic() {
             rows.append(("Public", isPublic ? "on" : "off", JSONMember("public", .bool(isPublic))))
+        }
+        if let dialect = try bucket.dialect()?.rawValue, dialect != "s3" {
+            rows.append(("Dialect", dialect, JSONMember("dialect", .string(dialect))))
         }
         rows += try ruleRows(of: BucketConfiguration(of: bucket), json: json)
         // A login's keys work even while the identity service cannot be reached.

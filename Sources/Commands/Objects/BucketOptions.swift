@@ -1,5 +1,6 @@
 import ArgumentParser
 import Daemon
+import Launch
 import ObjectClient
 
 /// The settings of `bucket create` and `bucket set`.
@@ -25,7 +26,10 @@ struct BucketOptions: ParsableArguments {
 
     @Option(
         name: .customLong("public"),
-        help: ArgumentHelp("Let anyone download objects, but not list them.", valueName: "state"))
+        help: ArgumentHelp(
+            "Let anyone download objects, but not list them.",
+            discussion: "Off removes all of the policy's grants to everyone, and has public ACLs ignored.",
+            valueName: "state"))
     var publicReading: Switch?
 
     @Option(
@@ -48,9 +52,16 @@ struct BucketOptions: ParsableArguments {
     )
     var auditObjects: Switch?
 
+    @Option(
+        help: ArgumentHelp(
+            "With minio, ACLs and the leading slashes of keys are ignored, as MinIO does. Only on Ringfort.",
+            discussion: "Objects whose keys begin with a slash are renamed. There is no way back to s3.",
+            valueName: "name"))
+    var dialect: Bucket.Dialect?
+
     @OptionGroup var confirmation: Confirmation
 
-    var isEmpty: Bool { versioning == nil && publicReading == nil && rules.isEmpty && !needsSwift }
+    var isEmpty: Bool { versioning == nil && publicReading == nil && dialect == nil && rules.isEmpty && !needsSwift }
     private var needsSwift: Bool { quota != nil || maxObjects != nil || auditObjects != nil || !rates.isEmpty }
 
     func validate() throws {
@@ -77,7 +88,9 @@ struct BucketOptions: ParsableArguments {
         if let auditObjects { try access?.setAuditsObjects(auditObjects == .on) }
         if let versioning { try bucket.setVersioning(versioning == .on) }
         try rules.applyEncryptionAndPolicy(to: BucketConfiguration(of: bucket))
-        if let publicReading { try bucket.setPublic(publicReading == .on) }
+        if let dialect { try bucket.setDialect(dialect) }
+        if publicReading == .on { try bucket.makePublic() }
+        if publicReading == .off { try bucket.makePrivate { ProgressLog().step($0.escapedForTerminal) } }
         try rules.applyLockAndLifecycle(to: BucketConfiguration(of: bucket), lifecycle)
         guard quota != nil || maxObjects != nil, let usage = try access?.usage() else { return }
         for case (let wanted?, let inForce?) in [(quota, usage.maxBytes), (maxObjects, usage.maxObjects)]
@@ -87,3 +100,5 @@ struct BucketOptions: ParsableArguments {
         }
     }
 }
+
+extension Bucket.Dialect: ExpressibleByArgument {}

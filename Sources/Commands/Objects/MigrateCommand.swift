@@ -1,4 +1,5 @@
 import ArgumentParser
+import Glibc
 import JSON
 import ObjectClient
 
@@ -49,6 +50,12 @@ struct MigrateCommand: EndpointCommand {
             valueName: "file"),
         completion: .file())
     var record: String?
+    @Option(
+        help: ArgumentHelp(
+            "Look for keys that MinIO does not list on this drive of it. Repeat it with one of each erasure set.",
+            valueName: "path"),
+        completion: .directory)
+    var sourceDrive: [String] = []
     @OptionGroup var confirmation: Confirmation
     @OptionGroup var access: EndpointOptions
 
@@ -70,6 +77,9 @@ struct MigrateCommand: EndpointCommand {
             throw ValidationError("--parallel must be from 1 to \(TransferSettings.parallelisms.upperBound).")
         }
         guard maxDelete ?? 0 >= 0 else { throw ValidationError("--max-delete must not be negative.") }
+        for path in sourceDrive where Glibc.access(path + "/.minio.sys", F_OK) != 0 {
+            throw ValidationError("--source-drive: \(path) is no drive of MinIO, or cannot be read.")
+        }
         guard record != "" else { throw ValidationError("--record must not be empty.") }
         guard Set(bucket).count == bucket.count else { throw ValidationError("--bucket names a bucket twice.") }
     }
@@ -83,6 +93,7 @@ struct MigrateCommand: EndpointCommand {
         options.skipped = Set(skip)
         options.adopted = Set(adopt)
         options.recordPath = record
+        options.sourceDrives = sourceDrive
         options.objects.isDryRun = dryRun
         options.objects.checksAttributes = !quick
         options.objects.parallelism = parallel

@@ -53,6 +53,7 @@ struct TransferOptions: ParsableArguments {
     var contentType: String?
 
     @Flag(help: noVerifyHelp) var noVerify = false
+    @Flag(help: "Do not insist that the copy of an encrypted object is encrypted.") var allowUnencrypted = false
 
     @Option(
         help: ArgumentHelp("Limit the bandwidth in each direction, such as 5MiB.", valueName: "size"),
@@ -116,6 +117,7 @@ struct TransferOptions: ParsableArguments {
         settings.partSize = partSize
         settings.contentType = contentType.map { $0[...].withoutSpaces }
         settings.verifiesDownloads = !noVerify
+        settings.keepsEncryption = !allowUnencrypted
         settings.bytesPerSecond = bytesPerSecond
         return settings
     }

@@ -117,7 +117,9 @@ private struct Diagnosis {
             let directory = ClusterDirectory(options.data)
             let users = try? directory.users(directory.open()).load()
             let workers = try client.workers(map)
-            var diagnoses = try NodeDiagnosis.findings(of: nodes, CallClient(client.client, in: directory))
+            let reports = try NodeDiagnosis.ask(nodes, CallClient(client.client, in: directory))
+            var diagnoses = NodeDiagnosis.findings(reports, of: nodes)
+            diagnoses += OpenDefaults(map: map, data: options.data).findings(users: users, nodes: reports)
             diagnoses += try StateReport.findings(
                 of: nodes, CallClient(client.client, in: directory), data: options.data)
             if map.formats >= .release1 { diagnoses += UnfinishedTransfers.findings(data: options.data) }
@@ -127,7 +129,7 @@ private struct Diagnosis {
                 + PolicyGaps(map: map, client: client).findings(nodes: nodes, users: users, data: options.data)
                 + UnknownPolicies(map: map, client: client).findings(nodes: nodes)
                 + ReplicationHealth.findings(map: map, data: options.data)
-                + DeniedRules.findings(workers) + UnprotectedLocks.findings(workers)
+                + DeniedRules.findings(workers) + UnprotectedLocks.findings(workers) + SlashKeys.findings(workers)
                 + AuditClient(client, in: directory).findings(of: nodes.filter { $0.status != nil }.map(\.node))
         }
     }

@@ -83,7 +83,8 @@ struct SettingsCommand: ParsableCommand {
                             "earlier releases do not start while \(name) is set: run `ringfort upgrade finish` first")
                     }
                 }
-                if name == Setting.cloudBrokerCommands.rawValue, try client.map().formats < .release1Point1 {
+                let isNew = [.cloudBrokerCommands, .dialect, .storeKey, .acceptedRisks].contains(Setting(rawValue: name))
+                if isNew, try client.map().formats < .release1Point1 {
                     throw CommandError("release 1.0 does not start while \(name) is set: run `ringfort upgrade finish` first")
                 }
                 if ["audit.", "s3.kms-keys", "sign-in.", "metrics.", TrafficRules.settingPrefix].contains(where: { name.hasPrefix($0) }) {

@@ -23,4 +23,17 @@ extension ContainerServer {
         }
         return containers.page(of: devices[device], from: first, limit: limit, on: eventLoop)
     }
+
+    /// The same for the accounts or the containers whose heads meet a condition.
+    ///
+    /// - Parameter name: tells the condition from all others. A device remembers which tables meet it.
+    package func tables(
+        _ kind: StorageWire.TableKind, on device: UInt16, from first: PathHash, selectedAs name: String, limit: Int,
+        eventLoop: any EventLoop, where isWanted: @escaping @Sendable (TableHead) -> Bool
+    ) -> EventLoopFuture<(tables: [TableHead], next: PathHash?)> {
+        let selection = HeadSelection("\(name) \(kind)", of: kind) { info, _ in
+            (try? TableHead(decoding: info)).flatMap { isWanted($0) ? $0 : nil }
+        }
+        return selection.page(of: devices[device], from: first, limit: limit, on: eventLoop)
+    }
 }

@@ -45,16 +45,32 @@ struct Frontend: Sendable {
         if !networks.isEmpty {
             configuration.isTrustedProxy = { address in networks.contains { $0.contains(address) } }
         }
+        let trustsAnyScheme = settings.leftOpen.contains(.forwardedScheme)
+        configuration.trustsScheme = { address in
+            networks.isEmpty
+                ? trustsAnyScheme || AddressRange.isLoopback(address) : networks.contains { $0.contains(address) }
+        }
         return configuration
     }
 
-    /// Whether a request carries the token for `/metrics`, or none is required.
-    func mayReadMetrics(_ head: RequestHead) -> Bool {
-        guard let expected = settings.metricsTokenDigest else { return true }
+    /// Whether a request carries the token for `/metrics`, or needs none.
+    func mayReadMetrics(_ head: RequestHead, _ exchange: HTTPExchange) -> Bool {
+        guard let expected = settings.metricsTokenDigest else {
+            return settings.hasPublicMetrics || settings.leftOpen.contains(.metrics) || Self.isLocal(head, exchange)
+        }
         let words = head.string(.authorization)?.split(separator: " ") ?? []
         // Comparing digests tells nothing about the token through timing.
         return words.count == 2 && words[0].lowercased() == "bearer"
             && FrontendSettings.digest(of: Array(words[1].utf8)) == expected
+    }
+
+    /// A reverse proxy on this machine is not: it names its client, or at least passes on their `Host`.
+    private static func isLocal(_ head: RequestHead, _ exchange: HTTPExchange) -> Bool {
+        let authority = head.host.map { String(decoding: $0, as: UTF8.self) } ?? "localhost"
+        let host =
+            authority.hasPrefix("[") ? authority.dropFirst().prefix { $0 != "]" } : authority.prefix { $0 != ":" }
+        return [exchange.remoteAddress?.ipAddress ?? "", String(host)].allSatisfy(AddressRange.isLoopback)
+            && !head.contains(prefix: "x-forwarded-") && head.first("forwarded") == nil
     }
 
     /// Reopens the access log after it has been rotated.

@@ -272,7 +272,11 @@ final class Member: Sendable {
                 try RateExchange(proxy.rates, map: self.map, calls: calls, registry: process.registry)
             } stop: { $0.close() }
         }
-        NodeDiagnosis.serve(on: calls.own, map: self.map, rates: rates) { [weak proxy] in proxy?.blockedLogBuckets ?? [] }
+        var openings = proxy == nil ? [] : places.frontend.leftOpen
+        if places.volumes != nil, try !directory.open().isWrapped { openings.insert(.keyOnDataDisk) }
+        NodeDiagnosis.serve(on: calls.own, map: self.map, rates: rates, openings: openings) { [weak proxy] in
+            proxy?.blockedLogBuckets ?? []
+        }
         let settler = Settler(self.map) { [handler = storage.handler] in handler.status() }
         running.withLock {
             $0 = Running(rings: rings, storage: storage, proxy: proxy, settler: settler, users: users, readiness: readiness)

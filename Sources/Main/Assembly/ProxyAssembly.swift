@@ -120,7 +120,7 @@ final class ProxyAssembly: Sendable {
             internalHandler: joins.map { joins in { @Sendable head, exchange in joins.accept(head, exchange) } },
             health: readiness?.probes,
             reports: { reports.json($0)?.encoded },
-            mayReadMetrics: { frontend.mayReadMetrics($0) }
+            mayReadMetrics: { frontend.mayReadMetrics($0, $1) }
         ) { path in
             guard path == "/metrics" else { return nil }
             return ("text/plain; version=0.0.4; charset=utf-8", registry.render() + api.metrics.buckets.render())

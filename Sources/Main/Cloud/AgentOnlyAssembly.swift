@@ -5,6 +5,7 @@ import ClusterMap
 import ComputeHost
 import Daemon
 import DiskImages
+import Identity
 import Logging
 import Membership
 import OperatorTools
@@ -115,7 +116,7 @@ final class AgentOnlyAssembly: Sendable {
         var file = try MemberFile.openOrCreate(directory)
         guard !file.isAgentOnly else { return }
         try ChildProcess.run(
-            ["rm", "-rf", CloudFiles.keys(directory), CloudFiles.secrets(directory)], seconds: 60)
+            ["rm", "-rf", CloudFiles.keys(directory).path, CloudFiles.secrets(directory).path], seconds: 60)
         (file.cloudDatabase, file.usesControlPlane) = (nil, true)
         try file.write(to: directory)
     }

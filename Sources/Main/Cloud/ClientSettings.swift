@@ -1,3 +1,4 @@
+import Access
 import Daemon
 
 /// Tells clients where the OpenStack services are: the node's URLs, and its files `clouds.yaml` and `openrc`.
@@ -26,8 +27,8 @@ struct ClientSettings: Sendable {
         let hasPublicURL = places.frontend.cloudOrigin != nil
         let authority =
             try places.encryption == .own ? ClientCertificates.trustFile(directory, hasPublicURL: hasPublicURL) : nil
-        try AtomicFile.update(Array(clouds(password, authority).utf8), at: directory.file("clouds.yaml"), mode: 0o600)
-        try AtomicFile.update(Array(variables(password, authority).utf8), at: directory.file("openrc"), mode: 0o600)
+        try directory.secretFiles.write(Array(clouds(password, authority).utf8), to: directory.file("clouds.yaml"))
+        try directory.secretFiles.write(Array(variables(password, authority).utf8), to: directory.file("openrc"))
     }
 
     /// For `openstack --os-cloud ringfort`, with `OS_CLIENT_CONFIG_FILE`.

@@ -12,6 +12,7 @@ import Identity
 import Images
 import Logging
 import Metering
+import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
 import OperatorTools
@@ -105,7 +106,9 @@ final class CloudAssembly: Sendable {
             try IdentityService(
                 path: CloudFiles.database(of: "identity", directory, server: database), keys: keys, secrets: secrets,
                 ask: { [pages] in try pages.ask($0) }, ledger: proxy.users.ledger,
-                hasRelease1Formats: hasRelease1Formats, storeUsers: proxy.users, signIns: proxy.signIns,
+                hasRelease1Formats: hasRelease1Formats,
+                encryptsHashes: { [map = member.map] in map.formats >= .release1Point1 }, storeUsers: proxy.users,
+                signIns: proxy.signIns,
                 trustedNow: { clock.earliestSeconds }, now: { clock.seconds })
         } stop: {
             $0.close()
@@ -133,11 +136,14 @@ final class CloudAssembly: Sendable {
         let removal = ProjectRemoval(identity)
         var service = identity.service
         service.routes += removal.routes
+        // The other services start after images, which they need.
+        let others = NIOLockedValueBox<@Sendable (String) -> LocalService?> { _ in nil }
         images = try afterIdentity.start("images") {
             try Self.openImages(
                 at: CloudFiles.database(of: "images", directory, server: database), in: directory, proxy: proxy,
                 identity: identity, caller: service.caller, pages: pages, turns: turns, events: events, world: world,
-                logger: logger)
+                logger: logger
+            ) { others.withLockedValue { $0 }("key-manager") }
         }
         var imagesService = images.service
         imagesService.formerCaller = identity.formerCaller
@@ -149,6 +155,7 @@ final class CloudAssembly: Sendable {
             trustToken: { try identity.token(ofTrust: $0) }, group: group, events: events)
         try afterIdentity.onStop("context", context.close)
         [service, imagesService].forEach(context.register)
+        others.withLockedValue { $0 = { [weak context] in context?.service($0) } }
         assemblies = try serviceAssemblies.map { name, type in
             let assembly = try type.init(context, parts: afterIdentity.section(name))
             assembly.services.forEach(context.register)
@@ -210,7 +217,7 @@ final class CloudAssembly: Sendable {
     private static func openImages(
         at path: String, in directory: ClusterDirectory, proxy: ProxyAssembly, identity: IdentityService,
         caller: @escaping @Sendable (String) throws -> Caller?, pages: ServicePages, turns: Turns, events: EventPost,
-        world: World, logger: Logger
+        world: World, logger: Logger, keyManager: @escaping @Sendable () -> LocalService?
     ) throws -> ImagesService {
         let own = CloudFiles.directory(directory)
         let clock = proxy.clock.forServices
@@ -221,7 +228,7 @@ final class CloudAssembly: Sendable {
             disks: { DiskLibrary(store: proxy.diskStore(container: "volumes", policy: UInt8(clamping: $0))) },
             pages: pages, work: { turns.submit(for: $0, $1) }, logger: logger,
             services: { [identity] in try identity.url(of: "image", $1, in: $0) },
-            mirror: { [weak proxy] in proxy?.imageCatalog },
+            mirror: { [weak proxy] in proxy?.imageCatalog }, keyManager: keyManager,
             cache: ImageCacheConfiguration(
                 directory: "\(own)/cache", most: { [weak proxy] in proxy?.imageCacheBytes ?? 0 },
                 report: { image, reason in

@@ -17,7 +17,7 @@ struct FrontendOptions: ParsableArguments {
             "The address or network (10.0.0.0/24) of a reverse proxy; repeat for several.",
             discussion: """
                 X-Forwarded-For and X-Forwarded-Proto from these addresses count in policies and logs, and nobody \
-                else's do. With an empty list, X-Forwarded-Proto counts from anyone. "none" clears the list.
+                else's do. With an empty list, X-Forwarded-Proto counts from loopback. "none" clears the list.
                 """, valueName: "cidr"))
     var trustedProxy: [String] = []
 
@@ -30,10 +30,10 @@ struct FrontendOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "Require \"Authorization: Bearer TOKEN\" for /metrics.",
+            "Serve /metrics to requests with \"Authorization: Bearer TOKEN\" (default: only to this machine).",
             discussion: """
                 Set RINGFORT_METRICS_TOKEN or RINGFORT_METRICS_TOKEN_FILE to keep it out of the process list. "none" \
-                makes /metrics public again.
+                makes /metrics public.
                 """, valueName: "token"))
     var metricsToken: String?
 
@@ -57,7 +57,10 @@ struct FrontendOptions: ParsableArguments {
     /// Overrides the settings that were given.
     func apply(to settings: inout FrontendSettings) throws {
         if publicUrl != nil { settings.publicURL = try Self.origin(publicUrl, "--public-url") }
-        if !trustedProxy.isEmpty { settings.trustedProxies = networks }
+        if !trustedProxy.isEmpty {
+            settings.trustedProxies = networks
+            settings.leftOpen.remove(.forwardedScheme)
+        }
         if let accessLog {
             let isStandardError = accessLog == "-" || accessLog.lowercased() == FrontendSettings.standardError
             let place = isStandardError ? FrontendSettings.standardError : ClientEncryptionOptions.absolute(accessLog)
@@ -65,6 +68,8 @@ struct FrontendOptions: ParsableArguments {
         }
         if let token = metricsToken {
             settings.metricsTokenDigest = Self.isNone(token) ? nil : FrontendSettings.digest(of: Array(token.utf8))
+            settings.hasPublicMetrics = Self.isNone(token)
+            settings.leftOpen.remove(.metrics)
         }
     }
 

@@ -36,7 +36,7 @@ struct RotateKeysCommand: ParsableCommand {
 
     func run() throws {
         if force { try confirmation.ask("Rotate the keys, even if that invalidates unexpired tokens?") }
-        let directory = CloudFiles.keys(ClusterDirectory(data))
+        let directory = CloudFiles.keys(ClusterDirectory(data)).path
         do { try CloudMembership.rotateKeys(in: ClusterDirectory(data), endsTokens: force) } catch {
             throw CommandError("\(error)")
         }

@@ -52,7 +52,7 @@ struct InitCommand: ParsableCommand {
     @Option(help: ArgumentHelp("The address at which other nodes reach this one.", valueName: "address"))
     var advertise: String?
 
-    @Flag(inversion: .prefixedNo, help: "Serve HTTPS with the cluster's own certificate authority, or serve HTTP.")
+    @Flag(inversion: .prefixedNo, help: "Serve HTTPS with the cluster's own authority (default beyond loopback).")
     var tls: Bool?
 
     @Option(help: "The port for S3 and Swift clients (default: 8080).")
@@ -240,8 +240,8 @@ struct InitCommand: ParsableCommand {
     private func report(
         _ directory: ClusterDirectory, _ plan: SetupPlan, _ health: HealthReport, wasStarted: Bool, isNew: Bool
     ) throws {
-        let store = try directory.exportedVariables(in: "credentials.env")
-        let cloud = plan["cloud-port"] == nil ? [:] : try directory.exportedVariables(in: "openrc")
+        let store = try directory.exportedVariables(in: "credentials.env") ?? [:]
+        let cloud = plan["cloud-port"] == nil ? [:] : try directory.exportedVariables(in: "openrc") ?? [:]
         let dashboard = cloud["OS_AUTH_URL"]?.replacing("/identity/v3", with: "/dashboard/")
         let storeURL = store["AWS_ENDPOINT_URL"]
         let runsServers = health.hypervisor?.ready == true
@@ -270,17 +270,5 @@ struct InitCommand: ParsableCommand {
         }
         if runsServers { print("To start a server: ringfort launch debian-13") }
         Terminal.flush()
-    }
-}
-
-extension ClusterDirectory {
-    /// The variables of `credentials.env` or `openrc`; none if the file is missing.
-    fileprivate func exportedVariables(in name: String) throws -> [String: String] {
-        let lines = (try AtomicFile.read(file(name), limit: 1 << 16) ?? []).split(separator: 10)
-        let pairs = lines.map { $0.dropFirst("export ".utf8.count).split(separator: UInt8(ascii: "="), maxSplits: 1) }
-        return pairs.filter { $0.count == 2 }.reduce(into: [:]) { variables, pair in
-            let value = Quoting.unquoted(Array(pair[1]))
-            variables[String(decoding: pair[0], as: UTF8.self)] = String(decoding: value, as: UTF8.self)
-        }
     }
 }

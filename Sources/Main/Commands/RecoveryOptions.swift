@@ -24,7 +24,7 @@ struct RecoveryOptions: ParsableArguments {
     func readKey() -> Result<RecoveryKey, any Error>? {
         guard let file = recoveryKeyFile else { return nil }
         return Result {
-            guard let key = RecoveryKey(text: try CommandEnvironment.contents(ofFile: file)) else {
+            guard let key = RecoveryKey(text: try ProcessEnvironment.contents(ofFile: file)) else {
                 throw CommandError("\(file) does not hold a recovery key, which is RFRK- and 64 hexadecimal digits")
             }
             return key

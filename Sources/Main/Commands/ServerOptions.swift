@@ -72,13 +72,14 @@ func checkPort(_ port: Int, _ name: String) throws {
 /// Of processes without a cluster map, which can't be told while they run.
 struct EncryptionOptions: ParsableArguments {
     @Flag(
+        inversion: .prefixedNo,
         help: ArgumentHelp(
             "Encrypt the traffic to and from other nodes, and reject unencrypted connections.",
             discussion: """
                 Without it, traffic is still encrypted with nodes that require it, so you can turn it on one process \
                 at a time.
                 """))
-    var encrypt = false
+    var encrypt = true
 
     var encryption: LinkEncryption { LinkEncryption(isOn: encrypt) }
 }

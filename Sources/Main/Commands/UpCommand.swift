@@ -58,10 +58,11 @@ struct UpCommand: ServingCommand {
     var policy: [String] = []
 
     @Flag(
+        inversion: .prefixedNo,
         help: ArgumentHelp(
-            "Encrypt the traffic between the nodes of a new store.",
-            discussion: "For an existing store, use `ringfort encryption on`."))
-    var encrypt = false
+            "Encrypt the traffic between the nodes of a new store (default: on).",
+            discussion: "For an existing store, use `ringfort encryption on` or `off`."))
+    var encrypt: Bool?
 
     @OptionGroup var recovery: RecoveryOptions
     @OptionGroup var peers: PeerOptions
@@ -124,7 +125,7 @@ struct UpCommand: ServingCommand {
 
     private func serve(_ directory: ClusterDirectory, parts: Parts, process: ServerProcess, minio: MinIOStart?) throws {
         if let key = peers.key { try findPeers(key, directory, process) }
-        let identity = try directory.openOrCreate()
+        let identity = try directory.openOrCreate(wrappingWith: minio?.server.wrappingKey)
         var file = try MemberFile.openOrCreate(directory)
         minio?.forgetOptions(in: &file)
         let cloudOptions = try cloud.settle(&file)
@@ -144,13 +145,24 @@ struct UpCommand: ServingCommand {
         }
         try minio?.volumes.checkDisks(of: member, logger: process.logger)
         try checkShape(member, volumes: minio?.volumes, logger: process.logger)
+        try minio?.wrapKeys(of: member)
         let firstKey = try addFirstUser(member, places, logger: process.logger)
-        try minio?.setRoot(of: member, logger: process.logger)
+        if let minio { try minio.setRoot(of: member, logger: process.logger) } else { try refuseDefaultRoot(member, places) }
         try process.logger.toleratingFullDisk { try file.write(to: directory) }
         try MemberRun(
             member: member, places: places, process: process, parts: parts, replication: replication, host: host,
             cloudOptions: cloudOptions, minio: minio
         ).run(firstKey: firstKey, data: data, json: server.json)
+    }
+
+    /// A store that `minio server` has made on loopback may have MinIO's default password.
+    private func refuseDefaultRoot(_ member: Member, _ places: MemberOptions.Places) throws {
+        guard !AddressRange.isLoopback(places.listen), ProcessEnvironment.values["MINIO_ROOT_PASSWORD"] != MinIORoot.standard,
+            (try? member.directory.users(member.identity).load())?.withMinIOsPassword.contains(MinIORoot.userName) == true
+        else { return }
+        throw CommandError(
+            "there is no default password beyond loopback: run `ringfort user delete \(MinIORoot.userName) --data "
+                + "\(Quoting.shell(data))`, or start `ringfort minio server` once with another MINIO_ROOT_PASSWORD")
     }
 
     /// Blocks until an empty directory has joined the peers' cluster, or may create it.
@@ -189,7 +201,7 @@ struct UpCommand: ServingCommand {
         do {
             var map = try ClusterMap.first(
                 clusterID: member.identity.clusterID, node: node, builders: builders, policies: policy,
-                disks: Dictionary((new ?? []).map { ($0.name, $0.disk) }) { first, _ in first }, encryptsLinks: encrypt, now: Int(WallClock.system.seconds))
+                disks: Dictionary((new ?? []).map { ($0.name, $0.disk) }) { first, _ in first }, encryptsLinks: encrypt ?? true, now: Int(WallClock.system.seconds))
             for (index, device) in map.devices.enumerated() {
                 map.devices[index].path = new?.first { $0.name == device.name }?.path ?? device.path
             }
@@ -222,7 +234,7 @@ struct UpCommand: ServingCommand {
     /// What a store was made with stays; asking for something else is a mistake that should be heard.
     private func checkShape(_ member: Member, volumes: MinIOVolumes?, logger: Logger) throws {
         guard let map = member.map.map else { return }
-        guard !encrypt || map.encryptsLinks else {
+        guard encrypt != true || map.encryptsLinks else {
             throw CommandError(
                 "the links of this store are not encrypted: start it without --encrypt, and then "
                     + "`ringfort encryption on --data \(data)`")
@@ -305,10 +317,7 @@ struct ReadyLine {
 
     /// The key of the first user, as an earlier start has written it.
     static func firstKey(in directory: ClusterDirectory) throws -> [UInt8]? {
-        let bytes = try AtomicFile.read(directory.file("credentials.env"), limit: 1 << 16) ?? []
-        return String(decoding: bytes, as: UTF8.self).split(separator: "\n")
-            .first { $0.hasPrefix("export ST_KEY=") }
-            .map { Quoting.unquoted(Array($0.utf8.dropFirst("export ST_KEY=".utf8.count))) }
+        try directory.exportedVariables(in: "credentials.env")?["ST_KEY"].map { Array($0.utf8) }
     }
 
     /// Written anew with each start, since the port may be another; the key of the first user is kept as it was.
@@ -328,7 +337,7 @@ struct ReadyLine {
             variables += ["OS_CACERT", "AWS_CA_BUNDLE"].map { ($0, file) }
         }
         let text = variables.map { "export \($0)=\(Quoting.shell($1))\n" }.joined()
-        try AtomicFile.update(Array(text.utf8), at: path, mode: 0o600)
+        try directory.secretFiles.write(Array(text.utf8), to: path)
     }
 
     func print(json: Bool, dashboard: DashboardLine? = nil) {

@@ -68,8 +68,9 @@ final class KeyManagerAssembly: ServiceAssembly {
     /// From then on, a proxy that reaches no key manager knows that there is one.
     private static func announceKeys(in map: MapService) throws {
         guard KeyLookup.setting(in: map) ?? .unused == .unused, map.map?.isUpgraded == true else { return }
+        let use = KeyLookup.standardUse(at: map.formats)
         do {
-            _ = try MapChanger(map).change(.changeSettings([Setting.kmsKeys.rawValue: ManagedKeyUse.optional.rawValue]))
+            _ = try MapChanger(map).change(.changeSettings([Setting.kmsKeys.rawValue: use.rawValue]))
         } catch { throw Fault(503, "The first key needs a majority of the store's nodes.", detail: "\(error)") }
     }
 

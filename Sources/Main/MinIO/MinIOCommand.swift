@@ -20,17 +20,12 @@ struct MinIOCommand: ServingCommand {
     func run() throws {
         guard !words.contains("--help"), !words.contains("-h") else { throw CleanExit.helpRequest(self) }
         guard words != ["--version"] else { throw CleanExit.message(Ringfort.configuration.version) }
-        let pairs = ProcessEnvironment.all.map { entry -> (String, String) in
-            let name = entry.utf8.prefix { $0 != UInt8(ascii: "=") }
-            let value = entry.utf8.dropFirst(name.count + 1)
-            return (String(decoding: name, as: UTF8.self), String(decoding: value, as: UTF8.self))
-        }
-        let environment = Dictionary(pairs) { first, _ in first }
+        let environment = ProcessEnvironment.values
         // A file that was written for MinIO's image mounts the certificates in root's home, whoever runs this one.
         let homes = [environment["HOME"], getpwuid(0)?.pointee.pw_dir.map { String(cString: $0) }].compactMap { $0 }
-        let server = try MinIOServer(words: words, environment: environment, homes: homes) { path in
-            access(path, F_OK) == 0 ? try CommandEnvironment.contents(ofFile: path) : nil
-        }
+        let server = try MinIOServer(
+            words: words, environment: environment, homes: homes, read: ProcessEnvironment.contentsIfPresent)
+        try WrappingKey.readOfProcess()
         let volumes = try MinIOVolumes(server.folders, certificates: server.certificates)
         // The file knows nothing of this port, so it must not collide with another.
         let storagePort = try CommandEnvironment.value(of: "RINGFORT_STORAGE_PORT") ?? "0"

@@ -5,6 +5,7 @@ import Glibc
 import HTTPClient
 import Logging
 import Membership
+import Proxy
 import Ring
 import S3Protocol
 
@@ -13,9 +14,11 @@ struct MinIOStart {
     let server: MinIOServer
     let volumes: MinIOVolumes
 
-    /// Those of a new store. MinIO lets the pages of every site call it.
+    /// Those of a new store. MinIO lets the pages of every site call it, and has no SSE without its key.
     var firstSettings: [String: String] {
-        server.settings[MinIOServer.corsSetting] == nil ? [MinIOServer.corsSetting: "*"] : [:]
+        var settings = [Setting.storeKey.rawValue: server.wrappingKey?.name ?? Setting.noStoreKey]
+        if server.settings[MinIOServer.corsSetting] == nil { settings[MinIOServer.corsSetting] = "*" }
+        return settings
     }
 
     var dashboard: DashboardPlace {
@@ -32,6 +35,25 @@ struct MinIOStart {
         file.frontend.cloudPublicURL = nil
         // MinIO's metrics need a token, and none has this digest.
         file.frontend.metricsTokenDigest = server.hasPublicMetrics ? nil : "closed"
+        file.frontend.hasPublicMetrics = server.hasPublicMetrics
+        file.frontend.leftOpen.remove(.metrics)
+    }
+
+    /// Takes the cluster key off the first disk, if the store is given a key for that.
+    func wrapKeys(of member: Member) throws {
+        guard let key = server.wrappingKey, let map = member.map.map else { return }
+        let (data, variable) = (Quoting.shell(volumes.data), WrappingKey.variable)
+        guard map.formats >= .release1Point1 else {
+            throw CommandError("\(variable) needs `ringfort upgrade finish`; start without it first")
+        }
+        let mayHaveEncrypted =
+            !member.identity.isWrapped && map.settings[Setting.storeKey.rawValue] != Setting.noStoreKey
+        guard !mayHaveEncrypted || access("\(volumes.data)/\(RecoveryKey.savedMark)", F_OK) == 0 else {
+            throw CommandError(
+                "the encrypted objects would be lost with \(variable). First save the output of `ringfort backup key "
+                    + "--data \(data)`, which opens them too")
+        }
+        try member.directory.wrapKeys(with: key, formats: map.formats)
     }
 
     /// Before clients are let in, so that a former password never works again.
@@ -50,13 +72,16 @@ struct MinIOStart {
 
     /// Once the node serves.
     func applySettings(to member: Member) throws {
-        let changed = server.settings.filter { member.map.map?.settings[$0.key] != $0.value }
+        var settings = server.settings
+        settings[Setting.storeKey.rawValue] = server.wrappingKey?.name
+        let changed = settings.filter { member.map.map?.settings[$0.key] != $0.value }
         guard !changed.isEmpty else { return }
         if changed[MinIOServer.corsSetting] != nil, let formats = member.map.map?.formats, formats < .release1 {
             throw CommandError("MINIO_API_CORS_ALLOW_ORIGIN needs `ringfort upgrade finish`; start without it first")
         }
         do { _ = try MapChanger(member.map).change(.changeSettings(changed)) } catch {
-            throw CommandError("cannot apply MINIO_DOMAIN or MINIO_API_CORS_ALLOW_ORIGIN: \(error)")
+            throw CommandError(
+                "cannot apply the variables to \(changed.keys.sorted().joined(separator: ", ")): \(error)")
         }
     }
 

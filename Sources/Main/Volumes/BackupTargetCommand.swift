@@ -58,12 +58,17 @@ struct BackupTargetCommand: ParsableCommand {
         var lock: Period?
 
         @Option(
-            help: ArgumentHelp("Read all backups back this often, such as 7d, or off.", valueName: "duration"),
+            help: ArgumentHelp(
+                "Read all backups back this often, such as 7d. With off, only a daily sample is read.",
+                valueName: "duration"),
             transform: Period.init)
         var verifyEvery: Period?
 
         @Flag(inversion: .prefixedNo, help: "Send copies of the cloud's database here, for `ringfort cloud recover`.")
         var cloudBackups: Bool?
+
+        @Flag(help: "Do without --key-file: volume backups are not encrypted, and server backups are refused.")
+        var noEncrypt = false
 
         @Flag(help: "Accept a new address that lacks some backups, or their locks.")
         var force = false
@@ -74,9 +79,17 @@ struct BackupTargetCommand: ParsableCommand {
         func run() throws {
             let targets = try BackupTargetCommand.targets(data)
             let old = try targets.all().first { $0.name == name }?.endpoint
+            let hasKey = address.keyFile != nil || old?.key != nil
+            guard !noEncrypt || !hasKey else { throw CommandError("--no-encrypt is for a target without a key.") }
+            guard hasKey || noEncrypt || old != nil || isReadOnly == true else {
+                throw CommandError(
+                    "Give --key-file FILE, so that the backups are encrypted; a missing file is created. Or give --no-encrypt."
+                )
+            }
             do {
                 var endpoint = try address.endpoint(
                     replacing: old, isReadOnly: isReadOnly ?? old?.isReadOnly ?? false, isForced: force)
+                if noEncrypt { endpoint.isPlainByChoice = true }
                 if let lock { endpoint.lockSeconds = lock.seconds }
                 if let verifyEvery { endpoint.verifySeconds = verifyEvery.seconds }
                 if let cloudBackups {

@@ -35,7 +35,7 @@ struct TargetOptions: ParsableArguments {
         help: ArgumentHelp(
             "Encrypt backups with the key in this file, which is created if the bucket has no key yet.",
             discussion:
-                "Backups of servers need it. Keep the file outside this cloud: a restore elsewhere needs it too.",
+                "Keep the file outside this cloud: a restore elsewhere needs it too.",
             valueName: "file"), completion: .file())
     var keyFile: String?
 
@@ -58,6 +58,7 @@ struct TargetOptions: ParsableArguments {
             ? folderAddress(replacing: old, mayWrite: !isReadOnly, isForced: isForced)
             : bucketAddress(replacing: old?.api == .folder ? nil : old)
         endpoint.key = old?.key
+        endpoint.isPlainByChoice = old?.isPlainByChoice ?? false
         endpoint.isReadOnly = isReadOnly
         endpoint.hasLocks = old?.hasLocks == true && old?.hasAddress(of: endpoint) == true
         endpoint.lockSeconds = old?.lockSeconds
@@ -114,11 +115,7 @@ struct TargetOptions: ParsableArguments {
                 try BackupKeyFile.open(path) { !hasKey }
             }
         }
-        guard let key = file?.key ?? known else {
-            ProgressLog().step(
-                "Without --key-file, volume backups are not encrypted, and server backups are refused.")
-            return nil
-        }
+        guard let key = file?.key ?? known else { return nil }
         try EncryptedRepository(repository, key: key).claim()
         if let keyFile, file?.isNew == true {
             ProgressLog().step(

@@ -1,3 +1,4 @@
+package import LocalNode
 package import Membership
 package import OperatorTools
 package import PlatformKit
@@ -5,7 +6,7 @@ package import PlatformKit
 extension NodeDiagnosis {
     /// Responds to `doctor`. A node without an API has neither `rates` nor logs.
     package static func serve(
-        on calls: CallTable, map: MapService, rates: RateExchange?,
+        on calls: CallTable, map: MapService, rates: RateExchange?, openings: Set<NodeOpening>,
         blockedLogBuckets: @escaping @Sendable () -> [String]
     ) {
         calls.serve(call, mayBlock: false) { [weak rates] _ in
@@ -14,6 +15,7 @@ extension NodeDiagnosis {
             diagnosis.coordinator = rates?.coordinator
             diagnosis.hasLimitedTraffic = rates?.hasLimitedTraffic ?? false
             diagnosis.blockedLogBuckets = blockedLogBuckets()
+            diagnosis.openings = openings.map(\.rawValue)
             return diagnosis
         }
     }

@@ -157,7 +157,7 @@ package struct StateRestore {
         try markCloud(of: copy, among: copies, hasKey: knowsFormerAdministrator)
         var identity = original
         identity.formerKeys = (original.formerKeys + present.formerKeys + [present.key]).filter { $0 != original.key }
-        try replacement.put(identity.json.encoded, as: "cluster.json")
+        try replacement.put(identity.stored, as: "cluster.json")
     }
 
     /// Makes what was encrypted under a later key readable. The present key and the users stay.
@@ -177,7 +177,7 @@ package struct StateRestore {
         try addCredentialKeys(among: files)
         var identity = present
         identity.formerKeys += (later.formerKeys + [later.key]).filter { !present.formerKeys.contains($0) }
-        try replacement.put(identity.json.encoded, as: "cluster.json")
+        try replacement.put(identity.stored, as: "cluster.json")
     }
 
     /// The present keys have encrypted credentials too, so the added ones get higher numbers.
@@ -200,7 +200,7 @@ package struct StateRestore {
             let content = copy.manifest.open(with: key)?["cluster.json"]
         else { throw CommandError("this is not the recovery key of the store on these disks. Nothing was changed") }
         let json = try JSONValue(parsing: try copies.read(content, of: copy, PieceCoder(key)))
-        guard let identity = ClusterIdentity(json: json) else {
+        guard let identity = ClusterIdentity(json: json, unwrappingWith: [key.keys]) else {
             throw CommandError("a newer ringfort wrote \(copy.folder). Start that one")
         }
         return (identity, copy)

@@ -14,7 +14,9 @@ package struct ClusterIdentity: Sendable {
     /// 0 for the store's original key, and higher for each one that a start without the recovery key has made.
     package var keyGeneration = 0
     /// The last finished upgrade that the node had seen when this was read.
-    package fileprivate(set) var finishedFormats: FormatLevel?
+    package internal(set) var finishedFormats: FormatLevel?
+    /// `key`, encrypted with a `WrappingKey`.
+    var wrappedKey: [UInt8]?
 
     package init(clusterID: String, key: [UInt8], hashPrefix: [UInt8], hashSuffix: [UInt8]) {
         self.clusterID = clusterID
@@ -31,32 +33,44 @@ package struct ClusterIdentity: Sendable {
 
 extension ClusterIdentity {
     /// With the key: a secret.
-    package var json: JSONValue { encode(version: Self.version) }
+    package var json: JSONValue { encode(version: Self.version, keys: plainMembers) }
 
-    fileprivate func encode(version: Int) -> JSONValue {
-        let former = formerKeys.map { JSONValue.string(String(decoding: ByteText.hex($0), as: UTF8.self)) }
-        var optional = former.isEmpty ? [] : [JSONMember("former_keys", .array(former))]
-        if keyGeneration > 0 { optional.append(JSONMember("key_generation", .integer(keyGeneration))) }
-        return .object(
-            [
-                JSONMember("version", .integer(version)),
-                JSONMember("cluster_id", .string(clusterID)),
-                JSONMember("key", .string(String(decoding: ByteText.hex(key), as: UTF8.self))),
-                JSONMember("hash_prefix", .string(String(decoding: hashPrefix, as: UTF8.self))),
-                JSONMember("hash_suffix", .string(String(decoding: hashSuffix, as: UTF8.self))),
-            ] + optional)
+    /// The contents of `cluster.json`.
+    package var stored: [UInt8] {
+        get throws {
+            let keys = try wrappedKey.map { try wrappedMembers($0) } ?? plainMembers
+            return encode(version: finishedFormats?.rawValue ?? Self.version, keys: keys).encoded
+        }
+    }
+
+    private var plainMembers: [JSONMember] {
+        let texts = ([key] + formerKeys).map { JSONValue.string(String(decoding: ByteText.hex($0), as: UTF8.self)) }
+        return [JSONMember("key", texts[0])]
+            + (formerKeys.isEmpty ? [] : [JSONMember("former_keys", .array(Array(texts[1...])))])
+    }
+
+    private func encode(version: Int, keys: [JSONMember]) -> JSONValue {
+        let salts = [
+            JSONMember("hash_prefix", .string(String(decoding: hashPrefix, as: UTF8.self))),
+            JSONMember("hash_suffix", .string(String(decoding: hashSuffix, as: UTF8.self))),
+        ]
+        let generation = keyGeneration > 0 ? [JSONMember("key_generation", .integer(keyGeneration))] : []
+        let names = [JSONMember("version", .integer(version)), JSONMember("cluster_id", .string(clusterID))]
+        return .object(names + keys + salts + generation)
     }
 
     static let version = 1
 
-    /// `nil` when it is not of a known version.
-    package init?(json: JSONValue) {
+    /// `nil` when it is not of a known version, or is wrapped and none of `keys` opens it.
+    package init?(json: JSONValue, unwrappingWith keys: [ClusterKey] = []) {
+        let former = json["former_keys"]?.array?.compactMap { $0.string.flatMap { ByteText.bytes(hex: $0.utf8) } } ?? []
         guard let version = json["version"]?.integer, Self.knows(version), let id = json["cluster_id"]?.string,
-            let key = json["key"]?.string.flatMap({ ByteText.bytes(hex: $0.utf8) }),
+            let (key, former) = json.bytes(hex: "key").map({ ($0, former) }) ?? Self.unwrapKeys(in: json, with: keys),
             let prefix = json["hash_prefix"]?.string, let suffix = json["hash_suffix"]?.string
         else { return nil }
         self.init(clusterID: id, key: key, hashPrefix: Array(prefix.utf8), hashSuffix: Array(suffix.utf8))
-        formerKeys = json["former_keys"]?.array?.compactMap { $0.string.flatMap { ByteText.bytes(hex: $0.utf8) } } ?? []
+        formerKeys = former
+        wrappedKey = json.bytes(hex: "wrapped_key")
         keyGeneration = json["key_generation"]?.integer ?? 0
         if version != Self.version { finishedFormats = FormatLevel(rawValue: version) }
     }
@@ -100,7 +114,7 @@ package struct ClusterDirectory: Sendable {
     package func file(_ name: String) -> String { path + "/" + name }
 
     /// Makes the directory, and the secrets of a new cluster if it has none.
-    package func openOrCreate() throws -> ClusterIdentity {
+    package func openOrCreate(wrappingWith wrapping: WrappingKey? = nil) throws -> ClusterIdentity {
         try Self.makeDirectory(path)
         if let identity = try load() { return identity }
         try refuseVolume()
@@ -119,13 +133,13 @@ package struct ClusterDirectory: Sendable {
             key: try RandomBytes.make(32), hashPrefix: ByteText.hex(try RandomBytes.make(16)),
             hashSuffix: ByteText.hex(try RandomBytes.make(16)))
         identity.finishedFormats = .current
+        if let wrapping { try identity.wrap(with: wrapping) }
         try write(identity)
         return identity
     }
 
     package func write(_ identity: ClusterIdentity) throws {
-        let version = identity.finishedFormats?.rawValue ?? ClusterIdentity.version
-        try AtomicFile.write(identity.encode(version: version).encoded, to: file("cluster.json"), mode: 0o600)
+        try AtomicFile.write(identity.stored, to: file("cluster.json"), mode: 0o600)
     }
 
     /// Makes the level the version of `cluster.json`. Every release reads that file first, and refuses a newer one.
@@ -155,7 +169,10 @@ package struct ClusterDirectory: Sendable {
         if !ClusterIdentity.knows(json["version"]?.integer ?? 0) {
             try json.requireVersion(FormatLevel.current.rawValue, of: file("cluster.json"))
         }
-        guard let identity = ClusterIdentity(json: json) else {
+        let isWrapped = json["wrapped_key"] != nil
+        let keys = try isWrapped ? WrappingKey.ofProcess.get() : []
+        guard let identity = ClusterIdentity(json: json, unwrappingWith: keys) else {
+            guard !isWrapped else { throw WrappingKey.missing(for: file("cluster.json")) }
             throw CommandError("\(file("cluster.json")) is damaged")
         }
         return identity

@@ -1,6 +1,16 @@
 import Access
 import JSON
 
+/// What a node may have open, for `doctor`.
+package enum NodeOpening: String, Sendable {
+    /// Every client can read `/metrics`.
+    case metrics
+    /// Every client's `X-Forwarded-Proto` counts.
+    case forwardedScheme = "forwarded-proto"
+    /// The cluster key is on a data disk, and is not wrapped.
+    case keyOnDataDisk = "key-on-data-disk"
+}
+
 /// How a node faces its clients, as stored in `member.json`.
 package struct FrontendSettings: Equatable, Sendable {
     package var publicURL: String?
@@ -10,17 +20,31 @@ package struct FrontendSettings: Equatable, Sendable {
     package var accessLog: String?
     /// The token itself is not stored.
     package var metricsTokenDigest: String?
+    /// Whether the operator has opened `/metrics` to everybody.
+    package var hasPublicMetrics = false
+    /// What was open under release 1.0, and stays so until the operator decides.
+    package var leftOpen: Set<NodeOpening> = []
 
     package static let standardError = "stderr"
 
     package init() {}
 
-    init(json: JSONValue) {
+    /// - Parameters:
+    ///   - isExposed: whether other machines can reach the node.
+    ///   - hasTLS: whether it serves HTTPS itself.
+    init(json: JSONValue, isExposed: Bool, hasTLS: Bool) {
         publicURL = json["public_url"]?.string
         cloudPublicURL = json["cloud_public_url"]?.string
         trustedProxies = json["trusted_proxies"]?.array?.compactMap(\.string) ?? []
         accessLog = json["access_log"]?.string
         metricsTokenDigest = json["metrics_token_digest"]?.string
+        hasPublicMetrics = json["public_metrics"] == .bool(true)
+        if let names = json["left_open"]?.array {
+            leftOpen = Set(names.compactMap { $0.string.flatMap(NodeOpening.init) })
+        } else if isExposed {
+            if metricsTokenDigest == nil { leftOpen.insert(.metrics) }
+            if trustedProxies.isEmpty, !hasTLS { leftOpen.insert(.forwardedScheme) }
+        }
     }
 
     var members: [JSONMember] {
@@ -29,8 +53,10 @@ package struct FrontendSettings: Equatable, Sendable {
             ("metrics_token_digest", metricsTokenDigest),
         ]
         let proxies = JSONMember("trusted_proxies", .array(trustedProxies.map { .string($0) }))
-        return strings.compactMap { name, value in value.map { JSONMember(name, .string($0)) } }
-            + (trustedProxies.isEmpty ? [] : [proxies])
+        let open = JSONMember("left_open", .array(leftOpen.map(\.rawValue).sorted().map { .string($0) }))
+        let lists = (trustedProxies.isEmpty ? [] : [proxies]) + [open]
+        return strings.compactMap { name, value in value.map { JSONMember(name, .string($0)) } } + lists
+            + (hasPublicMetrics ? [JSONMember("public_metrics", .bool(true))] : [])
     }
 
     /// The public origin of the OpenStack services.

@@ -42,7 +42,8 @@ package struct MemberFile: Equatable, Sendable {
                 port: json["port"]?.integer, storagePort: json["storage_port"]?.integer,
                 cloudPort: json["cloud_port"]?.integer, cloudDatabase: json["cloud_database"]?.string,
                 encryption: ClientEncryption(json: json["tls"]))
-            file.frontend = FrontendSettings(json: json)
+            let isExposed = file.listen.map { !AddressRange.isLoopback($0) } ?? false
+            file.frontend = FrontendSettings(json: json, isExposed: isExposed, hasTLS: file.encryption != .none)
             file.usesControlPlane = json["control_plane"] == .bool(true)
             return file
         }

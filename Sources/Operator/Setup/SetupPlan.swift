@@ -146,10 +146,14 @@ package struct SetupPlan {
             }
             return set("listen", address)
         }
-        guard !isChosen("listen") else { return }
-        let isShared = try Self.confirm("Serve other machines too, over HTTPS?", default: true, ask)
-        let everywhere = self["advertise"]?.contains(":") == true ? "::" : "0.0.0.0"
-        set("listen", isShared ? everywhere : "127.0.0.1")
+        // A node that has run keeps its scheme, on which its clients depend.
+        guard !isChosen("listen") || !machine.hasNode else { return }
+        if !isChosen("listen") {
+            let isShared = try Self.confirm("Serve other machines too, over HTTPS?", default: true, ask)
+            let everywhere = self["advertise"]?.contains(":") == true ? "::" : "0.0.0.0"
+            set("listen", isShared ? everywhere : "127.0.0.1")
+        }
+        let isShared = self["listen"].map { !["localhost", "::1"].contains($0) && !$0.hasPrefix("127.") } ?? false
         if isShared, !isChosen("tls"), !isChosen("tls-cert") { set("tls", "true") }
     }
 

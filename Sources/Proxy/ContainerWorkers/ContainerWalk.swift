@@ -98,7 +98,10 @@ final class ContainerWalk: @unchecked Sendable {
 
     private func look(at head: TableHead, from device: UInt16) -> EventLoopFuture<Void> {
         loop.cluster = source.cluster()
-        var root = TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
+        var root =
+            head.container.isEmpty
+            ? TableTarget(cluster: loop.cluster, account: head.account)
+            : TableTarget(cluster: loop.cluster, account: head.account, container: head.container)
         let table = head.sharding.map { root.table($0.table, in: loop.cluster) } ?? root
         if let shard = head.sharding, shard.isShard { root.share = (shard.table, table.hash, shard.range) }
         guard !isStopped, let place = table.primaries.firstIndex(of: device) else { return done }

@@ -63,17 +63,17 @@ extension Gate {
         let ofAccount = try await request.loop.read(TableTarget(cluster: request.loop.cluster, account: account)).head
         let ofContainer = try await lookup.container(name, in: account)?.head
         return LinkKeySlot.ofAccount.compactMap {
-            $0.key(of: ofAccount, opening: Pass(account: account, container: nil))
+            $0.key(of: ofAccount, opening: Pass(account: account, container: nil), request.gateway.users)
         }
             + LinkKeySlot.ofContainer.compactMap {
-                $0.key(of: ofContainer, opening: Pass(account: account, container: name))
+                $0.key(of: ofContainer, opening: Pass(account: account, container: name), request.gateway.users)
             }
     }
 
     /// The key with which another store syncs into a container.
     package func syncKey(of container: ContainerFacts) -> SigningKey? {
         let pass = Pass(account: container.head.account, container: container.head.container)
-        return LinkKeySlot.sync.key(of: container.head, opening: pass)
+        return LinkKeySlot.sync.key(of: container.head, opening: pass, request.gateway.users)
     }
 
     // MARK: For decisions

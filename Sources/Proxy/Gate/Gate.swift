@@ -316,8 +316,7 @@ package struct Gate {
         -> ObjectPermit
     {
         guard let bucket = facts.bucket ?? nil, let key = access.key else { throw OperationError(.notFound) }
-        guard bucket.isOpen(toRecovery: request.requester.isRecovery) else { throw bucket.recoveryRefusal }
-        if bucket.isInTransfer, !request.isRead, access.action.effect != .read { throw TransferMark.refusal }
+        try bucket.requireState(for: access.action, on: key, request)
         guard let target = bucket.target(key, in: request.loop.cluster) else { throw StorageFailure.unknownPolicy }
         return ObjectPermit(
             request, access, grant: grant, bucket: bucket, target: target,
@@ -336,5 +335,16 @@ extension AccessRequest {
         self.version = version
         if case .version(let id)? = version { return conditions["s3:versionid"] = id.s3Text }
         conditions["s3:versionid"] = version?.text
+    }
+}
+
+extension ContainerFacts {
+    /// Throws if the bucket takes no such request now, whoever sends it.
+    fileprivate func requireState(for action: AccessAction, on key: [UInt8], _ request: ProxyRequest) throws {
+        guard isOpen(toRecovery: request.requester.isRecovery) else { throw recoveryRefusal }
+        if isInTransfer, !request.isRead, action.effect != .read { throw TransferMark.refusal }
+        if dialect.hides(key), action.effect == .create {
+            throw OperationError(.invalid, "In a container with MinIO's dialect, no name begins with a slash")
+        }
     }
 }

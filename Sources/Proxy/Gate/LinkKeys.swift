@@ -1,4 +1,5 @@
 import Access
+import Daemon
 package import StorageWire
 
 /// Link keys and share links know their makers, and end when one of those is revoked.
@@ -27,46 +28,43 @@ package struct LinkKeys {
         admit(key.pass)
     }
 
-    /// Returns changes of an account's or container's items together with the notes about their link keys. Refuses
-    /// to bring a revoked key back, since whoever was revoked knows it.
-    package func withMakers(of changes: [ObjectHead.Header], _ table: TableTarget, replacing head: TableHead?)
+    /// Returns changes of an account's or container's items as they are stored: link keys are encrypted, and have a
+    /// note about their maker. Refuses to bring a revoked key back, since whoever was revoked knows it.
+    package func stored(_ changes: [ObjectHead.Header], _ table: TableTarget, replacing head: TableHead?)
         throws -> [ObjectHead.Header]
     {
-        let gateway = request.gateway
-        let notes = try changes.compactMap { change -> ObjectHead.Header? in
-            guard let slot = LinkKeySlot.all.first(where: { $0.name == change.name }) else { return nil }
+        let (users, now) = (request.gateway.users, request.gateway.now())
+        let isCurrent = request.loop.cluster.formats >= .release1Point1
+        return try changes.flatMap { change -> [ObjectHead.Header] in
+            guard let slot = LinkKeySlot.all.first(where: { $0.name == change.name }) else { return [change] }
+            guard !change.value.isEmpty else { return [change, ObjectHead.Header(name: slot.noteName, value: [])] }
+            let link = LinkKey(change.value, account: table.account, container: table.container)
+            let item = ObjectHead.Header(name: change.name, value: isCurrent ? try users.encrypted(link) : link.key)
             // Tools send all of a container's settings again.
-            if let head, slot.read(in: head)?.key == change.value {
-                guard isRevoked(slot, in: head) else { return nil }
-                throw OperationError(.invalid, "This key has been revoked. Set another one.")
+            if let present = head.flatMap({ slot.read(in: $0, users) }), present.key == link.key {
+                guard !users.check(present, now: now).isValid else { return [item] }
+                throw OperationError(.invalid, "This key has been revoked, or its maker deleted. Set another one.")
             }
-            guard let maker = request.requester.credential, !change.value.isEmpty else {
-                return ObjectHead.Header(name: slot.noteName, value: [])
+            let note = request.requester.credential.map {
+                users.note(for: link, madeBy: $0, namesMaker: isCurrent, now: now)
             }
-            let note = gateway.users.note(
-                forLinkKey: change.value, account: table.account, container: table.container, madeBy: maker,
-                now: gateway.now())
-            return ObjectHead.Header(name: slot.noteName, value: note)
+            return [item, ObjectHead.Header(name: slot.noteName, value: note ?? [])]
         }
-        return changes + notes
     }
 
-    /// The items that a response may show. A revoked link key is not among them, so that clients set a new one.
+    /// The items as clients see them. A link key that has ended is not among them, so that they set a new one.
     package func visibleItems(of head: TableHead) -> [MetadataItem] {
-        let hidden = LinkKeySlot.all.filter { isRevoked($0, in: head) }.map(\.name)
-        return hidden.isEmpty ? head.items : head.items.filter { !hidden.contains($0.name) }
-    }
-
-    private func isRevoked(_ slot: LinkKeySlot, in head: TableHead) -> Bool {
-        guard let stored = slot.read(in: head) else { return false }
-        let pass = Pass(account: head.account, container: head.container)
-        return !check(SigningKey(key: stored.key, pass: pass, note: stored.note)).isValid
+        let (users, now) = (request.gateway.users, request.gateway.now())
+        return head.items.compactMap { item in
+            guard let slot = LinkKeySlot.all.first(where: { $0.name == item.name }) else { return item }
+            guard let link = slot.read(in: head, users), users.check(link, now: now).isValid else { return nil }
+            return MetadataItem(name: item.name, value: link.key)
+        }
     }
 
     private func check(_ key: SigningKey) -> (chain: CredentialChain, isValid: Bool) {
-        request.gateway.users.check(
-            linkKey: key.key, note: key.note, account: key.pass.account, container: key.pass.container ?? [],
-            now: request.gateway.now())
+        let link = LinkKey(key.key, account: key.pass.account, container: key.pass.container ?? [], note: key.note)
+        return request.gateway.users.check(link, now: request.gateway.now())
     }
 
     /// The audit log names a link that is refused too.
@@ -86,7 +84,7 @@ extension ProxyRequest {
 }
 
 extension LinkKeySlot {
-    func key(of head: TableHead?, opening pass: Pass) -> SigningKey? {
-        head.flatMap { read(in: $0) }.map { SigningKey(key: $0.key, pass: pass, note: $0.note) }
+    func key(of head: TableHead?, opening pass: Pass, _ users: UserDirectory) -> SigningKey? {
+        head.flatMap { read(in: $0, users) }.map { SigningKey(key: $0.key, pass: pass, note: $0.note) }
     }
 }

@@ -30,7 +30,7 @@ package final class ProxyRouter: HTTPApplication {
         internalHandler: (@Sendable (RequestHead, HTTPExchange) -> any HTTPRequestHandler)? = nil,
         health: HealthProbe.Source? = nil,
         reports: @escaping @Sendable (_ name: String) -> [UInt8]?,
-        mayReadMetrics: @escaping @Sendable (RequestHead) -> Bool,
+        mayReadMetrics: @escaping @Sendable (RequestHead, HTTPExchange) -> Bool,
         publicPage: @escaping @Sendable (_ path: String) -> (contentType: StaticString, body: [UInt8])?
     ) {
         self.gateway = gateway

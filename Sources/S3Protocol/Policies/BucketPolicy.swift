@@ -55,8 +55,10 @@ package struct BucketPolicy: Sendable {
     static func malformed(_ reason: String) -> S3Error { S3Error(.malformedPolicy, reason) }
 
     /// A denial counts, whatever else is allowed.
-    package func judge(_ question: PolicyQuestion) -> PolicyVerdict {
-        document.judge(question)
+    ///
+    /// - Parameter asMinIO: whether the bucket has MinIO's dialect.
+    package func judge(_ question: PolicyQuestion, asMinIO: Bool = false) -> PolicyVerdict {
+        asMinIO ? document.judgeAsMinIOsBucket(question) : document.judge(question)
     }
 
     /// Whether anybody at all is let in, wherever he comes from.
@@ -69,6 +71,9 @@ package struct BucketPolicy: Sendable {
 
     /// Whether any statement is a `Deny`.
     package var hasDenials: Bool { statements.contains(where: \.isDenial) }
+
+    /// Whether a `Deny` applies whoever has signed, which none does at MinIO.
+    package var deniesSignedRequests: Bool { statements.contains { $0.isDenial && !$0.looks(at: "aws:principaltype") } }
 
     /// Whether a condition looks at something whose name begins so, in lower case.
     package func looks(at key: String) -> Bool {

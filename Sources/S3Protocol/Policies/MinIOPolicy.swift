@@ -24,16 +24,41 @@ package enum MinIOPolicy {
         }
     }
 
-    /// What it allows is not widened, because `mc anonymous` has to recognize its own policies again.
-    ///
+    /// How closely a bucket's policy follows MinIO.
+    package enum Fidelity {
+        /// Denials bind signed requests too.
+        case strict
+        /// Denials bind only anonymous requests.
+        case anonymous
+        /// Grants cover versions too. `mc anonymous` does not take such a policy for its own.
+        case withVersions
+    }
+
     /// - Parameter account: that of the bucket.
-    package static func translate(bucketPolicy text: [UInt8], account: [UInt8]) -> [UInt8] {
+    package static func translate(bucketPolicy text: [UInt8], account: [UInt8], _ fidelity: Fidelity) -> [UInt8] {
         translate(text, id: nil) { statement in
-            if statement.restricts("Action") { statement.addImpliedActions() }
+            if fidelity == .withVersions || statement.restricts("Action") { statement.addImpliedActions() }
             statement.translatePrincipals(account: account)
             statement.translateKeys(ofUser: false)
+            if fidelity != .strict { statement.spareSignedRequests() }
         }
     }
+
+    /// Describes each point in which the translation of a policy allows less than MinIO does.
+    package static func differences(in text: [UInt8], ofUser: Bool) -> [String] {
+        var found: Set<String> = []
+        _ = translate(text, id: nil) { statement in
+            found.formUnion(statement.stricterPoints(ofUser: ofUser))
+        }
+        return found.sorted()
+    }
+
+    /// MinIO asks for the first action where Amazon asks for the second.
+    static let implied: [(String, String)] = [
+        ("GetObject", "GetObjectVersion"), ("DeleteObject", "DeleteObjectVersion"),
+        ("GetObjectTagging", "GetObjectVersionTagging"), ("PutObjectTagging", "PutObjectVersionTagging"),
+        ("DeleteObjectTagging", "DeleteObjectVersionTagging"),
+    ]
 
     private static func translate(_ text: [UInt8], id: JSONDocument?, _ change: (inout MinIOFields) -> Void) -> [UInt8]
     {
@@ -106,12 +131,6 @@ private struct MinIOFields {
 
     // MARK: Actions and resources
 
-    /// MinIO asks for the first action where Amazon asks for the second.
-    private static let implied: [(String, String)] = [
-        ("GetObject", "GetObjectVersion"), ("DeleteObject", "DeleteObjectVersion"),
-        ("GetObjectTagging", "GetObjectVersionTagging"), ("PutObjectTagging", "PutObjectVersionTagging"),
-        ("DeleteObjectTagging", "DeleteObjectVersionTagging"),
-    ]
     /// The first is needed besides the second, or may be all that has allowed it.
     private static let deniedWith: [(String, String)] = [
         ("GetObject", "GetObjectAttributes"), ("GetObject", "GetObjectVersionAttributes"),
@@ -121,7 +140,7 @@ private struct MinIOFields {
     private static let allowedWith: [(String, String)] = [("ListBucket", "ListBucketVersions")]
 
     mutating func addImpliedActions() {
-        let pairs = Self.implied + (restricts("Action") ? Self.deniedWith : Self.allowedWith)
+        let pairs = MinIOPolicy.implied + (restricts("Action") ? Self.deniedWith : Self.allowedWith)
         change("Action") { given in
             var actions = given
             func has(_ name: String) -> Bool {
@@ -208,6 +227,31 @@ private struct MinIOFields {
         self["Principal"] = .object(principals)
     }
 
+    mutating func spareSignedRequests() {
+        guard isDenial, var operators = MinIOFields(self["Condition"] ?? .object([])),
+            var keys = MinIOFields(operators["StringEquals"] ?? .object([])),
+            !keys.members.contains(where: { $0.key.lowercased.elementsEqual("aws:principaltype") })
+        else { return }
+        keys["aws:PrincipalType"] = JSONDocument(strings: ["Anonymous"])
+        operators["StringEquals"] = .object(keys.members)
+        self["Condition"] = .object(operators.members)
+    }
+
+    // MARK: Differences
+
+    mutating func stricterPoints(ofUser: Bool) -> [String] {
+        var points = translateKeys(ofUser: ofUser).map { "\($0) cannot be evaluated" }
+        let actions = self["Action"]?.strings?.map { $0.lowercased() } ?? []
+        func denies(_ name: String) -> Bool {
+            isDenial && actions.contains { Wildcards.match($0.utf8, Array("s3:\(name)".utf8)) }
+        }
+        if denies("putobjecttagging"), !denies("putobject") { points.append("its Deny also refuses uploads with tags") }
+        if denies("listbucket"), !denies("listbucketversions") {
+            points.append("its Deny also refuses the listing of versions")
+        }
+        return points
+    }
+
     // MARK: Condition keys and variables
 
     /// Begins keys that policies may use, and that no request has.
@@ -244,7 +288,11 @@ private struct MinIOFields {
     }
 
     /// An `Allow` that depends on an unavailable key does not apply, and such a `Deny` does.
-    mutating func translateKeys(ofUser: Bool) {
+    ///
+    /// - Returns: those keys.
+    @discardableResult
+    mutating func translateKeys(ofUser: Bool) -> [String] {
+        var unavailable: [String] = []
         let mayCoverMore = restricts("Resource")
         change("Resource") { resources in
             resources.map { resource in
@@ -252,11 +300,12 @@ private struct MinIOFields {
                     guard Self.isUnavailable(key, ofUser: ofUser) else {
                         return "${\(Self.renamed(key, ofUser: ofUser))}"
                     }
+                    unavailable.append(key)
                     return mayCoverMore ? "*" : "${\(Self.absent)\(key)}"
                 }
             }
         }
-        guard case .object(let operators)? = self["Condition"] else { return }
+        guard case .object(let operators)? = self["Condition"] else { return unavailable }
         var conditions: [(name: [UInt8], keys: [Member])] = []
         func add(_ name: [UInt8], _ key: String, _ values: JSONDocument) {
             let member: Member = (Array(key.utf8), values)
@@ -268,7 +317,7 @@ private struct MinIOFields {
             }
         }
         for (name, keys) in operators {
-            guard case .object(let keys) = keys else { return }
+            guard case .object(let keys) = keys else { return unavailable }
             for (bytes, given) in keys {
                 let key = String(decoding: bytes, as: UTF8.self)
                 var isAvailable = !Self.isUnavailable(key, ofUser: ofUser) && !name.elementsEqual("BinaryEquals")
@@ -282,6 +331,7 @@ private struct MinIOFields {
                     }
                     if new != old { values = JSONDocument(strings: new) }
                 }
+                if !isAvailable { unavailable.append("the condition on " + key) }
                 if isAvailable {
                     add(name, Self.renamed(key, ofUser: ofUser), values)
                 } else if !isDenial {
@@ -290,6 +340,7 @@ private struct MinIOFields {
             }
         }
         self["Condition"] = .object(conditions.map { condition -> Member in (condition.name, .object(condition.keys)) })
+        return unavailable
     }
 }
 

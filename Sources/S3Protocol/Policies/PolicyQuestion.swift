@@ -27,7 +27,7 @@ package struct PolicyQuestion {
     /// `nil`: nobody has signed.
     let caller: PolicyCaller?
     /// What conditions look at, by their keys in lower case; `nil` for what there is not.
-    let values: (_ key: String) -> [[UInt8]]?
+    var values: (_ key: String) -> [[UInt8]]?
     /// Shared by all questions about one request.
     package var budget = MatchBudget()
     /// Whether the caller owns the bucket. A stored denial that can't be read does not lock the owner out.
@@ -38,6 +38,8 @@ package struct PolicyQuestion {
     package var isAdminAction = false
     /// For the caller's own policies: what their credentials say about claims. `nil`: `values` has them.
     var claims: Session.Claims?
+    /// Whether an `Allow` for everybody does not apply.
+    var skipsPublicGrants = false
 
     /// What all resources of S3 begin with.
     static let arn = Array("arn:aws:s3:::".utf8)
@@ -172,6 +174,7 @@ struct PolicyStatement: Sendable {
 
     fileprivate func applies(to question: PolicyQuestion, _ context: PolicyContext) -> PolicyOutcome {
         guard principals?.match(question.caller) ?? true else { return PolicyOutcome(false) }
+        if question.skipsPublicGrants, !isDenial, principals?.isEverybody == true { return PolicyOutcome(false) }
         var outcome = actions.match(question.action, context)
         if let alias = question.alias, actions.patterns.contains(where: { $0.elementsEqual(alias.rawValue.utf8) }) {
             outcome = PolicyOutcome(!actions.isInverse)

@@ -225,6 +225,23 @@ class MigrationTests(CommandTestCase):
         self.migrate()
         self.assertEqual(status("moved"), 200)
 
+    def test_a_block_is_neither_skipped_nor_weakened_under_a_public_policy(self):
+        def status():
+            return call(self.store.port, "GET", f"/{self.name}/moved").status
+
+        self.set_policy(self.old, Allow="*")
+        block = {"RestrictPublicBuckets": True, "BlockPublicAcls": True}
+        self.old.put_public_access_block(PublicAccessBlockConfiguration=block)
+        self.assertIn("Allow statements", self.migrate("--skip", "public-access-block")["not_moved"][0])
+        self.assertEqual(status(), 403)
+
+        self.migrate()
+        self.set_policy(self.bucket, Allow="*", Deny="secret/*")
+        self.old.delete_bucket_policy()
+        self.old.put_public_access_block(PublicAccessBlockConfiguration={"BlockPublicAcls": True})
+        self.migrate(status=1)
+        self.assertEqual(status(), 403)
+
     def test_without_its_block_a_policy_only_denies(self):
         self.set_policy(self.old, Allow="*", Deny="secret/*")
         self.migrate()

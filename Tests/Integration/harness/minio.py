@@ -10,6 +10,9 @@ from harness.waiting import eventually
 
 INSTALLED = pathlib.Path(__file__).parents[3] / ".build/minio/bin"
 PROGRAM = shutil.which("minio") or shutil.which("minio", path=INSTALLED)
+# By the year of their release.
+RELEASES = {year: shutil.which("minio", path=INSTALLED.parents[1] / f"minio-{year}/bin") for year in (2023, 2024)}
+RELEASES[2025] = PROGRAM
 # Not from PATH, where `mc` may be Midnight Commander.
 CLIENT = shutil.which("mc", path=INSTALLED)
 
@@ -17,11 +20,13 @@ CLIENT = shutil.which("mc", path=INSTALLED)
 class Server:
     """It can be killed, and started again on the same port."""
 
-    def __init__(self, scratch, add_cleanup, user, password):
+    def __init__(self, scratch, add_cleanup, user, password, program=PROGRAM, drives=1):
         self.port = free_port()
         self.variables = {"MINIO_ROOT_USER": user, "MINIO_ROOT_PASSWORD": password, "HOME": scratch}
         self.variables |= {"MINIO_UPDATE": "off", "MINIO_BROWSER": "off", "MINIO_CI_CD": "1"}
-        self.command = [PROGRAM, "server", "--quiet", "--address", f"127.0.0.1:{self.port}", scratch / "minio"]
+        self.variables["MINIO_SCANNER_SPEED"] = "fastest"
+        self.drives = [scratch / "minio"] if drives == 1 else [scratch / f"minio{n}" for n in range(drives)]
+        self.command = [program, "server", "--quiet", "--address", f"127.0.0.1:{self.port}", *self.drives]
         add_cleanup(self.kill)
         self.start()
 

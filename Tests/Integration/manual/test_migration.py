@@ -262,6 +262,11 @@ class MinIOTests(GuideTestCase):
         self.assert_refused("InvalidAccessKeyId", "wide", "the-secret", "payroll")
         s3_client(self.store.port, "app", "app-secret").list_objects_v2(Bucket="files")
 
+        self.shell("mc admin policy attach old readonly --user app")
+        self.assertIn(("conflict", "user app"), differences(self.migrate("old", status=1)))
+        with self.assertRaisesRegex(ClientError, "AccessDenied"):
+            s3_client(self.store.port, "app", "app-secret").get_object(Bucket="payroll", Key="ann")
+
         self.migrate("old --adopt payroll")
         s3_client(self.store.port, "wide", "the-secret").head_object(Bucket="payroll", Key="ann")
         self.shell("mc admin user disable old wide")

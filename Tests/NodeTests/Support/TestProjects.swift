@@ -54,8 +54,9 @@ final class TestProjects {
         users = try UserDirectory(
             store: directory.users(cluster), clusterKey: cluster.accessKey, now: UInt64(WallClock.system.seconds))
         identity = try IdentityService(
-            path: database.path, keys: try FernetKeys(directory: directory.file("keys")),
-            secrets: try FernetKeys(directory: directory.file("secrets")), ask: { _ in throw Fault.ending },
+            path: database.path, keys: try FernetKeys(directory: KeyDirectory(directory.file("keys"))),
+            secrets: try FernetKeys(directory: KeyDirectory(directory.file("secrets"))),
+            ask: { _ in throw Fault.ending },
             now: { WallClock.system.seconds })
         try identity.bootstrap(password: "secret", places: [])
 

@@ -196,7 +196,9 @@ struct BucketRecoveryTests {
         let (account, bucket) = (TestProxy.account, "main".bytes)
         func note(_ key: String) -> String {
             let maker = CredentialChain(["user/before"])
-            return old.note(forLinkKey: key.bytes, account: account, container: bucket, madeBy: maker, now: 0).text
+            return old.note(
+                for: LinkKey(key.bytes, account: account, container: bucket), madeBy: maker, namesMaker: true, now: 0
+            ).text
         }
         // A key is revoked when the stamp in its note is no longer that of its makers.
         var lost = entry([
@@ -204,10 +206,11 @@ struct BucketRecoveryTests {
             "X-Container-Meta-Temp-Url-Key-2": "bad", "s3-link-2-maker": "7" + note("bad"),
         ])
         lost.detachLinkKeys(from: old, now: 0)
-        lost.adopt(renaming: ["before": "after"], users: new, now: 0)
+        try lost.adopt(renaming: ["before": "after"], users: new, formats: .current, now: 0)
         #expect(lost.items["X-Container-Meta-Temp-Url-Key-2".bytes] == nil)
+        #expect(lost.items["X-Container-Meta-Temp-Url-Key".bytes].flatMap(new.linkKey) == "good".bytes)
         let found = new.check(
-            linkKey: "good".bytes, note: lost.items["s3-link-1-maker".bytes], account: account, container: bucket,
+            LinkKey("good".bytes, account: account, container: bucket, note: lost.items["s3-link-1-maker".bytes]),
             now: 0)
         #expect(found.isValid && found.chain.makers == ["user/after"])
     }

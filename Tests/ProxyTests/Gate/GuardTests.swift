@@ -104,6 +104,7 @@ import Throttling
         "AccountReaper": .unneeded(because: "It finishes deletions that the gate has admitted."),
         "UploadSweeper": .unneeded(because: "It finishes or cleans up after writes that the gate has admitted."),
         "RuleWorker": .unneeded(because: "It only takes note of denials, and touches no object."),
+        "UpgradeWorker": .unneeded(because: "It changes the form of settings, and touches no object."),
         "ShardWorker": .unneeded(because: "It moves the rows of listings, and touches no object."),
         "ListingRepair": .unneeded(because: "An operator runs it, and it writes only listings."),
         "BucketComparison": .unneeded(because: "An operator runs it, and only replication sends objects."),

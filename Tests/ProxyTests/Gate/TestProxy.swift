@@ -81,7 +81,7 @@ final class TestProxy: Sendable {
             loop.objectKeys = ObjectKeys(clusterKey: key)
             let router = ProxyRouter(
                 gateway: gateway, loops: [(loop.eventLoop, bound)], reports: { _ in nil },
-                mayReadMetrics: { _ in false }, publicPage: { _ in nil })
+                mayReadMetrics: { _, _ in false }, publicPage: { _ in nil })
             done(
                 HTTPLoops(
                     group: loop.eventLoop, application: ObservedRouter(router, observer),

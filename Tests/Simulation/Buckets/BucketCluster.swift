@@ -141,7 +141,7 @@ final class BucketCluster {
     func start(_ node: SimulatedNode) {
         attempt { try node.start(nodes: nodes) }
         guard let process = node.running else { return }
-        process.services.use(settings)
+        process.services.use(settings) { try? UserDirectory.simulated() }
         process.loop.outbound = { [unowned self, life = process.life, unowned loop = process.loop] request, then in
             guard let server = outbound.first(where: { request.target.starts(with: $0.prefix.utf8) }) else {
                 return then(nil)

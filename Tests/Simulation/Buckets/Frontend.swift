@@ -6,15 +6,23 @@ import NIOCore
 import Proxy
 import ProxyRouter
 
+extension UserDirectory {
+    /// It has no users, and accepts the token of the buckets' owner.
+    static func simulated() throws -> UserDirectory {
+        let key = ClusterKey(secret: Array("simulation".utf8))
+        let users = try UserDirectory(
+            store: UserStore(path: "/nonexistent-ringfort/users", clusterKey: key), clusterKey: key, now: 0)
+        users.trust(BucketOwner())
+        return users
+    }
+}
+
 extension HTTPLoops {
     /// The HTTP server, router and gateway of a node's process. Call it on the proxy's loop.
     static func serving(
         _ proxy: ProxyLoop, in world: World, noting handlers: HandlerNames, logger: Logger
     ) throws -> HTTPLoops {
-        let key = ClusterKey(secret: Array("simulation".utf8))
-        let store = UserStore(path: "/nonexistent-ringfort/users", clusterKey: key)
-        let users = try UserDirectory(store: store, clusterKey: key, now: 0)
-        users.trust(BucketOwner())
+        let users = try UserDirectory.simulated()
         let registry = MetricsRegistry()
         let recorder = try RequestRecorder(
             registry: registry, accessLog: nil, logger: logger, clock: MonotonicClock { world.now })
@@ -25,7 +33,7 @@ extension HTTPLoops {
         proxy.makeUploadID = { (0..<16).map { _ in UInt8(truncatingIfNeeded: world.random.next()) } }
         let router = ProxyRouter(
             gateway: gateway, loops: [(proxy.eventLoop, NIOLoopBound(proxy, eventLoop: proxy.eventLoop))],
-            reports: { _ in nil }, mayReadMetrics: { _ in false }, publicPage: { _ in nil })
+            reports: { _ in nil }, mayReadMetrics: { _, _ in false }, publicPage: { _ in nil })
         return HTTPLoops(
             group: proxy.eventLoop, application: NotingRouter(router, handlers), configuration: HTTPConfiguration(),
             logger: logger)

@@ -81,8 +81,6 @@ spec:
               value: $(RINGFORT_NAME).{{ $domain }}
             - name: RINGFORT_PEER
               value: {{ join "," $peers }}
-            - name: RINGFORT_ENCRYPT
-              value: "true"
             # Keeps serving until the Service has stopped sending new connections.
             - name: RINGFORT_STOP_DELAY
               value: 5s

@@ -99,6 +99,13 @@ struct AddUser: UserChange {
         let users = AllUsers(node)
         let (maker, secret) = (try users.maker(), try NewKey(key))
         if let own = AllUsers.StoreName(name) {
+            // If the identity service cannot be asked, `doctor` reports a namesake later.
+            let others = users.hasCloud && users.isRunning ? try? IdentityUsers(node: node.store).all() : nil
+            if let other = others?.first(where: { $0["name"]?.string == name && $0["store_user"] == nil }) {
+                throw CommandError(
+                    "the identity service has a user named \(name.printable), with the id \(other["id"]?.string ?? "?"). "
+                        + "Choose another name")
+            }
             var given: UserRoles = []
             for role in roles ?? [] { given.formUnion(UserRoles(name: role.lowercased()) ?? []) }
             try users.edit { (file, now) throws(UserFile.Failure) in

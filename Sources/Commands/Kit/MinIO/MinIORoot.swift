@@ -8,9 +8,8 @@ package struct MinIORoot: Equatable, Sendable {
     package let isDefault: Bool
 
     /// The user of the store, as commands name it.
-    package static let userName = String(
-        decoding: MinIORootUser.account + [UInt8(ascii: ":")] + MinIORootUser.name, as: UTF8.self)
-    package static let standard = "minioadmin"
+    package static let userName = String(decoding: MinIORootUser.qualifiedName, as: UTF8.self)
+    package static let standard = MinIORootUser.standardSecret
 
     /// The older pair of variables counts only without the newer one.
     static func named(by variables: inout MinIOVariables) throws -> MinIORoot {

@@ -1,4 +1,5 @@
 import Access
+package import LocalNode
 
 /// What MinIO's command line and variables ask for, in the terms of a node (decision 94).
 package struct MinIOServer {
@@ -7,14 +8,13 @@ package struct MinIOServer {
         package let host: String
         package let port: Int
 
-        var isLoopback: Bool {
-            host == "localhost" || host == "::1" || AddressRange("127.0.0.0/8")?.contains(host) == true
-        }
+        var isLoopback: Bool { AddressRange.isLoopback(host) }
     }
 
     /// One for each drive.
     package let folders: [String]
     package let root: MinIORoot
+    package let wrappingKey: WrappingKey?
     package let region: String?
     package let hasPublicMetrics: Bool
     /// Whether other machines can reach either port.
@@ -45,6 +45,7 @@ package struct MinIOServer {
         let volumes = try variables.take("MINIO_VOLUMES")?.split(separator: " ").map(String.init)
         folders = try MinIOCommandLine.folders(of: volumes ?? line.volumes)
         root = try MinIORoot.named(by: &variables)
+        wrappingKey = try variables.take(WrappingKey.variable).map(WrappingKey.init)
         region =
             try variables.take("MINIO_SITE_REGION") ?? variables.take("MINIO_REGION_NAME")
             ?? variables.take("MINIO_REGION")

@@ -3,22 +3,16 @@ import Encoding
 import LocalNode
 
 extension EndpointSettings {
-    private static let maxCredentialsBytes = 64 << 10
-
     /// Reads the `credentials.env` that a node writes.
     package static func node(in directory: String) throws -> EndpointSettings {
-        let path = directory + "/credentials.env"
-        guard let bytes = try AtomicFile.read(path, limit: maxCredentialsBytes) else {
-            try ClusterDirectory(directory).refuseVolume()
-            throw CommandError("\(path) does not exist. Pass --data DIR of a node that has been started.")
-        }
-        var variables: [String: String] = [:]
-        for line in SavedText.utf8(bytes).text.split(whereSeparator: \.isNewline) {
-            let parts = line.trimmingPrefix("export ").split(separator: "=", maxSplits: 1)
-            if parts.count == 2 { variables[String(parts[0])] = Quoting.unquoted(Array(parts[1].utf8)).text }
+        let node = ClusterDirectory(directory)
+        guard let variables = try node.exportedVariables(in: "credentials.env") else {
+            try node.refuseVolume()
+            throw CommandError(
+                "\(node.file("credentials.env")) does not exist. Pass --data DIR of a node that has been started.")
         }
         var settings = EndpointSettings { variables[$0] }
-        settings.operatorHeaders = ClusterDirectory(directory).operatorHeaders
+        settings.operatorHeaders = node.operatorHeaders
         return settings
     }
 

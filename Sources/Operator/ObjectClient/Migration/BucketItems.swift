@@ -13,15 +13,18 @@ struct BucketItems {
     let account: [UInt8]
     /// False in the dry run for a bucket that has yet to be created.
     var existsHere = true
-    /// Whether the policy may grant access without the source's public access block.
-    var ignoresBlock = false
+    /// Whether the source's public access block counts as in place here, as when a dry run would write it.
+    var assumesBlock = false
+    /// Whether a block that cannot be read counts as none.
+    var skipsBlock = false
 
     static func name(_ part: Migration.Part, of bucket: S3Location) -> String { "\(bucket) \(part.rawValue)" }
 
     /// `nil` for a part that is no setting of this source's buckets.
     func item(_ part: Migration.Part) throws -> MigrationItem? {
         switch part {
-        case .users: return nil
+        case .users, .unlistedKeys, .unmovable: return nil
+        case .dialect: return try dialect()
         case .policy: return try policy()
         case .publicAccessBlock: return try block()
         case .quota: return try source.isMinIO ? quota() : nil
@@ -98,8 +101,25 @@ struct BucketItems {
 
     /// `nil` deletes the setting.
     private func put(_ subresource: String, _ body: [UInt8]?) throws {
-        let request = S3Request(body == nil ? "DELETE" : "PUT", bucket, query: [subresource: ""])
+        var request = S3Request(body == nil ? "DELETE" : "PUT", bucket, query: [subresource: ""])
+        // An encryption rule may name a key that the store has yet to create.
+        request.headers = subresource == "encryption" ? [HTTPField("x-ringfort-import", "true")] : []
         try client.send(body.map { request.with(body: $0) } ?? request)
+    }
+
+    func sourceDialect() throws -> Bucket.Dialect {
+        try source.isMinIO ? .minio : Bucket(bucket, source.client).dialect() ?? .s3
+    }
+
+    /// `nil` if the source has Amazon's, to which no bucket can be changed.
+    private func dialect() throws -> MigrationItem? {
+        let wanted = try sourceDialect()
+        guard wanted != .s3 else { return nil }
+        return item(.dialect, wanted: wanted.rawValue) {
+            try Bucket(bucket, client).dialect() == wanted ? wanted.rawValue : nil
+        } write: {
+            try Bucket(bucket, client).setDialect(wanted)
+        }
     }
 
     private func encryption() throws -> MigrationItem {
@@ -115,7 +135,8 @@ struct BucketItems {
     private func block() throws -> MigrationItem {
         let flags = try setting(.publicAccessBlock, "publicAccessBlock", "PublicAccessBlockConfiguration")
         var item = item(.publicAccessBlock, wanted: flags.wanted, read: flags.read) {
-            if flags.wanted == nil, case let policy = try policy(), try policy.read() != policy.wanted {
+            let opens = try restrictsPolicy(at: client) != false && restrictsPolicy(at: source.client) != true
+            if opens, case let policy = try policy(), try policy.read() != policy.wanted {
                 throw CommandError("the policy that it limits is not the source's")
             }
             try flags.write()
@@ -125,15 +146,16 @@ struct BucketItems {
         return item
     }
 
-    /// Whether the source may keep strangers from what its policy grants, and this store would not.
+    /// Whether a block keeps strangers from what the policy grants; `nil` if it cannot be read.
+    func restrictsPolicy(at client: S3Client) throws -> Bool? {
+        try S3Failure.ignoring(403) { try block(at: client)?.string("RestrictPublicBuckets") == "true" }
+    }
+
     private func lacksBlock() throws -> Bool {
-        func restricts(at client: S3Client) throws -> Bool {
-            try block(at: client)?.string("RestrictPublicBuckets") == "true"
-        }
-        guard !ignoresBlock, try S3Failure.ignoring(403, in: { try restricts(at: source.client) }) != false else {
+        guard !assumesBlock, !source.isMinIO, try restrictsPolicy(at: source.client) ?? !skipsBlock else {
             return false
         }
-        return try !(existsHere && restricts(at: client))
+        return try !existsHere || restrictsPolicy(at: client) != true
     }
 
     /// A policy can be older than the source's `BlockPublicPolicy`. The copy of that is lifted while it is written.
@@ -151,17 +173,31 @@ struct BucketItems {
         }
     }
 
-    private func policy() throws -> MigrationItem {
-        func read(_ client: S3Client) throws -> JSONValue? {
-            let request = S3Request("GET", bucket, query: ["policy": ""])
-            let response = try S3Failure.ignoring(400, 404, 405, 501) { try client.send(request) }
-            // A store without policies may respond with a listing.
-            guard let body = response?.body, body.first != UInt8(ascii: "<"), !body.isEmpty else { return nil }
-            return try JSONValue(parsing: body)
+    private func policy(at client: S3Client) throws -> JSONValue? {
+        let request = S3Request("GET", bucket, query: ["policy": ""])
+        let response = try S3Failure.ignoring(400, 404, 405, 501) { try client.send(request) }
+        // A store without policies may respond with a listing.
+        guard let body = response?.body, body.first != UInt8(ascii: "<"), !body.isEmpty else { return nil }
+        return try JSONValue(parsing: body)
+    }
+
+    /// Names the points in which MinIO's policy of the bucket allows less here.
+    func changedMeanings() throws -> [String] {
+        guard source.isMinIO, let policy = try S3Failure.ignoring(403, in: { try policy(at: source.client) }) ?? nil
+        else { return [] }
+        return MinIOPolicy.differences(in: policy.encoded, ofUser: false).map {
+            "the meaning of the policy of the bucket \(bucket.bucket): \($0)"
         }
+    }
+
+    private func policy() throws -> MigrationItem {
+        let read = policy(at:)
         let wanted = try read(source.client).flatMap { policy -> JSONValue? in
             guard source.isMinIO else { return try lacksBlock() ? PolicyStatements(policy: policy).denying : policy }
-            return try JSONValue(parsing: MinIOPolicy.translate(bucketPolicy: policy.encoded, account: account))
+            let fidelity: MinIOPolicy.Fidelity =
+                try Bucket(bucket, source.client).versioning() == .off ? .anonymous : .withVersions
+            return try JSONValue(
+                parsing: MinIOPolicy.translate(bucketPolicy: policy.encoded, account: account, fidelity))
         }
         var policy = item(.policy, wanted: wanted?.canonicalPolicy) {
             try read(client)?.canonicalPolicy

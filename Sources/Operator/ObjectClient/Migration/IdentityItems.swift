@@ -59,10 +59,9 @@ struct IdentityItems {
     private func policy(_ name: String) -> MigrationItem {
         let (own, builtIn) = (identities.policies[name], identities.builtInPolicies[name])
         let label = "policy \(name)"
-        return MigrationItem(name: label, wanted: builtIn == nil ? own.map(Self.state) : "built in") {
-            guard let found = try admin.read("info-canned-policy", ["name": name, "v": "2"])?["Policy"] else {
-                return nil
-            }
+        func find() throws -> JSONValue? { try admin.read("info-canned-policy", ["name": name, "v": "2"])?["Policy"] }
+        var item = MigrationItem(name: label, wanted: builtIn == nil ? own.map(Self.state) : "built in") {
+            guard let found = try find() else { return nil }
             guard MinIOIdentities.isBuiltIn(name, found) else { return Self.state(found) }
             // Nobody has written it, so it is not in the way of the source's.
             return builtIn == nil && record.entries[label] == nil ? nil : "built in"
@@ -73,6 +72,14 @@ struct IdentityItems {
                 try admin.send("DELETE", "remove-canned-policy", ["name": name])
             }
         }
+        // A new one is attached to nobody.
+        item.grants = record.entries[label] == nil ? [] : grants(named: [name])
+        item.presentGrants = { try [find().map(PolicyStatements.init) ?? .unlimited] }
+        return item
+    }
+
+    private func grants(named policies: [String]) -> [PolicyStatements] {
+        policies.compactMap { identities.policies[$0] ?? identities.builtInPolicies[$0] }.map(PolicyStatements.init)
     }
 
     /// The store rewrites a policy as it takes it, and a second rewriting changes nothing.
@@ -95,6 +102,9 @@ struct IdentityItems {
             try attach(wanted, insteadOf: found ?? [], to: JSONMember("group", .string(name)))
         }
         item.needs = (wanted ?? []).map { "policy \($0)" }
+        item.grants = grants(named: wanted ?? [])
+        // A new one has no members.
+        item.presentGrants = { try attached().map(grants(named:)) ?? [.unlimited] }
         return item
     }
 
@@ -131,12 +141,13 @@ struct IdentityItems {
         item.secret = wanted.secret
         item.hasSecret = { try !wanted.isEnabled || signsIn(name, wanted.secret) }
         item.needs = wanted.policies.map { "policy \($0)" } + wanted.groups.map { "group \($0)" }
-        let attached = wanted.policies + wanted.groups.flatMap { identities.groups[$0] ?? [] }
-        item.grants = attached.compactMap { identities.policies[$0] ?? identities.builtInPolicies[$0] }
-            .map(PolicyStatements.init)
-        // Otherwise access that was revoked at the source would remain here.
-        item.mayUpdateInUse = { true }
+        item.grants = grants(of: wanted)
+        item.presentGrants = { try findUser(name).map(grants(of:)) ?? [] }
         return item
+    }
+
+    private func grants(of user: MinIOIdentities.User) -> [PolicyStatements] {
+        user.isEnabled ? grants(named: user.policies + user.groups.flatMap { identities.groups[$0] ?? [] }) : []
     }
 
     /// Without the secret.
@@ -182,8 +193,11 @@ struct IdentityItems {
         item.secret = "\(wanted.parent ?? "") \(wanted.secret)"
         item.hasSecret = { try !canSignIn || signsIn(accessKey, wanted.secret) }
         item.needs = wanted.parent.map { ["user \($0)"] } ?? []
-        if wanted.parent == nil { item.grants = [wanted.policy.map(PolicyStatements.init) ?? .unlimited] }
-        item.mayUpdateInUse = { true }
+        func rights(_ key: MinIOIdentities.Key) -> [PolicyStatements] {
+            key.isEnabled ? [key.policy.map(PolicyStatements.init) ?? .unlimited] : []
+        }
+        if wanted.parent == nil { item.grants = rights(wanted) }
+        item.presentGrants = { try findKey(accessKey).map(rights) ?? [] }
         return item
     }
 

@@ -11,6 +11,11 @@ package struct Migration {
     package enum Part: String, CaseIterable, Sendable {
         case users, policy, lifecycle, retention, encryption, tags, cors, website, quota
         case publicAccessBlock = "public-access-block"
+        case dialect
+        /// The keys that MinIO has and does not list.
+        case unlistedKeys = "unlisted-keys"
+        /// What the source has and no migration moves, such as notifications.
+        case unmovable
     }
 
     /// The user's choices.
@@ -22,6 +27,8 @@ package struct Migration {
         /// The buckets that get the source's settings even where those act on the objects of others.
         package var adopted: Set<S3Location> = []
         package var recordPath: String?
+        /// Directories with MinIO's data, in which to look for keys that it does not list.
+        package var sourceDrives: [String] = []
 
         package init() {}
     }
@@ -77,22 +84,20 @@ package struct Migration {
     package mutating func run() throws -> MigrationReport {
         defer { progress.end() }
         let buckets = try sourceBuckets(source)
-        let adoptable = options.buckets.isEmpty ? bucketsHere.union(buckets) : Set(buckets)
-        if let stray = options.adopted.subtracting(adoptable).first {
-            throw CommandError("--adopt names \(stray.bucket), which is not among the buckets to move")
+        if let stray = options.adopted.subtracting(bucketsHere).subtracting(buckets).first {
+            throw CommandError("--adopt names \(stray.bucket), which is neither here nor among the buckets to move")
         }
         report.buckets = buckets.count
         try forEach(buckets, "Copying") { migration, bucket in
             try migration.prepare(bucket)
             try migration.copyObjects(of: bucket)
         }
-        try noteUnlistedKeys()
         try deleteBuckets(besides: buckets)
         try moveIdentities()
         try forEach(buckets, "Configuring") { try $0.configure($1) }
         if !isDryRun { try compareObjects() }
         try forEach(buckets, "Configuring") { try $0.sync([.lifecycle], of: $1) }
-        guard !isDryRun else { return report }
+        guard !isDryRun else { return try finish() }
         try forEach(buckets.filter(suspended.contains), "Configuring") { migration, bucket in
             try Bucket(bucket, migration.client).setVersioning(false)
             migration.record.entries[Self.versioningEntry(of: bucket)] = nil
@@ -101,6 +106,26 @@ package struct Migration {
         isComparing = true
         try forEach(buckets, "Comparing") { try $0.sync(Part.allCases, of: $1) }
         try moveIdentities()
+        return try finish()
+    }
+
+    /// Adds what clients would miss although the run has written all that it meant to.
+    private mutating func finish() throws -> MigrationReport {
+        if source.isMinIO, moves(.unlistedKeys) {
+            progress.begin("Looking for keys that MinIO does not list")
+            let keys = UnlistedKeys(source: source.client, client: client, listed: listedKeys)
+            let waits = !isDryRun && report.failures.count + report.differences.count == 0
+            let outcome =
+                try options.sourceDrives.isEmpty
+                ? keys.compareCounts(waits: waits) : keys.find(on: options.sourceDrives)
+            for finding in outcome.findings { report.differences.add(finding) }
+            report.unchecked += outcome.unchecked
+        }
+        report.acceptsNotMoved = !moves(.unmovable)
+        let skipped = Part.allCases.filter { options.skipped.contains($0) && $0 != .unmovable }.map(\.rawValue)
+        if !skipped.isEmpty { report.unchecked.append("what was skipped (\(skipped.joined(separator: ", ")))") }
+        if !options.buckets.isEmpty { report.unchecked.append("other buckets, users and keys") }
+        if !options.objects.checksAttributes { report.unchecked.append("the tags and locks of objects that were here") }
         return report
     }
 
@@ -144,11 +169,16 @@ package struct Migration {
         let here = Bucket(bucket, client)
         let isNew = !bucketsHere.contains(bucket)
         if isNew {
-            if isDryRun { note(ImportFinding(kind: .missing, name: "\(bucket)")) } else { try here.create() }
+            if isDryRun {
+                note(ImportFinding(kind: .missing, name: "\(bucket)"))
+            } else {
+                try here.create(dialect: dialect(of: bucket))
+            }
             if !isDryRun { bucketsHere.insert(bucket) }
             report.itemsWritten += 1
             foreignVersions[bucket] = 0
             for part in Part.allCases { record.entries[BucketItems.name(part, of: bucket)] = nil }
+            record.entries[BucketItems.name(.dialect, of: bucket)] = .pending
             // A cluster that requires encryption gives each bucket a default.
             if !options.skipped.contains(.encryption), (try? items(of: bucket).item(.encryption))?.wanted != nil {
                 record.entries[BucketItems.name(.encryption, of: bucket)] = .pending
@@ -158,7 +188,11 @@ package struct Migration {
         try record.save()
         if !isNew { try requireRestrictions(of: bucket) }
         if bucketsHere.contains(bucket) { try prepareVersions(of: bucket, sourceVersioning: versioning) }
-        try sync([.encryption], of: bucket)
+        try sync([.dialect, .encryption], of: bucket)
+    }
+
+    private func dialect(of bucket: S3Location) throws -> Bucket.Dialect? {
+        try moves(.dialect) ? items(of: bucket).sourceDialect() : nil
     }
 
     /// Users may have access already, so no object is copied without the settings that protect it.
@@ -258,22 +292,8 @@ package struct Migration {
                 migration.note(finding)
             }
         }
-        guard !isComparing else { return }
-        report.objects.add(totals)
-        listedKeys[bucket.bucket] = totals.keysThere
-    }
-
-    /// No request lists such keys. MinIO's usage counts them, but it lags, so it is only a hint.
-    private mutating func noteUnlistedKeys() throws {
-        guard source.isMinIO else { return }
-        let usage = try MinIOAdmin(source.client).readIfAvailable("datausageinfo")?["bucketsUsageInfo"]
-        let hints = listedKeys.compactMap { (name: String, listed: Int) -> String? in
-            guard let counted = usage?[name]?["objectsCount"]?.integer, counted > listed else { return nil }
-            return "\(counted - listed) in \(name)"
-        }
-        report.notMoved.append(
-            "any key such as a/b beside an object a, because MinIO does not list it"
-                + (hints.isEmpty ? "" : ". Its last scan counted more keys than it lists: \(hints.abridged)"))
+        if existsThere { listedKeys[bucket.bucket] = totals.keysThere }
+        if !isComparing { report.objects.add(totals) }
     }
 
     /// Lists the source's buckets again, because clients may have created one meanwhile.
@@ -327,9 +347,11 @@ package struct Migration {
     // MARK: Settings and identities
 
     private func items(of bucket: S3Location) -> BucketItems {
-        BucketItems(
+        let isNew = record.entries[BucketItems.name(.publicAccessBlock, of: bucket)] == nil
+        let wouldBlock = isDryRun && isNew && moves(.publicAccessBlock) && foreignVersions[bucket] ?? 0 == 0
+        return BucketItems(
             bucket: bucket, source: source, client: client, account: account, existsHere: bucketsHere.contains(bucket),
-            ignoresBlock: isDryRun || !moves(.publicAccessBlock))
+            assumesBlock: wouldBlock || !moves(.policy), skipsBlock: !moves(.publicAccessBlock))
     }
 
     private mutating func sync(_ parts: [Part], of bucket: S3Location) throws {
@@ -348,11 +370,11 @@ package struct Migration {
 
     /// A public access block comes before the policy that it limits, and goes after it.
     private mutating func configure(_ bucket: S3Location) throws {
-        let settings = Part.allCases.filter { ![.encryption, .lifecycle, .publicAccessBlock].contains($0) }
-        let hasBlock = (try? items(of: bucket).item(.publicAccessBlock))?.wanted != nil
+        let settings = Part.allCases.filter { ![.dialect, .encryption, .lifecycle, .publicAccessBlock].contains($0) }
+        let hasBlock = try moves(.publicAccessBlock) && items(of: bucket).restrictsPolicy(at: source.client) == true
         try sync(hasBlock ? [.publicAccessBlock] : settings, of: bucket)
         try sync(hasBlock ? settings : [.publicAccessBlock], of: bucket)
-        report.notMoved += try items(of: bucket).notes()
+        report.notMoved += try items(of: bucket).notes() + (moves(.policy) ? items(of: bucket).changedMeanings() : [])
     }
 
     /// MinIO has no public access blocks, and without the policy there is nothing to block.
@@ -373,7 +395,7 @@ package struct Migration {
     private mutating func moveIdentities() throws {
         guard options.buckets.isEmpty, !options.skipped.contains(.users) else { return }
         guard source.isMinIO else {
-            if !isComparing { report.notMoved.append("users and keys, which only a MinIO gives out") }
+            if !isComparing { report.unchecked.append("users and keys, which only a MinIO gives out") }
             return
         }
         progress.begin("Users")
@@ -389,15 +411,17 @@ package struct Migration {
             guard !identities.users.isEmpty || lost <= options.objects.maxDeletions ?? 1 else {
                 throw CommandError("the source has no users. If that is right, pass --max-delete \(lost)")
             }
-            let inUse = bucketsInUse()
+            let inUse = bucketsInUse().map(\.bucket)
             try sync(items.phases) { _, item in
-                inUse.first { bucket in item.grants.contains { $0.mayOpen(bucket.bucket) } }.map {
-                    Self.heldBack($0, "it would have access to objects in \($0.bucket) that the source lacks")
-                }
+                let opened = try item.newlyOpened(among: inUse)
+                guard let first = opened.first else { return nil }
+                return "held back, because it would give access to others' objects in \(opened.abridged). To allow "
+                    + "that, pass --adopt \(first)\(opened.count > 1 ? " and the others" : ""). Otherwise pass "
+                    + "--skip users, or migrate into another account."
             }
             guard !isComparing else { return }
             report.foreignUsers = try items.foreignUsers()
-            report.notMoved += identities.notes + (try Self.serverNotes(admin))
+            report.notMoved += identities.notes + identities.changedMeanings + (try Self.serverNotes(admin))
         } catch  where !(error is HTTPClientError) {
             let isRefused = (error as? MinIOAdmin.Failure)?.status == 403
             let reason =

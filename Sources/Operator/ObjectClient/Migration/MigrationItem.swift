@@ -23,8 +23,10 @@ struct MigrationItem {
     var mayUpdateInUse: () throws -> Bool = { false }
     /// Whether it deletes that there.
     var mayDeleteInUse = true
-    /// The policies that give a user or a key its rights.
+    /// The policies that it gives somebody.
     var grants: [PolicyStatements] = []
+    /// Reads those that it gives here.
+    var presentGrants: () throws -> [PolicyStatements] = { [] }
 
     enum Step {
         case none, write, conflict
@@ -49,6 +51,13 @@ struct MigrationItem {
         let next = step(found: found, recorded: recorded)
         if try next == .none || next == .write && mayUpdateInUse() { return false }
         return !restrictions.allSatisfy { found.contains($0) }
+    }
+
+    /// Those of the buckets to which writing it may give access for the first time.
+    func newlyOpened(among buckets: [String]) throws -> [String] {
+        let opened = buckets.filter { bucket in grants.contains { $0.mayOpen(bucket) } }
+        let present = try opened.isEmpty ? [] : presentGrants()
+        return opened.filter { bucket in !present.contains { $0.mayOpen(bucket) } }
     }
 
     /// For an item that is up to date.
@@ -76,7 +85,11 @@ struct PolicyStatements {
     /// Whether an `Allow` may apply to a bucket or its objects.
     func mayOpen(_ bucket: String) -> Bool {
         let name = "arn:aws:s3:::" + bucket
-        return statements("allow").flatMap(resources).contains { resource in
+        let grants = statements("allow").filter { statement in
+            let actions = statement["Action"].strings
+            return actions.isEmpty || !actions.allSatisfy(["s3:ListAllMyBuckets", "s3:GetBucketLocation"].contains)
+        }
+        return grants.flatMap(resources).contains { resource in
             let stem = stem(resource)
             let isOpenEnded = resource.isEmpty || stem != resource
             return (stem + "/").hasPrefix(name + "/") || isOpenEnded && name.hasPrefix(stem)

@@ -21,24 +21,29 @@ package struct MigrationReport {
     /// Counts of buckets, settings, policies, groups, users and keys.
     package var itemsWritten = 0
     package var itemsDeleted = 0
-    /// What the source has and a migration does not move.
+    /// What the source has and a migration does not move. Each counts as a difference, unless the user accepts them.
     package var notMoved: [String] = []
+    var acceptsNotMoved = false
+    /// What the comparison has not covered.
+    package var unchecked: [String] = []
     /// The users here that do not come from the source.
     package var foreignUsers: [String] = []
     package var failures = Findings()
     /// What the comparison has found, or what a dry run would change.
     package var differences = Findings()
 
-    package var isSuccess: Bool { failures.count == 0 && (isDryRun || differences.count == 0) }
+    private var differenceCount: Int { differences.count + (acceptsNotMoved ? 0 : notMoved.count) }
+
+    package var isSuccess: Bool { failures.count == 0 && (isDryRun || differenceCount == 0) }
 
     package var json: JSONValue {
         .fields([
             "dry_run": .bool(isDryRun), "buckets": .integer(buckets), "objects": .object(objects.members),
             "items_written": .integer(itemsWritten), "items_deleted": .integer(itemsDeleted),
-            "not_moved": .array(notMoved.map(JSONValue.string)),
+            "not_moved": .array(notMoved.map(JSONValue.string)), "not_checked": .array(unchecked.map(JSONValue.string)),
             "foreign_users": .array(foreignUsers.map(JSONValue.string)),
             "failure_count": .integer(failures.count), "failures": .array(failures.first.map(\.json)),
-            "difference_count": .integer(differences.count), "differences": .array(differences.first.map(\.json)),
+            "difference_count": .integer(differenceCount), "differences": .array(differences.first.map(\.json)),
         ])
     }
 
@@ -47,6 +52,9 @@ package struct MigrationReport {
         var lines = differences.first.map(\.description)
         if differences.count > lines.count { lines.append("and \(differences.count - lines.count) more") }
         lines += notMoved.map { "Not moved: \($0)." }
+        if !notMoved.isEmpty, !acceptsNotMoved {
+            lines.append("When you have dealt with those, pass --skip unmovable.")
+        }
         if objects.foreign > 0 { lines.append("Kept \(objects.foreign) version(s) that others have written here.") }
         if !foreignUsers.isEmpty { lines.append("Kept these users, whom the source lacks: \(foreignUsers.abridged).") }
         let (copied, updated, deleted, written) =
@@ -58,8 +66,11 @@ package struct MigrationReport {
             "Buckets, settings, policies, users and keys: \(itemsWritten) \(written), \(itemsDeleted) \(deleted).")
         if failures.count > 0 { lines.append("\(failures.count) failure(s).") }
         // The comparison does not cover all that can fail, such as tags and locks.
-        if !isDryRun, failures.count > 0, differences.count == 0 { return lines + ["The move is not complete."] }
-        let result = differences.count == 0 ? "no differences" : "\(differences.count) difference(s)"
-        return lines + [isDryRun ? "Dry run: nothing was changed." : "The comparison found \(result)."]
+        if !isDryRun, failures.count > 0, differenceCount == 0 { return lines + ["The move is not complete."] }
+        guard !isDryRun else { return lines + ["Dry run: nothing was changed."] }
+        let others = acceptsNotMoved && !notMoved.isEmpty ? "other " : ""
+        let result = differenceCount == 0 ? "no \(others)differences" : "\(differenceCount) difference(s)"
+        let gaps = unchecked.isEmpty ? "" : ", but has not checked: " + unchecked.joined(separator: "; ")
+        return lines + ["The comparison found \(result)\(gaps)."]
     }
 }

@@ -35,6 +35,14 @@ struct MinIOIdentities {
     private(set) var isByRoot = false
     private(set) var notes: [String] = []
 
+    /// Names the points in which a policy allows less here than at MinIO.
+    var changedMeanings: [String] {
+        let own = keys.compactMap { name, key in key.policy.map { ("of the access key \(name)", $0) } }
+        return (policies.map { ($0.key, $0.value) } + own).flatMap { name, policy in
+            MinIOPolicy.differences(in: policy.encoded, ofUser: true).map { "the meaning of the policy \(name): \($0)" }
+        }.sorted()
+    }
+
     /// The actions that the built-in policies allow on everything.
     private static let builtIn: [String: Set<String>] = [
         "readwrite": ["s3:*"], "readonly": ["s3:GetBucketLocation", "s3:GetObject"], "writeonly": ["s3:PutObject"],
@@ -121,7 +129,7 @@ struct MinIOIdentities {
             return notes.append("the access key \(account.name), whose expiry MinIO does not tell")
         }
         let expiration = Self.expiration(in: details)
-        if let expiration, expiration <= now { return notes.append("the expired access key \(account.name)") }
+        if let expiration, expiration <= now { return }
         let policy = fields["sessionPolicy"].flatMap { $0["Statement"].items.isEmpty ? nil : $0 }
         // A key whose own policy is lost would get all rights of its user.
         guard policy != nil || fields["claims"]?["sa-policy"]?.string != "embedded-policy" else {
@@ -164,7 +172,7 @@ struct MinIOIdentities {
 
 extension JSONValue? {
     /// The elements of an array, or a single value as one element.
-    fileprivate var items: [JSONValue] {
+    var items: [JSONValue] {
         guard let value = self, value != .null else { return [] }
         return value.array ?? [value]
     }

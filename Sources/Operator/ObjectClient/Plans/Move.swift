@@ -17,19 +17,22 @@ struct Move: Sendable {
         self.copy = copy
         source = head.map { .object($0.entry) } ?? planned
         revision = head.map(Self.revision)
-        encryption = head.flatMap { MovedEncryption(of: $0) }
+        encryption = context.settings.keepsEncryption ? head.flatMap { MovedEncryption(of: $0) } : nil
     }
 
-    func encryptionHeaders(_ context: TransferContext) throws -> [HTTPField] {
-        guard let encryption, let from = source.object?.location, let to = copy.targetLocation else { return [] }
-        return try encryption.headers(from: from, to: to, context)
+    /// Makes the copy, and returns the number of bytes.
+    func run(_ context: TransferContext) throws -> Int64 {
+        guard let encryption, let from = source.object?.location, let to = copy.targetLocation else {
+            return try copy.run(context)
+        }
+        return try copy.run(context, encryptedWith: encryption.headers(from: from, to: to, context))
     }
 
     /// Throws unless the target has the source's bytes. Where no checksum shows that, it reads both.
     func verify(_ context: TransferContext) throws {
         let head = try copy.targetLocation.map { try context.client.head(ObjectEntry(location: $0)) }
         guard let target = try head.map({ Item.object($0.entry) }) ?? storedFile() else { return }
-        if let head, let refusal = encryption?.refusal(of: head) { throw CommandError(refusal) }
+        if let head, let refusal = encryption?.refusal(of: head) { throw CommandError("the source stays: " + refusal) }
         let isSame =
             try source.size == target.size
             && (Comparison(trustsTimes: false, context: context).hasSameContent(source, target)

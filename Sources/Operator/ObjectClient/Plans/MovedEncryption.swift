@@ -1,6 +1,7 @@
 import HTTPClient
+import LocalNode
 
-/// Keeps what `mv` moves as encrypted as it was, or says that it is not.
+/// Keeps the copy of an object as encrypted as its source, or says that it is not.
 struct MovedEncryption: Sendable {
     private let kmsKey: String?
 
@@ -31,10 +32,11 @@ struct MovedEncryption: Sendable {
         return usual.kmsKey == nil ? kept : []
     }
 
-    /// Why the source has to stay, if it does.
+    /// Why the copy does not count, if it does not.
     func refusal(of copy: ObjectHead) -> String? {
         guard Self(of: copy) == nil else { return nil }
-        return "the copy is not encrypted, so the source stays. Turn on the bucket's encryption, or use cp and rm"
+        return
+            "the copy is not encrypted, unlike the source. Turn on the bucket's encryption, or pass --allow-unencrypted"
     }
 
     /// - Parameter copy: `nil` for a file.
@@ -42,5 +44,30 @@ struct MovedEncryption: Sendable {
         let new = copy?.response.header(Self.keyHeader)
         guard let kmsKey, new != kmsKey else { return nil }
         return "the copy has \(new.map { "the KMS key \($0)" } ?? "no KMS key"), and the source had \(kmsKey)"
+    }
+}
+
+extension Copy {
+    /// For `cp` and `sync`. Returns the number of bytes.
+    func runKeepingEncryption(_ context: TransferContext) throws -> Int64 {
+        guard context.settings.keepsEncryption, let from = source?.object, let to = targetLocation,
+            from.location != to || context.hasTwoEndpoints,
+            let encryption = MovedEncryption(of: try context.source.head(from))
+        else { return try run(context) }
+        let size = try run(context, encryptedWith: encryption.headers(from: from.location, to: to, context))
+        let head = try S3Failure.ignoring(403) { try context.client.head(ObjectEntry(location: to)) }
+        if let refusal = head.flatMap(encryption.refusal) { throw CommandError(refusal) }
+        return size
+    }
+
+    /// Returns the number of bytes.
+    func run(_ context: TransferContext, encryptedWith headers: [HTTPField]) throws -> Int64 {
+        var context = context
+        context.encryptionHeaders = headers
+        do { return try run(context) } catch let failure as S3Failure where failure.status == 501 && !headers.isEmpty {
+            throw CommandError(
+                "the source is encrypted, and the target cannot encrypt. To copy it all the same, pass --allow-unencrypted"
+            )
+        }
     }
 }

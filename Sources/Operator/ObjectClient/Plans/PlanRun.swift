@@ -107,11 +107,10 @@ package final class PlanRun: Sendable {
     private func transfer(_ index: Int) throws -> Int64 {
         if let replacement = plan.replacements[index] { return try replacement.download(context) }
         if let path = plan.copies[index].downloadPath, plan.newFiles.contains(path.name) { try path.requireAbsent() }
-        let move = plan.isMove ? try Move(plan.copies[index], context) : nil
-        var copying = context
-        copying.encryptionHeaders = try move?.encryptionHeaders(context) ?? []
-        let size = try plan.copies[index].run(copying)
-        if let move { moves.withLock { $0.append((index, move)) } }
+        guard plan.isMove else { return try plan.copies[index].runKeepingEncryption(context) }
+        let move = try Move(plan.copies[index], context)
+        let size = try move.run(context)
+        moves.withLock { $0.append((index, move)) }
         return size
     }
 

@@ -10,6 +10,8 @@ package struct TransferSettings: Sendable {
     package var verifiesDownloads = true
     /// Whether uploads store the times and modes of files, and downloads restore them.
     package var preservesAttributes = false
+    /// Whether the copy of an encrypted object is encrypted, whatever the target bucket's default.
+    package var keepsEncryption = true
     /// For all uploads together, and for all downloads together.
     package var bytesPerSecond: Int64?
 
@@ -46,7 +48,7 @@ package struct TransferContext: Sendable {
     let downloadLimit: BandwidthLimit?
     /// Only `sync` keeps them.
     var receipts: SyncReceipts?
-    /// For a copy of an object. Only `mv` sets them; otherwise the target bucket's default applies.
+    /// For a copy of an object. Without them, the target bucket's default applies.
     var encryptionHeaders: [HTTPField] = []
 
     package init(_ client: S3Client, source: S3Client? = nil, settings: TransferSettings, progress: TransferProgress) {

@@ -42,6 +42,12 @@ package struct CredentialRevoker {
         report.origin = origin.id
         try revoke(origin, into: &report)
         if let other = try cloudIdentity(of: origin) { try revoke(other, into: &report) }
+        // What a user of the identity service makes does not name the maker of their password.
+        var done: Set = [origin.id]
+        while let user = report.ended.first(where: { Prefix.user.rest(of: $0.id) != nil && !done.contains($0.id) }) {
+            done.insert(user.id)
+            try revoke(CredentialChain([user.id]), into: &report)
+        }
         return report
     }
 
@@ -107,7 +113,9 @@ package struct CredentialRevoker {
             records += found.ofStore + found.ofIdentity + found.seen
             failure = failure ?? found.identityFailure
         }
-        let credential = records.first { spellings.contains($0.id) && $0.kind != "user" }
+        let credential = records.first {
+            spellings.contains($0.id) && $0.kind != "user" && Prefix.user.rest(of: $0.id) == nil
+        }
         let people = Self.people(named: name, in: records, hasCredential: credential != nil)
         guard people.count + (credential == nil ? 0 : 1) <= 1 else {
             let choices = people.sorted() + (credential == nil ? [] : [Prefix.customKey.id(name)])

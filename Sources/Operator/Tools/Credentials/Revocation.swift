@@ -33,12 +33,16 @@ package struct Revocation: Sendable {
         if !kept.isEmpty {
             notes.append("What is kept still works. To end it too, run this without --keep-applications.")
         }
-        if CredentialChain.Prefix.user.rest(of: origin) != nil {
-            notes.append("The password is not changed. To keep the user out, change it or disable the user.")
-        }
-        if !isDryRun, ended.contains(where: { $0.kind == "password" && $0.id == origin }) {
+        let passwords = ended.filter { $0.kind == "password" }
+        if CredentialChain.Prefix.user.rest(of: origin) != nil, !passwords.contains(where: { $0.id == origin }) {
             notes.append(
-                "The user has no known password now. To give them one: ringfort user set-key \(Quoting.shell(origin))")
+                "The user has no password here. If a directory or a provider signs them in, lock them out there.")
+        }
+        for password in passwords where !isDryRun {
+            let name = Quoting.shell(CredentialChain.Prefix.user.rest(of: password.id) ?? password.id)
+            notes.append(
+                "\(Self.printable(password.user ?? name)) has no known password now. To give them one: ringfort user set-key \(name)"
+            )
         }
         return notes
     }

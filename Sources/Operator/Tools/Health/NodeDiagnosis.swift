@@ -13,21 +13,23 @@ package struct NodeDiagnosis: StoredValue {
     package var hasLimitedTraffic = false
     /// Some of the buckets that have not taken their access logs, as `ACCOUNT/BUCKET`.
     package var blockedLogBuckets: [String] = []
+    /// The names of its `NodeOpening`s. Version 1.0 does not say.
+    package var openings: [String]?
 
     package init() {}
 
     /// Asks the nodes that have responded. Those of an older version are left out.
-    package static func findings(of nodes: [NodeView], _ calls: CallClient) throws -> [Finding] {
+    package static func ask(_ nodes: [NodeView], _ calls: CallClient) throws -> [String: NodeDiagnosis] {
         let reachable = nodes.filter { $0.standing != nil }.map(\.node)
         var reports: [String: NodeDiagnosis] = [:]
         for (node, result) in zip(reachable, try calls.ask(all: reachable, call, Nothing())) {
             reports[node.name] = try? result.get()
         }
-        return findings(reports, of: nodes)
+        return reports
     }
 
     /// - Parameter reports: by the name of the node.
-    static func findings(_ reports: [String: NodeDiagnosis], of nodes: [NodeView]) -> [Finding] {
+    package static func findings(_ reports: [String: NodeDiagnosis], of nodes: [NodeView]) -> [Finding] {
         // `ClusterHealth` reports what this machine has seen itself.
         let misdirected = nodes.filter { $0.otherNode == nil }.compactMap { view -> Finding? in
             let seen = reports.compactMapValues { $0.otherNodes[view.node.id] }

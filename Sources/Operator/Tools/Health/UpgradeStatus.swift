@@ -8,6 +8,8 @@ import StorageWire
 package struct UpgradeStatus {
     package let formats: FormatLevel
     package let nodes: [NodeView]
+    /// Whether a credential has been revoked or signed out.
+    package var hasRevocations = false
 
     package init(formats: FormatLevel, nodes: [NodeView]) {
         self.formats = formats
@@ -15,6 +17,9 @@ package struct UpgradeStatus {
     }
 
     package var isFinished: Bool { formats >= .current }
+
+    /// The oldest release to roll back to. One before 1.0 would accept revoked sessions and links again.
+    package var rollbackTarget: FormatLevel { hasRevocations ? max(formats, .release1) : formats }
 
     /// One phrase for each node that is not known to run this version.
     package var obstacles: [String] {
@@ -29,7 +34,7 @@ package struct UpgradeStatus {
             JSONMember("version", .string("\(FormatLevel.current)")), JSONMember("finished", .bool(isFinished)),
             JSONMember("format_level", .integer(formats.rawValue)),
             JSONMember("rollback_possible", .bool(!isFinished)),
-            JSONMember("rollback_to", isFinished ? .null : .string("\(formats)")),
+            JSONMember("rollback_to", isFinished ? .null : .string("\(rollbackTarget)")),
             JSONMember("obstacles", .array(isFinished ? [] : obstacles.map { .string($0) })),
             JSONMember("nodes", .array(nodes.map(\.json))),
         ])

@@ -128,6 +128,7 @@ package struct ImageClient: Sendable {
     /// Properties that say where a disk came from. A new image of that disk does not inherit them.
     package static let originProperties: Set<String> = [
         "image_id", "image_name", "block_device_mapping", "bdm_v2", "root_device_name", "ringfort_source",
+        "img_signature", "img_signature_hash_method", "img_signature_key_type", "img_signature_certificate_uuid",
     ]
 
     private let service: LocalService

@@ -59,6 +59,17 @@ extension BackupArchive {
         guard missing.isEmpty else { throw BackupError.damaged("Chunks missing from \(chunks): \(missing.count).") }
     }
 
+    /// Reads about `count` chunks of a backup, which `seed` chooses. Throws at the first damaged one.
+    package func sample(_ manifest: BackupManifest, count: Int, seed: UInt64, progress: Progress) throws {
+        let step = UInt64(max(1, manifest.chunkCount / count))
+        try ChunkStream(manifest, in: self).run(skipping: { $0.prefix % step != seed % step }, progress: progress) {
+            _, damage in
+            throw damage
+        } use: { item in
+            _ = try item.contents.get()
+        }
+    }
+
     /// Reads the chunks of a backup that are not among `intact`, and adds them. Throws at the first damaged one.
     package func verify(_ manifest: BackupManifest, intact: inout Set<UInt64>, progress: Progress) throws {
         try ChunkStream(manifest, in: self).run(skipping: { intact.contains($0.prefix) }, progress: progress) {

@@ -20,12 +20,14 @@ package struct RemoteEndpoint: Equatable, Sendable {
     package let region: String?
     /// What new backups are encrypted with.
     package var key: BackupKey?
+    /// Whether the operator has chosen to do without a key.
+    package var isPlainByChoice = false
     package var isReadOnly = false
     /// For how long new backups are locked.
     package var lockSeconds: Int?
     /// Whether backups have ever been locked here, by any cloud.
     package var hasLocks = false
-    /// How often backups are read back.
+    /// How often all backups are read back. Without it, only samples are.
     package var verifySeconds: Int?
     /// Whether it gets copies of the cloud's database.
     package var takesCloudBackups = true
@@ -75,6 +77,7 @@ package struct RemoteEndpoint: Equatable, Sendable {
             api: api, url: json["url"]?.string ?? "", bucket: json["bucket"]?.string ?? "",
             user: json["user"]?.string ?? "", secret: json["secret"]?.string ?? "", region: json["region"]?.string)
         key = json["key"]?.string.flatMap { BackupKey(text: $0) }
+        isPlainByChoice = json["plain_by_choice"] == .bool(true)
         isReadOnly = json["read_only"] == .bool(true)
         hasLocks = json["has_locks"] == .bool(true)
         lockSeconds = json["lock_seconds"]?.integer
@@ -99,7 +102,7 @@ package struct RemoteEndpoint: Equatable, Sendable {
             JSONMember("cloud_backups", .bool(takesCloudBackups)),
             JSONMember("joins_other_clouds", .bool(joinsOtherClouds)),
             JSONMember("former_owners", .array(formerOwners.map { JSONValue.string($0) })),
-            JSONMember("drill", .bool(isForDrill)),
+            JSONMember("drill", .bool(isForDrill)), JSONMember("plain_by_choice", .bool(isPlainByChoice)),
         ]
         return .object(fields.map { JSONMember($0, $1.map { .string($0) } ?? .null) } + settings)
     }

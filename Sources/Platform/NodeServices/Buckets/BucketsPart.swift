@@ -116,6 +116,7 @@ package final class BucketsPart: CopyPart {
         _ visit: (CatalogEntry, _ narrowed: [String], _ copied: CatalogEntry) throws -> Void
     ) throws {
         let (users, now) = try readUsers()
+        let formats = try directory.open().formats
         let later: [BucketName: CatalogEntry]? = try copy.readLater(for: recovery.request) { newest in
             var entries: [BucketName: CatalogEntry] = [:]
             try newest.forEach { record in
@@ -134,7 +135,7 @@ package final class BucketsPart: CopyPart {
             var narrowed = entry
             let titles = later.map { narrowed.narrow(to: $0[entry.name]) } ?? []
             if !recovery.request.liftsRevocations { entry = narrowed }
-            entry.adopt(renaming: recovery.renamed, users: users, now: now)
+            try entry.adopt(renaming: recovery.renamed, users: users, formats: formats, now: now)
             try visit(entry, titles, copied)
         }
     }

@@ -1,3 +1,4 @@
+package import Identity
 package import LocalNode
 
 /// Where the services keep their tables and keys in a data directory.
@@ -11,10 +12,12 @@ package enum CloudFiles {
     }
 
     /// Where the keys of tokens are.
-    package static func keys(_ directory: ClusterDirectory) -> String { "\(Self.directory(directory))/fernet-keys" }
+    package static func keys(_ directory: ClusterDirectory) -> KeyDirectory {
+        KeyDirectory("\(Self.directory(directory))/fernet-keys", files: directory.secretFiles)
+    }
 
     /// Where the keys are that secrets are sealed with in the database.
-    package static func secrets(_ directory: ClusterDirectory) -> String {
-        "\(Self.directory(directory))/credential-keys"
+    package static func secrets(_ directory: ClusterDirectory) -> KeyDirectory {
+        KeyDirectory("\(Self.directory(directory))/credential-keys", files: directory.secretFiles)
     }
 }

@@ -1,6 +1,6 @@
 package import Access
 import ClusterMap
-import Daemon
+package import Daemon
 package import KeyManager
 package import Membership
 import NIOCore
@@ -17,6 +17,8 @@ package final class KeyLookup: Sendable {
         var key: String
         package var project: String?
         var version: Int?
+        /// Release 1.0 does not send it.
+        var creates: Bool?
     }
 
     /// A key, or a `KeyRefusal`.
@@ -55,11 +57,16 @@ package final class KeyLookup: Sendable {
         return cache
     }
 
-    /// A cluster with a key manager asks it even before its first key, so that unknown ids become keys.
+    /// A cluster with a key manager asks it even before its first key, so that an unknown id gets no derived key.
     package static func use(in service: MapService) -> ManagedKeyUse {
         if let use = setting(in: service) { return use }
         guard let map = service.map, map.formats >= .release1 else { return .unused }
-        return map.nodes.contains { $0.cloudDatabase != nil } ? .optional : .unused
+        return map.nodes.contains { $0.cloudDatabase != nil } ? standardUse(at: map.formats) : .unused
+    }
+
+    /// With a key manager. Under release 1.0, unknown ids became keys.
+    package static func standardUse(at formats: FormatLevel) -> ManagedKeyUse {
+        formats < .release1Point1 ? .optional : .required
     }
 
     package static func setting(in map: MapService) -> ManagedKeyUse? {
@@ -69,7 +76,7 @@ package final class KeyLookup: Sendable {
     /// The key manager's side. Blocks.
     package static func respond(to request: Request, from keys: KeyStore, in map: MapService) throws -> Response {
         // After a rollback, keys that nobody has asked for would use up the project's quota of secrets.
-        let creates = map.formats >= .release1 && use(in: map) != .required
+        let creates = map.formats >= .release1 && (use(in: map) != .required || request.creates == true)
         var response = Response()
         func describe(_ key: KeyStore.Description) {
             response = Response(
@@ -131,9 +138,10 @@ extension KeyLookup.Request {
     fileprivate init(_ query: KeyQuery) {
         switch query {
         case .version(let version, let id): self.init(key: id, version: version)
-        case .newest(let account, let name):
+        case .newest(let account, let name, let creates):
             let project = account.starts(with: "AUTH_".utf8) ? account.dropFirst("AUTH_".count) : []
             self.init(key: String(decoding: name, as: UTF8.self), project: String(decoding: project, as: UTF8.self))
+            if creates { self.creates = true }
         }
     }
 }

@@ -55,7 +55,9 @@ package enum StoreState {
         return ofTheCloud.contains(setting) ? .cloud : nil
     }
 
-    private static let ofTheSite: Set<Setting> = [.cloudVirtualIP, .hostNamesServer, .operatorAddresses]
+    private static let ofTheSite: Set<Setting> = [
+        .acceptedRisks, .cloudVirtualIP, .hostNamesServer, .operatorAddresses, .storeKey,
+    ]
 
     private static let contactingTheOutside: Set<Setting> = [
         .auditForward, .cloudBroker, .hostNamesAliases, .imageCatalog, .imageNetworks, .notificationTargets,
@@ -64,7 +66,7 @@ package enum StoreState {
 
     private static let ofTheCloud: Set<Setting> = [
         .auditDays, .auditProjectRate, .auditRequests, .auditSync, .bucketDomains, .cloudBackupDays,
-        .cloudBackupImages, .cloudBrokerCommands, .corsOrigins,
+        .cloudBackupImages, .cloudBrokerCommands, .corsOrigins, .dialect,
         .cloudBalanceServers, .cloudBrokerQueues, .cloudCommonCPU, .cloudRestartServers, .crossDomain, .emails,
         .hostNamesDomains, .imageCache, .kmsKeys, .lifecycleDay, .logSeconds, .measuredBuckets, .nameCheckForbidden,
         .nameCheckLongest, .nameCheckPattern, .openExpired, .quotedETags, .rateLimitAccount, .rateLimitContainer,

@@ -7,6 +7,7 @@ import SQL
 struct ApplicationCredentials: Sendable {
     let database: Database
     let makers: CredentialMakers
+    let hashes: PasswordHashes
     /// Seconds since 1970.
     let now: @Sendable () -> Int64
 
@@ -118,7 +119,7 @@ struct ApplicationCredentials: Sendable {
         guard (1...Password.longest).contains(secret.utf8.count) else {
             throw Fault.invalid("A secret has 1 to \(Password.longest) bytes.")
         }
-        let hash = try Password.hash(secret)
+        let hash = try hashes.make(secret)
         let id = try Resources.makeID()
         return try database.write(locking: ["user \(caller.user.id)"]) { rows in
             let existing = try rows.row(

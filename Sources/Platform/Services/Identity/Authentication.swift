@@ -41,8 +41,6 @@ struct Authentication: Sendable {
     /// Seconds for which services can still ask about it behind that.
     static let window: Int64 = 172_800
     private static let maxMethods = 16
-    /// Somebody unknown costs as much time as a wrong password.
-    private static let nobody = try? Password.hash("")
 
     var routes: [Route] {
         return [
@@ -352,7 +350,7 @@ struct Authentication: Sendable {
         claimant = known?.user
         let name = ["credential", known?.id ?? json[nonEmpty: "id"]?.string ?? json["name"]?.string]
         let proven = try passwords.throttle.attempt(user: name, password: secret, from: call.address) {
-            Password.isRight(secret, for: stored ?? Self.nobody ?? "") && stored != nil ? known : nil
+            passwords.hashes.isRight(secret, for: stored) ? known : nil
         }
         guard let known = proven else {
             throw Fault.unauthorized

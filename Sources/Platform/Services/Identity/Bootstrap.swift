@@ -28,7 +28,7 @@ extension IdentityService {
     /// - Parameter node: the ID of this node. Of the nodes that share a database, only one updates the stored URLs.
     package func bootstrap(password: String, node: String? = nil, places: [Place]) throws {
         let isNew = try database.read { try $0.row("SELECT 1 FROM project WHERE id = 'default'") } == nil
-        let hash = isNew ? try Password.hash(password) : ""
+        let hash = isNew ? try hashes.make(password) : ""
         try database.write { rows in
             // Another node may have started at the same time.
             if isNew, try rows.row("SELECT 1 FROM project WHERE id = 'default'") == nil { try found(hash, rows) }

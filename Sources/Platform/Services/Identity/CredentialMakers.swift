@@ -40,10 +40,22 @@ struct CredentialMakers: Sendable {
             [.text(id), .text(user), .text(extra)])
     }
 
+    /// Notes who has set the password of another user, in a row with that user's id. It stays when the user changes
+    /// the password, which the maker could do too.
+    func setMaker(ofPassword user: String, _ maker: CredentialChain?, _ rows: SQLConnection) throws {
+        try rows.run("DELETE FROM credential WHERE id = ? AND blob = ''", [.text(user)])
+        guard let maker, mayAddRows() else { return }
+        let chain = CredentialChain([Self.id(ofUser: user)] + maker.ids)
+        let extra: JSONValue = ["chain": .string(chain.text), "created": .integer(Int(now()))]
+        try rows.run(
+            "INSERT INTO credential (id, user_id, type, blob, extra) VALUES (?1, ?1, 'maker', '', ?2)",
+            [.text(user), .text(extra.text)])
+    }
+
     private static func removeUnused(of user: String, _ rows: SQLConnection) throws {
         try rows.run(
             """
-            DELETE FROM credential WHERE user_id = ?1 AND blob = '' AND id NOT IN (
+            DELETE FROM credential WHERE user_id = ?1 AND blob = '' AND id <> ?1 AND id NOT IN (
                 SELECT id FROM application_credential WHERE user_id = ?1
                 UNION SELECT id FROM trust WHERE trustor_user_id = ?1)
             """, [.text(user)])

@@ -9,6 +9,7 @@ import SQL
 struct CredentialRevocation: Sendable {
     let database: Database
     let credentials: Credentials
+    let hashes: PasswordHashes
 
     private static let action = "identity:revoke_application_credential"
 
@@ -27,7 +28,7 @@ struct CredentialRevocation: Sendable {
         guard let hash = try database.read({ try $0.row("SELECT secret \(own)", ids)?.text("secret") }) else {
             throw Fault.missing("application credential", call["id"])
         }
-        guard Password.isRight(secret, for: hash) else { throw Fault.forbidden(Self.action) }
+        guard hashes.isRight(secret, for: hash) else { throw Fault.forbidden(Self.action) }
         try database.write(locking: ["user \(call["user"])"]) { rows in
             if let pair { try credentials.deletePair(pair.access, of: call["user"], knowing: pair.secret, rows) }
             return try rows.run("DELETE \(own)", ids)

@@ -17,17 +17,16 @@ package final class FernetKeys: Sendable {
         var loads: UInt64 = 0
     }
 
-    private let directory: String
+    private let directory: KeyDirectory
     private let state = Mutex(State())
 
     /// With the next one.
     private static let most = 3
-    private static let largestFile = 1024
 
     /// Opens a directory, and makes it with its first two keys where there is none.
-    package init(directory: String) throws {
+    package init(directory: KeyDirectory) throws {
         self.directory = directory
-        mkdir(directory, 0o700)
+        mkdir(directory.path, 0o700)
         if try Self.numbers(in: directory).isEmpty {
             for number in [1, 0] { try Self.write(number, in: directory) }
         }
@@ -38,7 +37,7 @@ package final class FernetKeys: Sendable {
     /// the third rotation after that.
     ///
     /// - Parameter endsTokens: whether the oldest key may go although it was in use within the last hour.
-    package static func rotate(directory: String, endsTokens: Bool = false) throws {
+    package static func rotate(directory: KeyDirectory, endsTokens: Bool = false) throws {
         let numbers = (try? numbers(in: directory)) ?? []
         guard let highest = numbers.max(), numbers.contains(0) else {
             throw Damaged(description: "\(directory) has no keys: has the identity service ever run here?")
@@ -68,13 +67,13 @@ package final class FernetKeys: Sendable {
     }
 
     /// The key files by number, each with the time at which it got its name. Creates a missing directory.
-    static func files(in directory: String) throws -> [Int: (text: [UInt8], changed: Int64)] {
-        mkdir(directory, 0o700)
+    static func files(in directory: KeyDirectory) throws -> [Int: (text: [UInt8], changed: Int64)] {
+        mkdir(directory.path, 0o700)
         var files: [Int: (text: [UInt8], changed: Int64)] = [:]
         for number in try numbers(in: directory) {
             var facts = stat()
-            let path = "\(directory)/\(number)"
-            guard let text = try AtomicFile.read(path, limit: largestFile), stat(path, &facts) == 0 else { continue }
+            let path = directory[number]
+            guard let text = try directory.read(number), stat(path, &facts) == 0 else { continue }
             guard FernetKey(text) != nil else { throw Damaged(description: "\(path) is not a Fernet key") }
             files[number] = (text, Int64(facts.st_ctim.tv_sec))
         }
@@ -112,15 +111,15 @@ package final class FernetKeys: Sendable {
         guard now != state.lastLook else { return }
         state.lastLook = now
         var facts = stat()
-        guard stat(directory, &facts) == 0, facts.st_mtim != state.change else { return }
+        guard stat(directory.path, &facts) == 0, facts.st_mtim != state.change else { return }
         try? Self.load(directory, &state)
     }
 
-    private static func load(_ directory: String, _ state: inout State) throws {
+    private static func load(_ directory: KeyDirectory, _ state: inout State) throws {
         var facts = stat()
-        guard stat(directory, &facts) == 0 else { throw Damaged(description: "\(directory) can't be read") }
+        guard stat(directory.path, &facts) == 0 else { throw Damaged(description: "\(directory) can't be read") }
         state.keys = try numbers(in: directory).sorted().map { number in
-            guard let text = try AtomicFile.read("\(directory)/\(number)", limit: largestFile),
+            guard let text = try directory.read(number),
                 let key = FernetKey(text)
             else { throw Damaged(description: "\(directory)/\(number) is not a Fernet key") }
             return (number, key)
@@ -129,16 +128,16 @@ package final class FernetKeys: Sendable {
         state.loads += 1
     }
 
-    private static func numbers(in directory: String) throws -> [Int] {
+    private static func numbers(in directory: KeyDirectory) throws -> [Int] {
         do {
-            return try DirectoryListing.names(in: directory).compactMap { Int($0) }.filter { $0 >= 0 }
+            return try DirectoryListing.names(in: directory.path).compactMap { Int($0) }.filter { $0 >= 0 }
         } catch {
             throw Damaged(description: "\(directory) can't be read: \(String(cString: strerror(error.code)))")
         }
     }
 
-    private static func write(_ number: Int, in directory: String) throws {
-        try AtomicFile.write(try FernetKey.make(), to: "\(directory)/\(number)", mode: 0o600)
+    private static func write(_ number: Int, in directory: KeyDirectory) throws {
+        try directory.write(try FernetKey.make(), as: number)
     }
 }
 

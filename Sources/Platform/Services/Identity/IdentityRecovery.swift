@@ -7,10 +7,10 @@ package struct IdentityRecovery: Sendable {
     package static let keyPurpose = "identity credentials"
 
     /// The directory of this cloud's keys.
-    let secrets: String
+    let secrets: KeyDirectory
 
     /// The keys in a directory, as a recovery needs them.
-    package static func credentialKeys(in directory: String) throws -> [[UInt8]] {
+    package static func credentialKeys(in directory: KeyDirectory) throws -> [[UInt8]] {
         try FernetKeys.files(in: directory).values.map(\.text)
     }
 
@@ -78,10 +78,11 @@ package struct IdentityRecovery: Sendable {
     private func reencrypt(_ merge: TableMerge, _ recovery: Recovery) throws {
         let former = (recovery.request.formerKeys[Self.keyPurpose] ?? []).compactMap(FernetKey.init)
         let own = try FernetKeys(directory: secrets)
-        let columns = [
-            ("credential", "blob", "1"), ("openid_client", "client_secret", "1"), ("consumer", "secret", "1"),
-            ("oauth_token", "secret", "1"), ("domain_option", "value", "name = 'password'"),
-        ]
+        let columns =
+            [
+                ("credential", "blob", "1"), ("openid_client", "client_secret", "1"), ("consumer", "secret", "1"),
+                ("oauth_token", "secret", "1"), ("domain_option", "value", "name = 'password'"),
+            ] + PasswordHashes.columns.map { ($0.table, $0.column, "1") }
         for (table, column, condition) in columns {
             for row in try merge.rows.rows("SELECT rowid AS n, \(column) AS text FROM \(table) WHERE \(condition)") {
                 // What the lost cloud could not decrypt stays as unreadable as it was.

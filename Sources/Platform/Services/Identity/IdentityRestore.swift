@@ -9,7 +9,7 @@ extension IdentityService {
     /// keys stay as they are now.
     ///
     /// - Parameter secrets: the directory of the keys with which this cloud encrypts credentials.
-    package static func tables(secrets: String) -> ServiceTables {
+    package static func tables(secrets: KeyDirectory) -> ServiceTables {
         let recovery = IdentityRecovery(secrets: secrets).steps
         var tables = ServiceTables(migrations: Schema.migrations, state: Schema.state, recovery: recovery, merge: merge)
         tables.prepare = { merge, restoration in

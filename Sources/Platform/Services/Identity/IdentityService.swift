@@ -10,6 +10,7 @@ package final class IdentityService: Sendable {
     let database: Database
     let authentication: Authentication
     let credentials: Credentials
+    let hashes: PasswordHashes
     private let makers: CredentialMakers
     /// Seal the secrets of others in the database.
     private let secrets: FernetKeys
@@ -26,6 +27,7 @@ package final class IdentityService: Sendable {
     package init(
         path: String, keys: FernetKeys, secrets: FernetKeys, ask: @escaping WebQuestion.Ask,
         ledger: CredentialLedger = CredentialLedger(), hasRelease1Formats: (@Sendable () -> Bool)? = nil,
+        encryptsHashes: @escaping @Sendable () -> Bool = { true },
         storeUsers: UserDirectory? = nil, signIns: SignInThrottle? = nil, trustedNow: (@Sendable () -> Int64)? = nil,
         now: @escaping @Sendable () -> Int64
     ) throws {
@@ -34,10 +36,11 @@ package final class IdentityService: Sendable {
         self.secrets = secrets
         makers = CredentialMakers(mayAddRows: hasRelease1Formats ?? { true }, ledger: ledger, now: now)
         credentials = Credentials(database: database, keys: secrets, makers: makers, now: now)
+        hashes = PasswordHashes(keys: secrets, mayEncrypt: encryptsHashes, now: now)
         let throttle = signIns ?? SignInThrottle { Double(now()) }
         authentication = Authentication(
             database: database, keys: keys,
-            passwords: Passwords(database: database, credentials: credentials, throttle: throttle, now: now),
+            passwords: Passwords(database: database, credentials: credentials, hashes: hashes, throttle: throttle, now: now),
             oauth: OAuthTokens(database: database, secrets: secrets, trustedNow: trustedNow, now: now),
             directories: Directories(database: database, secrets: secrets, now: now),
             storeUsers: StoreUsers(
@@ -81,13 +84,8 @@ package final class IdentityService: Sendable {
         return service
     }
 
-    /// Starts the task that keeps the users and groups of LDAP directories, and the store's users, up to date.
-    package func startDirectorySync(logger: Logger) throws -> PeriodicTask {
-        try PeriodicTask("directory-sync", everySeconds: 2, logger: logger) { [authentication] _ in
-            try authentication.directories.syncDue()
-            try authentication.storeUsers.sync()
-        }
-    }
+    /// Starts the task that keeps the users and groups up to date; see `UserUpkeep`.
+    package func startDirectorySync(logger: Logger) throws -> PeriodicTask { try UserUpkeep(self).start(logger: logger) }
 
     package var healthChecks: [HealthCheck] {
         [
@@ -139,13 +137,13 @@ package final class IdentityService: Sendable {
     private var allRoutes: [Route] {
         let assignments = Assignments(database: database, now: authentication.now)
         let groups: [[Route]] = [
-            authentication.routes, assignments.routes, People(authentication.passwords).routes, managed(domains),
+            authentication.routes, assignments.routes, People(authentication.passwords, makers: makers).routes, managed(domains),
             managed(projects, show: tree.show), managed(roles), managed(regions, isForAll: true),
             managed(Resources(kind: .service, database: database)), managed(endpoints),
             managed(Resources(kind: .policy, database: database)), ProjectTags(database: database).routes,
             Trusts(database: database, makers: makers, trustedNow: authentication.trustedNow, now: makers.now).routes,
-            credentials.routes, CredentialRevocation(database: database, credentials: credentials).routes,
-            ApplicationCredentials(database: database, makers: makers, now: authentication.now).routes,
+            credentials.routes, CredentialRevocation(database: database, credentials: credentials, hashes: hashes).routes,
+            ApplicationCredentials(database: database, makers: makers, hashes: hashes, now: authentication.now).routes,
             AccessRules(database: database).routes, Limits(database: database).routes,
             DomainConfiguration(database: database, secrets: secrets, now: authentication.now).routes,
             EndpointPolicies(database: database).routes, EndpointFilter(database: database).routes,
@@ -194,7 +192,7 @@ package final class IdentityService: Sendable {
         domains.details = { [ProjectTags.member($0)] }
         domains.filters = ProjectTags.filter
         domains.amend = tree.expectConsistent
-        domains.follow = ProjectTags.store
+        domains.follow = { id, object, _, rows in try ProjectTags.store(id, object, rows) }
         domains.release = { [now = authentication.now] id, row, rows in
             guard id != "default" else { throw Fault(403, "The default domain can't be deleted.") }
             guard !row.bool("enabled") else {
@@ -252,7 +250,7 @@ package final class IdentityService: Sendable {
         projects.details = { [ProjectTags.member($0)] }
         projects.filters = ProjectTags.filter
         projects.amend = tree.expectConsistent
-        projects.follow = ProjectTags.store
+        projects.follow = { id, object, _, rows in try ProjectTags.store(id, object, rows) }
         projects.release = { [domains, now = authentication.now] id, row, rows in
             guard !row.bool("is_domain") else { return try domains.release(id, row, rows) }
             guard try rows.row("SELECT 1 FROM project WHERE parent_id = ?", [.text(id)]) == nil else {

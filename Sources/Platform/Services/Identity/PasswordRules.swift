@@ -84,19 +84,18 @@ package struct PasswordRules: Equatable, Sendable {
 struct Passwords: Sendable {
     let database: Database
     let credentials: Credentials
+    let hashes: PasswordHashes
     let throttle: SignInThrottle
     let now: @Sendable () -> Int64
 
     /// Of the table of users: what the questions here are about.
     static let columns = "user.id, user.password, user.password_set, user.is_own, user.options"
-    /// Somebody unknown costs as much time as a wrong password.
-    private static let nobody = try? Password.hash("")
 
     /// Whether a password is that of a user who is not locked out. Wrong ones are counted.
     ///
     /// - Parameter user: a row with `columns`; `nil` when there is no such user.
     func isRight(_ password: String, of user: SQLRow?) throws -> Bool {
-        let isRight = Password.isRight(password, for: user?.text("password") ?? Self.nobody ?? "")
+        let isRight = hashes.isRight(password, for: user?.text("password"))
         guard let user, let id = user.text("id"), user.text("password") != nil else { return false }
         let rules = try database.read { try PasswordRules($0) }
         guard rules.mostFailures > 0, !UserOptions(user).isWanted("ignore_lockout_failure_attempts") else {
@@ -198,7 +197,7 @@ struct Passwords: Sendable {
         if let refusal = try rules.refusal(of: password) { throw refusal }
         guard rules.remembered > 0 else { return }
         let used = [user.text("password") ?? ""] + old
-        guard !used.contains(where: { Password.isRight(password, for: $0) }) else {
+        guard !used.contains(where: { hashes.isRight(password, for: $0) }) else {
             throw Fault.invalid("The new password can't be one of the last \(rules.remembered).")
         }
     }

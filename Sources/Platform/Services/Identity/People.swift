@@ -11,7 +11,7 @@ struct People: Sendable {
     private let users: Resources
     private let groups: Resources
 
-    init(_ passwords: Passwords) {
+    init(_ passwords: Passwords, makers: CredentialMakers) {
         let (database, now) = (passwords.database, passwords.now)
         self.database = database
         self.passwords = passwords
@@ -25,7 +25,7 @@ struct People: Sendable {
             {
                 throw refusal
             }
-            return ["password": .text(try Self.hash(password)), "password_set": .integer(now()), "is_own": 0]
+            return ["password": .text(try Self.hash(password, passwords.hashes)), "password_set": .integer(now()), "is_own": 0]
         }
         users.amend = { columns, call, rows in
             if let options = call.body["user"]?["options"] {
@@ -48,7 +48,8 @@ struct People: Sendable {
         users.filters = { name, value in
             name == "password_expires_at" && !value.isEmpty ? try Passwords.filter(expiry: value) : nil
         }
-        users.follow = { id, user, rows in
+        users.follow = { id, user, call, rows in
+            if user["password"] != nil { try makers.setMaker(ofPassword: id, call.caller?.credential, rows) }
             if let links = user["federated"] { try FederatedLinks.set(links, of: id, rows) }
         }
         users.details = { row in
@@ -70,11 +71,11 @@ struct People: Sendable {
         self.groups = groups
     }
 
-    private static func hash(_ password: JSONValue) throws -> String {
+    private static func hash(_ password: JSONValue, _ hashes: PasswordHashes) throws -> String {
         guard let text = password.string, !text.isEmpty, text.utf8.count <= Password.longest else {
             throw Fault.invalid("A password is a text of 1 to \(Password.longest) bytes.")
         }
-        return try Password.hash(text)
+        return try hashes.make(text)
     }
 
     var routes: [Route] {
@@ -150,7 +151,7 @@ struct People: Sendable {
             throw Fault.unauthorized
         }
         call.noteUser(Caller.Named(id: call["id"], name: try known.value("name")))
-        let hash = try Self.hash(new)
+        let hash = try Self.hash(new, passwords.hashes)
         try passwords.expectNew(new.string ?? "", known)
         return try database.write(locking: ["user \(call["id"])"]) { rows in
             // Nobody else has changed it meanwhile.

@@ -12,7 +12,7 @@ struct Resources: Sendable {
     /// Changes what is stored, of new things and of others.
     var amend: @Sendable (inout [String: SQLValue], Call, SQLConnection) throws -> Void = { _, _, _ in }
     /// Stores what is in other tables.
-    var follow: @Sendable (_ id: String, JSONValue, SQLConnection) throws -> Void = { _, _, _ in }
+    var follow: @Sendable (_ id: String, JSONValue, Call, SQLConnection) throws -> Void = { _, _, _, _ in }
     /// Columns that take longer to find than anybody should wait for, from what the client sends.
     var prepare: @Sendable (JSONValue) throws -> [String: SQLValue] = { _ in [:] }
     /// What holds of those that are listed, unless the client asks for something else.
@@ -71,7 +71,7 @@ struct Resources: Sendable {
                     names.map { columns[$0] ?? .null })
             }
             let id = columns["id"]?.text ?? ""
-            try follow(id, object, rows)
+            try follow(id, object, call, rows)
             return Reply(201, .object([JSONMember(kind.singular, view(try find(id, rows), call))]))
         }
     }
@@ -101,7 +101,7 @@ struct Resources: Sendable {
                     "UPDATE \(kind.table) SET \(names.map { "\($0) = ?" }.joined(separator: ", ")) WHERE id = ?",
                     names.map { columns[$0] ?? .null } + [.text(id)])
             }
-            try follow(id, object, rows)
+            try follow(id, object, call, rows)
             return Reply(200, .object([JSONMember(kind.singular, view(try find(id, rows), call))]))
         }
     }

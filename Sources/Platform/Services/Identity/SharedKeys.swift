@@ -1,5 +1,4 @@
 package import Access
-import Daemon
 import Glibc
 import SQL
 
@@ -26,10 +25,10 @@ package struct SharedKeys: Sendable {
         """
 
     private let box: SealedBox
-    private let tokenDirectory: String
-    private let credentialDirectory: String
+    private let tokenDirectory: KeyDirectory
+    private let credentialDirectory: KeyDirectory
 
-    package init(clusterKey: ClusterKey, tokenDirectory: String, credentialDirectory: String) {
+    package init(clusterKey: ClusterKey, tokenDirectory: KeyDirectory, credentialDirectory: KeyDirectory) {
         box = clusterKey.box("identity keys")
         self.tokenDirectory = tokenDirectory
         self.credentialDirectory = credentialDirectory
@@ -121,13 +120,15 @@ package struct SharedKeys: Sendable {
             let (directory, present) = (directory(purpose), try files(purpose))
             // Highest first and removals last, so that a key that changes its number is never absent.
             for (number, key) in keys.sorted(by: { $0.key > $1.key }) where present[number]?.text != key.text {
-                try AtomicFile.write(key.text, to: "\(directory)/\(number)", mode: 0o600)
+                try directory.write(key.text, as: number)
             }
             for number in present.keys where keys[number] == nil { unlink("\(directory)/\(number)") }
         }
     }
 
-    private func directory(_ purpose: Purpose) -> String { purpose == .tokens ? tokenDirectory : credentialDirectory }
+    private func directory(_ purpose: Purpose) -> KeyDirectory {
+        purpose == .tokens ? tokenDirectory : credentialDirectory
+    }
 
     private func files(_ purpose: Purpose) throws -> [Int: Key] {
         try FernetKeys.files(in: directory(purpose)).mapValues { Key(text: $0.text, since: $0.changed) }

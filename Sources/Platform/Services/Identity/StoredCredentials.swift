@@ -20,7 +20,7 @@ package struct StoredCredentials: Sendable {
     package func records(matching origin: CredentialChain) throws -> [CredentialRecord] {
         let users = try service.userIDs(named: Prefix.user.rest(of: origin.id) ?? origin.id)
         return try service.database.read { rows -> [CredentialRecord] in
-            let made = try (keyPairRecords(rows) + Self.delegationRecords(rows)).filter {
+            let made = try (keyPairRecords(rows) + Self.delegationRecords(rows) + Self.passwordRecords(rows)).filter {
                 $0.chain.descends(from: origin)
             }
             let people = try users.flatMap { try Self.records(ofUser: $0, rows) }
@@ -37,6 +37,8 @@ package struct StoredCredentials: Sendable {
                     try rows.run(
                         "UPDATE user SET tokens_since = ?1 WHERE id = ?2 AND tokens_since < ?1",
                         [.integer(now + 1), .text(user)])
+                    guard record.kind == "password" else { continue }
+                    try rows.run("UPDATE user SET password = NULL WHERE id = ? AND directory_id IS NULL", [.text(user)])
                 } else if let auditID = Prefix.token.rest(of: record.id).flatMap({ ByteText.bytes(hex: $0.utf8) }) {
                     for mark in [auditID, Token.familyMark(of: auditID)] {
                         try rows.run(
@@ -70,6 +72,21 @@ package struct StoredCredentials: Sendable {
             WHERE type = 'ec2'
             """)
         return found.map { row in Self.record(row, kind: "access key", id: service.credentials.id(ofPair: row)) }
+    }
+
+    /// A directory checks its users' passwords itself.
+    private static func passwordRecords(_ rows: SQLConnection) throws -> [CredentialRecord] {
+        try rows.rows(
+            """
+            SELECT owner.id, owner.name, maker.extra FROM user AS owner
+            LEFT JOIN credential AS maker ON maker.id = owner.id AND maker.blob = ''
+            WHERE owner.password IS NOT NULL AND owner.directory_id IS NULL
+            """
+        ).map { row in
+            let stored = CredentialMakers.parse(row.text("extra"))
+            let chain = stored?.chain ?? CredentialChain([CredentialMakers.id(ofUser: row.text("id") ?? "")])
+            return CredentialRecord(chain, kind: "password", user: row.text("name"), created: stored?.created)
+        }
     }
 
     private static func delegationRecords(_ rows: SQLConnection) throws -> [CredentialRecord] {

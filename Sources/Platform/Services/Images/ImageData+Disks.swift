@@ -22,6 +22,9 @@ extension ImageData {
         defer { uploads?.end(upload.name) }
         try images.database.write(locking: [Image.lock(call["id"])]) { rows in
             guard try begin(call, way, rows).disk == "qcow2" else { throw Fault.invalid("The image must be qcow2.") }
+            guard try images.image(call["id"], rows)?.isSigned == false else {
+                throw ImageSignature.failure("a snapshot of a disk cannot have a signature")
+            }
             try expect(upload, for: call["id"], rows)
         }
         for event in ImageEvents(images: images).events(["image.prepare"], call["id"]) { call.tell(event) }

@@ -18,6 +18,9 @@ struct ImageData: Sendable {
     /// The virtual disks of a storage policy.
     var disks: (@Sendable (_ store: Int) -> DiskLibrary)?
 
+    /// Has the certificates of signed images; `nil` while it is not running.
+    var keyManager: @Sendable () -> LocalService? = { nil }
+
     /// Bytes of an object.
     var piece: Int64 = 1 << 30
     /// As Glance has it (`image_size_cap`).
@@ -87,7 +90,7 @@ struct ImageData: Sendable {
         if way.state == .there { for event in events.events(["image.prepare"], call["id"]) { call.tell(event) } }
         do {
             let found = try take(
-                pipe.next, as: upload, format, expected: call.header("x-openstack-image-size"))
+                verifying(call["id"], for: call)(pipe.next), as: upload, format, expected: call.header("x-openstack-image-size"))
             try database.write(locking: [Image.lock(call["id"])]) { try finish(call["id"], upload, way, found, $0) }
         } catch {
             discard(upload)

@@ -82,6 +82,8 @@ struct ImageStore: Sendable {
                 }
                 try rows.run("UPDATE image SET \(field.name) = ? WHERE id = ?", [value, .text(id)])
             } else if !(isNew && member.name == "id") {
+                // Afterwards it would never be verified.
+                if member.name.hasPrefix(ImageSignature.prefix) { try checkIsQueued(id, member.name, rows) }
                 try setProperty(member, of: id, call, rows)
             }
         }

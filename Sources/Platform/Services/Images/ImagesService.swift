@@ -27,6 +27,7 @@ package struct ImagesService: Sendable {
     ///   - work: has imports done.
     ///   - services: the address of the image service in a region; `nil`: there is none.
     ///   - mirror: the URL of the image catalog's mirror; `nil`: there is none.
+    ///   - keyManager: has the certificates of signed images; `nil`: it is not running.
     ///   - cache: for images that are read often.
     ///   - protections: of properties; `nil`: there are none.
     ///   - limit: how much of a resource such as `image_count_total` a project may have; `nil`: any.
@@ -38,7 +39,7 @@ package struct ImagesService: Sendable {
         stores: any BulkStores, disks: (@Sendable (_ store: Int) -> DiskLibrary)? = nil,
         pages: any ImageDownloads, work: @escaping LongWork, logger: Logger,
         services: @escaping @Sendable (_ region: String, _ interface: String) throws -> String? = { _, _ in nil },
-        mirror: @escaping @Sendable () -> String? = { nil },
+        mirror: @escaping @Sendable () -> String? = { nil }, keyManager: @escaping @Sendable () -> LocalService? = { nil },
         cache: ImageCacheConfiguration? = nil, protections: PropertyProtections? = nil,
         limit: @escaping @Sendable (_ resource: String, _ project: String) throws -> Int64?,
         tell: @escaping @Sendable (Event) -> Void = { _ in },
@@ -53,6 +54,7 @@ package struct ImagesService: Sendable {
         let leases = try Leases(database: images.database, node: node, world: world)
         data.uploads = OpenUploads(leases)
         data.disks = disks
+        data.keyManager = keyManager
         data.cache = try cache.map { try ImageCache(directory: $0.directory, most: $0.most, now: now) }
         if let cache, let files = data.cache {
             caching = ImageCaching(files, data, work, cache)

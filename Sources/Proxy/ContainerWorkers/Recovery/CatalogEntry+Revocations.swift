@@ -55,6 +55,11 @@ extension CatalogEntry {
             let order: [ObjectOwnership] = [.bucketOwnerEnforced, .bucketOwnerPreferred]
             return order.map { Array($0.rawValue.utf8) }.first { $0 == own || $0 == other } ?? own
         }
+        merge(S3Item.dialect, "dialect") { own, other in
+            // The copy may have keys with a leading slash.
+            let ignoresACLs = [own, other].map { $0.flatMap { BucketDialect($0) }?.ignoresACLs ?? false }
+            return ignoresACLs == [false, true] ? BucketDialect.minioWithExactKeys.item.value : own
+        }
         for (name, title) in Self.openings { merge(Array(name.utf8), title) { _, _ in nil } }
         merge(S3Item.replication, "replication (rules are disabled, but its replicas are read)") { own, _ in
             commonReplication(own, newest?.replication?.rules ?? [])

@@ -1,4 +1,5 @@
 package import Access
+package import Daemon
 package import JSON
 package import S3Protocol
 import StorageWire
@@ -101,19 +102,15 @@ package struct CatalogEntry: Equatable, Sendable {
 
     // MARK: From one cloud to another
 
-    /// Drops the link keys that are revoked, and takes the ids of the others out of their notes. An id depends on the
-    /// cluster key, so in another cloud a note would not be recognized, and a revoked key would count again.
+    /// Drops the link keys that have ended, decrypts the others, and takes their ids out of their notes. An id depends on
+    /// the cluster key, so in another cloud a note would not be recognized, and a revoked key would count again.
     package mutating func detachLinkKeys(from users: UserDirectory, now: UInt64) {
         for slot in linkKeySlots {
-            let note = items.removeValue(forKey: slot.noteName)
-            guard let key = items[slot.name] else { continue }
-            let (chain, isValid) = users.check(linkKey: key, note: note, account: account, container: bucket, now: now)
-            var words = note?.split(separator: 32) ?? []
-            if !isValid {
-                items[slot.name] = nil
-            } else if words.count > 1, words.remove(at: 1).elementsEqual(chain.id.utf8) {
-                items[slot.noteName] = Array(words.joined(separator: [32]))
-            }
+            let link = slot.read(in: head, users).flatMap { users.check($0, now: now).isValid ? $0 : nil }
+            var words = link.flatMap { users.renewedNote(of: $0, namesMaker: false, now: now) }?.split(separator: 32)
+            words?.remove(at: 1)
+            items[slot.name] = link?.key
+            items[slot.noteName] = words.map { Array($0.joined(separator: [32])) }
         }
     }
 
@@ -124,7 +121,9 @@ package struct CatalogEntry: Equatable, Sendable {
     /// Makes it this cloud's.
     ///
     /// - Parameter renamed: the ids of the lost cloud that stand for others here.
-    package mutating func adopt(renaming renamed: [String: String], users: UserDirectory, now: UInt64) {
+    package mutating func adopt(
+        renaming renamed: [String: String], users: UserDirectory, formats: FormatLevel, now: UInt64
+    ) throws {
         func rename(_ text: [UInt8]) -> [UInt8] {
             // A compressed item begins with a zero, and names no users.
             text.first == 0 ? text : renamed.reduce(text) { $0.replacing($1.key.utf8, with: $1.value.utf8) }
@@ -132,12 +131,16 @@ package struct CatalogEntry: Equatable, Sendable {
         account = rename(account)
         items = items.mapValues(rename)
         for slot in linkKeySlots {
-            guard let key = items[slot.name], var words = items[slot.noteName]?.split(separator: 32), !words.isEmpty
-            else { continue }
-            // The note keeps its stamp, so that a revocation after the copy ends the key here too.
-            let id = users.check(linkKey: key, note: nil, account: account, container: bucket, now: now).chain.id
-            words.insert(ArraySlice(id.utf8), at: 1)
-            items[slot.noteName] = Array(words.joined(separator: [32]))
+            guard var link = slot.read(in: head, users) else { continue }
+            if var words = link.note.take()?.split(separator: 32), !words.isEmpty {
+                // The note keeps its stamp, so that a revocation after the copy ends the key here too.
+                words.insert(ArraySlice(users.check(link, now: now).chain.id.utf8), at: 1)
+                link.note = Array(words.joined(separator: [32]))
+                items[slot.noteName] = link.note
+            }
+            guard formats >= .release1Point1 else { continue }
+            items[slot.name] = try users.encrypted(link)
+            items[slot.noteName] = users.renewedNote(of: link, namesMaker: true, now: now) ?? link.note
         }
         guard items[S3Item.replication] != nil else { return }
         let ids = (formerReplicaIDs + [replicaID]).suffix(Self.maxFormerIDs)

@@ -62,6 +62,7 @@ package final class ContainerSync: @unchecked Sendable {
         let needsUsers = settings?.sync != nil && settings?.swiftEnforcesPolicies == true
         let found = needsUsers ? users : nil
         subjects.withLock { $0 = found }
+        walk.use(users)
         self.settings.withLock { $0 = needsUsers && found == nil ? nil : settings?.sync }
     }
 
@@ -71,9 +72,12 @@ package final class ContainerSync: @unchecked Sendable {
 
     private func sync(_ container: TableTarget, _ state: TableState) -> EventLoopFuture<Void> {
         guard let settings = settings.withLock({ $0 }), let head = state.head, head.isSynced,
-            let value = head.value(of: "X-Container-Sync-To"),
-            let key = head.value(of: "X-Container-Sync-Key")
+            let value = head.value(of: "X-Container-Sync-To"), let stored = head.storedItem(LinkKeySlot.sync.name)
         else { return done }
+        guard let key = LinkKey.isEncrypted(stored) ? loop.policySubjects?.directory.linkKey(stored: stored) : stored else {
+            note("its sync key cannot be decrypted: set it again", container)
+            return done
+        }
         guard Versioning(head) != .kept else {
             note("it is not synced while versioning is enabled", container)
             return done

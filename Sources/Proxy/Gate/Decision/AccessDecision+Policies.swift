@@ -80,7 +80,7 @@ extension AccessDecision {
         if own == .allowed, let home = principal?.home { principal?.accounts.append(home) }
         var ofBucket = question(principal)
         ofBucket.isByOwner = bucket?.policy?.problem != nil && requester.owns(account)
-        let verdict = bucket?.policy?.judge(ofBucket) ?? .silent
+        let verdict = bucket?.policy?.judge(ofBucket, asMinIO: bucket?.dialect != .amazon) ?? .silent
         if verdict == .allowed, !isOwnAccount {
             // The same holds for what others grant to them by name: without it, they have what anybody has.
             if principal?.accounts.isEmpty ?? false, principal?.isOfIdentityService == false,

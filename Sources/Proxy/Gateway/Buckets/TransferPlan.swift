@@ -16,7 +16,7 @@ struct TransferPlan {
     private static let kept = [
         S3Item.tags, S3Item.cors, S3Item.policy, S3Item.policyBindsOwner, S3Item.publicAccess, S3Item.ownership,
         S3Item.lifecycle, S3Item.smallObjectsStay, S3Item.lock, S3Item.encryption, S3Item.bucketKey,
-        S3Item.blockedEncryption, S3Item.region, S3Item.website, S3Item.payer,
+        S3Item.blockedEncryption, S3Item.region, S3Item.website, S3Item.payer, S3Item.dialect,
         // A `Deny` that has held a lifecycle rule back goes on doing so.
         RuleKind.lifecycle.authorsItem,
     ]

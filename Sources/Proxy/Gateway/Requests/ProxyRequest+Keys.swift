@@ -1,4 +1,5 @@
 package import Access
+import HTTPServer
 package import NIOCore
 
 /// Keeps a private key from other users, and tells the audit log which key a request was about.
@@ -17,10 +18,15 @@ extension ProxyRequest: KeyUser {
         throw .privateKey
     }
 
+    /// An import takes the ids from another store, where they name keys.
+    package func createsKeys(in account: [UInt8]) -> Bool {
+        (head.first("x-ringfort-import") ?? head.first("x-ringfort-origin")) != nil && requester.owns(account)
+    }
+
     private func noteRefusal(of facts: KeyFacts?, _ query: KeyQuery) {
         let asked =
             switch query {
-            case .newest(_, let name): String(decoding: name, as: UTF8.self)
+            case .newest(_, let name, _): String(decoding: name, as: UTF8.self)
             case .version(_, let id): id
             }
         refusedKey = AuditTarget(type: "key", id: facts?.id ?? asked, name: facts?.name)

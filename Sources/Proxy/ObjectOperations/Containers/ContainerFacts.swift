@@ -25,6 +25,7 @@ package final class ContainerFacts: Sendable {
     /// What the S3 API asks before it lets anybody do anything.
     package let policy: BucketPolicy?
     let publicAccess: PublicAccessBlock?
+    package let dialect: BucketDialect
     package let lock: LockConfiguration?
     package var lifecycle: LifecycleRules? { lifecycleItem?.value }
     package var corsRules: CORSRules? { corsItem?.value }
@@ -77,6 +78,7 @@ package final class ContainerFacts: Sendable {
         versioning = Versioning(head)
         policy = head.bucketPolicy
         publicAccess = head.publicAccess
+        dialect = head.dialect
         lock = head.lock
         lifecycleItem = ParsedOnce(S3Item.lifecycle, of: head) { $0.lifecycle }
         corsItem = ParsedOnce(S3Item.cors, of: head) { $0.corsRules }

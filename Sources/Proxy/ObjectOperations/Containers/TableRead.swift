@@ -117,11 +117,12 @@ package final class TableRead: DeadlineQueue.Entry {
         fanOut?.end()
         fanOut = nil
         guard let completion else { return }
-        guard isChecked, case .state(let state) = outcome else { return completion(outcome) }
+        guard isChecked, case .state(let stored) = outcome else { return completion(outcome) }
+        let state = loop.addingImpliedDialect(to: stored)
         guard state.wasCreated, !state.isSharded else { return examine(state, completion) }
         // A container that was lost with all its shards is rebuilt without any.
         loop.shards.forget(target.hash)
-        completion(outcome)
+        completion(.state(state))
     }
 
     /// For a table that may be lost, or whose rows are in shards.

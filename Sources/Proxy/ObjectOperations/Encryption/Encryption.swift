@@ -36,7 +36,11 @@ package enum EncryptionProblem: Error, Equatable {
     case refused(KeyRefusal)
     /// The requester may not read the key's secret.
     case privateKey
+    /// See `ProxyLoop.lacksKey`.
+    case noStoreKey
 
+    package static let noStoreKeyMessage =
+        "Server-side encryption needs a key that is not on the data disks: start the store with MINIO_KMS_SECRET_KEY."
     package static let privateKeyMessage = "The encryption key is private, and you may not use it."
 }
 

@@ -66,4 +66,7 @@ package final class KnownKeys: Sendable {
 package protocol KeyUser: AnyObject {
     /// Is shown the key manager's response, and throws if it is a key that this client may not use.
     func admit(_ response: ManagedKeyCache.Response, to query: KeyQuery) throws(EncryptionProblem)
+
+    /// Whether an id that names no key is meant to create one.
+    func createsKeys(in account: [UInt8]) -> Bool
 }

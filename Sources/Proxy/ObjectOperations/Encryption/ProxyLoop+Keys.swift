@@ -11,14 +11,25 @@ extension ProxyLoop {
         for method: Encryption?, in account: [UInt8], by user: (any KeyUser)?,
         then: @escaping (Result<ManagedKey?, EncryptionProblem>) -> Void
     ) {
-        guard case .named(let name)? = method, !Encryption.isOwnKey(name), let use = objectKeys?.managed?.use(),
-            use != .unused
+        guard !lacksKey(for: method) else { return then(.failure(.noStoreKey)) }
+        guard case .named(let name)? = method, !isStoreKey(name), let use = objectKeys?.managed?.use(), use != .unused
         else { return then(.success(nil)) }
-        let query = KeyQuery.newest(account: account, name: name)
+        let query = KeyQuery.newest(account: account, name: name, creates: user?.createsKeys(in: account) ?? false)
         findKey(query) { response in
             if case .failure(.unknown) = response, use == .optional { return then(.success(nil)) }
             then(Self.key(in: response, to: query, for: user))
         }
+    }
+
+    /// Whether the method needs the cluster key, although that is on a data disk.
+    package func lacksKey(for method: Encryption?) -> Bool {
+        if case .customer? = method { false } else { method != nil && settings?.hasStoreKey == false }
+    }
+
+    /// MinIO's clients may write an id with this prefix.
+    private func isStoreKey(_ name: [UInt8]) -> Bool {
+        Encryption.isOwnKey(name)
+            || settings?.storeKeyID.elementsEqual(name.trimmingPrefix("arn:aws:kms:".utf8)) == true
     }
 
     /// The stored `BodyLock` by which a manifest, which is not encrypted itself, says how its segments are.
@@ -69,6 +80,7 @@ extension EncryptionProblem {
     /// As the outcome of an upload.
     package var failure: StorageFailure {
         if self == .privateKey { return StorageFailure(.refused, Self.privateKeyMessage) }
+        if self == .noStoreKey { return StorageFailure(.refused, Self.noStoreKeyMessage) }
         guard case .refused(let refusal) = self else {
             return StorageFailure(.busy, "the encryption key is unavailable")
         }
@@ -77,8 +89,8 @@ extension EncryptionProblem {
 
     /// The refusal of a key that has ended an upload.
     init?(ending failure: StorageFailure) {
-        if failure.reason == .refused, failure.detail == Self.privateKeyMessage {
-            self = .privateKey
+        if failure.reason == .refused, [Self.privateKeyMessage, Self.noStoreKeyMessage].contains(failure.detail) {
+            self = failure.detail == Self.privateKeyMessage ? .privateKey : .noStoreKey
             return
         }
         guard failure.reason == .refused, failure.detail.hasPrefix(Self.failurePrefix),

@@ -65,7 +65,7 @@ extension TableHead {
 
     /// The list of a bucket or an object, as far as the bucket lets it count.
     package func counting(_ list: AccessControlList) -> AccessControlList {
-        if ownership == .bucketOwnerEnforced { return .owned(by: account) }
+        if ownership == .bucketOwnerEnforced || dialect.ignoresACLs { return .owned(by: account) }
         return publicAccess?.ignoresACLs ?? false ? list.withoutPublicGrants : list
     }
 

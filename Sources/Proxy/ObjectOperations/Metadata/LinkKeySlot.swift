@@ -1,3 +1,4 @@
+import Access
 import StorageWire
 
 /// An item of an account or container that holds a link key, and the hidden item beside it that names its maker.
@@ -18,8 +19,15 @@ struct LinkKeySlot: Sendable {
         noteName = Array("s3-\(note)-maker".utf8)
     }
 
-    func read(in head: TableHead) -> (key: [UInt8], note: [UInt8]?)? {
-        guard let key = head.metadata.first(where: { $0.name == name && !$0.value.isEmpty }) else { return nil }
-        return (key.value, head.metadata.first { $0.name == noteName }?.value)
+    /// `nil` also for a key that this cluster cannot decrypt.
+    func read(in head: TableHead, _ users: UserDirectory) -> LinkKey? {
+        head.storedItem(name).flatMap(users.linkKey).map {
+            LinkKey($0, account: head.account, container: head.container, note: head.storedItem(noteName))
+        }
+    }
+
+    /// The item, if it has a key that is not encrypted.
+    func plainItem(in head: TableHead) -> TableHead.Item? {
+        head.metadata.first { $0.name == name && !$0.value.isEmpty && !LinkKey.isEncrypted($0.value) }
     }
 }

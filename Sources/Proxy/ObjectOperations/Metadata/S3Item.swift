@@ -11,6 +11,8 @@ package enum S3Item {
     package static let policyBindsOwner = Array("s3-policy-binds-owner".utf8)
     package static let publicAccess = Array("s3-public-access".utf8)
     package static let ownership = Array("s3-ownership".utf8)
+    /// Of a bucket: see `BucketDialect`.
+    package static let dialect = Array("s3-dialect".utf8)
     package static let lifecycle = Array("s3-lifecycle".utf8)
     /// Of a bucket: that its lifecycle rules move no small objects.
     package static let smallObjectsStay = Array("s3-small-objects-stay".utf8)

@@ -97,6 +97,8 @@ final class ReplicaCopy {
         var target: ObjectTarget
         var facts: ContainerFacts
         var denials: RuleDenials
+        /// The bucket that has the rule.
+        var origin: TableHead
         /// Whether it has no room for another object of so many bytes.
         var isFull: (UInt64) -> Bool
     }
@@ -117,7 +119,7 @@ final class ReplicaCopy {
                 return giveUp()
             }
             let denials = RuleDenials(.replication, of: head, policy: facts.policy, loop)
-            findBucket(denials, hasRule: facts.replication != nil, orderedAt: time)
+            findBucket(from: head, denials, hasRule: facts.replication != nil, orderedAt: time)
         }
     }
 
@@ -125,7 +127,7 @@ final class ReplicaCopy {
         if let version = order.version { note(version, .failed) } else { completion(.taken) }
     }
 
-    private func findBucket(_ denials: RuleDenials, hasRule: Bool, orderedAt time: Timestamp) {
+    private func findBucket(from origin: TableHead, _ denials: RuleDenials, hasRule: Bool, orderedAt time: Timestamp) {
         let cluster = loop.cluster
         read(TableTarget(cluster: cluster, account: source.account)) { [self] account in
             let table = TableTarget(cluster: cluster, account: source.account, container: order.bucket)
@@ -139,12 +141,15 @@ final class ReplicaCopy {
                 // Without a rule, nobody has asked for copies in a later bucket of the same name.
                 guard hasRule || head.created < time else { return giveUp() }
                 let facts = ContainerFacts(destination: table, head: head, loop)
+                // It would take the place of another key.
+                guard !facts.dialect.hides(order.key) else { return giveUp() }
                 guard let target = facts.ownTarget(order.key, in: cluster) else {
                     return completion(.away("the storage policy of the other bucket is not known"))
                 }
                 let quotas = Quotas(container: head, account: account.head, policy: cluster.policyName(head.policy))
                 findVersion(
-                    to: Destination(target: target.beside(order.key), facts: facts, denials: denials) { size in
+                    to: Destination(target: target.beside(order.key), facts: facts, denials: denials, origin: origin) {
+                        size in
                         quotas.container.isExceeded(by: size, with: (state.bytes, state.count))
                             || quotas.account.isExceeded(by: size, with: (account.bytes, account.count))
                     })
@@ -180,7 +185,10 @@ final class ReplicaCopy {
             switch found {
             case .unavailable(let failure): fail(failure)
             case .missing: completion(.taken)
-            case .found(let reply, let object):
+            case .found(let reply, let stored):
+                // A grant that its own bucket ignores must not count in the other one.
+                let list = stored.item(S3Item.accessControlList).map { AccessControlList(stored: $0) }
+                let object = stored.with(S3Item.accessControlList, list.map { destination.origin.counting($0).stored })
                 if object.contentType == DeletionMark.contentType {
                     return authorize(version, object, over: nil, destination) { mark(version, target) }
                 }

@@ -67,10 +67,12 @@ package final class PolicySubjects: Sendable {
     /// Of each table, on each event loop.
     private static let maxEntries = 1024
 
-    private let directory: UserDirectory
+    let directory: UserDirectory
     private let cache = PerLoop { Cache() }
 
     package init(_ directory: UserDirectory) { self.directory = directory }
+
+    package func hasMinIORoot(now: UInt64) -> Bool { directory.users(now: now) { $0.hasHadMinIORoot } }
 
     /// The holder of a token, or an anonymous client.
     package func subject(of identity: Identity?, now: UInt64) -> PolicySubject {

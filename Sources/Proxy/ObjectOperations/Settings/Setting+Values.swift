@@ -13,7 +13,7 @@ extension Setting {
         let start = String(decoding: SavedText.utf8(Array(typed.utf8)), as: UTF8.self).drop(while: \.isWhitespace)
         guard let last = start.lastIndex(where: { !$0.isWhitespace }) else { return typed }
         let value = String(start[...last])
-        if form == .flag || form == .keyUse || form == .queueType { return value.lowercased() }
+        if [.flag, .keyUse, .queueType, .dialect].contains(form) { return value.lowercased() }
         guard Double(value) == nil, let number = quantity(value) else { return value }
         return Int64(exactly: number).map { "\($0)" } ?? "\(number)"
     }
@@ -56,7 +56,7 @@ extension Setting {
         case .ipv4: return value.isEmpty || Self.isUnicastIPv4(value) ? nil : wrong(Array(value.utf8))
         case .realms, .targets: return problem(withEntries: value)
         case .flag, .rate, .sizedRates, .domains, .address, .characters, .gibibytes, .pattern, .prefix, .addresses,
-            .cluster, .broker, .keyUse, .queueType, .url, .destination:
+            .cluster, .broker, .keyUse, .queueType, .url, .destination, .dialect, .keyID, .checks:
             return nil
         }
     }

@@ -18,6 +18,8 @@ package enum Setting: String, CaseIterable, Sendable {
     case bucketDomains = "s3.domains"
     case websiteDomains = "s3.website-domains"
     case corsOrigins = "s3.cors-origins"
+    case dialect = "s3.dialect"
+    case storeKey = "s3.store-key"
     case logSeconds = "s3.log-seconds"
     case lifecycleDay = "s3.lifecycle-day"
     case emails = "s3.emails"
@@ -53,6 +55,10 @@ package enum Setting: String, CaseIterable, Sendable {
     case auditSync = "audit.sync"
     case auditForward = "audit.forward"
     case auditProjectRate = "audit.project-rate"
+    case acceptedRisks = "doctor.accepted-risks"
+
+    /// The value of `storeKey` that refuses SSE-S3 and SSE-KMS.
+    package static let noStoreKey = "none"
 
     /// What a value looks like.
     package enum Form: String, Sendable {
@@ -83,6 +89,9 @@ package enum Setting: String, CaseIterable, Sendable {
         case url = "an http or https URL without credentials or a query"
         case destination = "syslog://HOST:PORT, syslog+tcp://HOST:PORT, or https://HOST/PATH token=TOKEN"
         case keyUse = "unused, optional or required"
+        case dialect = "s3 or minio"
+        case keyID = "a key id, or none"
+        case checks = "names of checks, separated by commas"
         case queueType = "transient, durable or quorum"
         case targets =
             "NAME=https://HOST/PATH token=TOKEN or NAME=amqp://USER:PASSWORD@HOST/ exchange=NAME key=KEY, several separated by semicolons"
@@ -121,6 +130,9 @@ package enum Setting: String, CaseIterable, Sendable {
         case .bucketDomains: (.domains, "", "Domains for virtual-hosted S3 requests (BUCKET.DOMAIN).")
         case .websiteDomains: (.domains, "", "BUCKET.DOMAIN shows the website of a bucket.")
         case .corsOrigins: (.origins, "", "Websites whose pages can call the buckets that have no CORS rules.")
+        case .dialect: (.dialect, "s3", "The dialect of new buckets. A store of `minio server` defaults to minio.")
+        case .storeKey: (.keyID, "", "An SSE-KMS id for the store's own key; none refuses SSE-S3 and SSE-KMS.")
+        case .acceptedRisks: (.checks, "", "Open defaults of an earlier release that `doctor` no longer reports.")
         case .logSeconds: (.seconds, "300", "How long requests are collected for the access logs of buckets.")
         case .lifecycleDay:
             (.seconds, "86400", "The length of a lifecycle day. Shorten it only for tests: objects expire sooner.")
@@ -135,7 +147,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case .swiftEnforcesPolicies:
             (.flag, "no", "Deny statements of bucket and user policies also bind the Swift API. Set in new clusters.")
         case .kmsKeys:
-            (.keyUse, "unused", "Whether SSE-KMS key ids must name an existing key. A key manager makes it optional.")
+            (.keyUse, "unused", "Whether SSE-KMS key ids must name an existing key. A key manager requires it.")
         case .quotedETags:
             (
                 .flag, "no",

@@ -58,6 +58,8 @@ private struct NewBucket {
     private let ownership: ObjectOwnership?
     private let tags: TagSet?
     private let hasLock: Bool
+    /// Whether its creator asks for ACLs where they are usually ignored.
+    private let enablesACLs: Bool
     private(set) var metadata: [ObjectHead.Header] = []
 
     init(_ document: XMLElement?, _ permit: BucketPermit) throws(S3Error) {
@@ -65,8 +67,11 @@ private struct NewBucket {
         guard document?.has("CreateBucketConfiguration") ?? true else { throw S3Error(.malformedXML) }
         let region = try Self.region(in: document)
         privateACL = .owned(by: account)
-        acl = try RequestedACL(permit.request, bucket: permit.facts?.head).inHeaders(
-            owner: account, bucketOwner: account)
+        let standard = S3Dialects.standard(for: permit.loop)
+        let dialect = try (S3Dialects.named(by: permit.request) ?? standard).available(in: permit.loop.cluster)
+        enablesACLs = standard.ignoresACLs && !dialect.ignoresACLs
+        let requested = RequestedACL(permit.request, bucket: permit.facts?.head)
+        acl = dialect.ignoresACLs ? nil : try requested.inHeaders(owner: account, bucketOwner: account)
         ownership = try Self.ownership(in: head)
         guard ownership != .bucketOwnerEnforced || acl == nil || acl == privateACL else {
             throw S3Error(.invalidBucketAclWithObjectOwnership)
@@ -76,6 +81,7 @@ private struct NewBucket {
         }
         hasLock = head.value(of: "x-amz-bucket-object-lock-enabled")?.equalsIgnoringCase("true") ?? false
 
+        if dialect != .amazon || permit.loop.isInMinIOsPlace { metadata.append(dialect.item) }
         if let acl { metadata.append(.init(name: S3Item.accessControlList, value: acl.stored)) }
         if let tags { metadata.append(try .init(name: S3Item.tags, configuration: tags.query)) }
         if let region { metadata.append(.init(name: S3Item.region, value: region)) }
@@ -89,12 +95,14 @@ private struct NewBucket {
 
     /// A policy that lets a user create buckets does not let them choose settings that they could not change later.
     var actions: [AccessAction] {
-        (acl == nil || acl == privateACL ? [] : [.createBucketWithACL]) + (hasLock ? [.createBucketWithLock] : [])
+        let isPrivate = (acl == nil || acl == privateACL) && !enablesACLs
+        return (isPrivate ? [] : [.createBucketWithACL]) + (hasLock ? [.createBucketWithLock] : [])
     }
 
     /// A bucket that its owner creates again stays as it is, so it has to have these settings already.
     func checkMatches(_ existing: TableHead?) throws(S3Error) {
-        guard existing?.item(S3Item.accessControlList) ?? privateACL.stored == (acl ?? privateACL).stored else {
+        let present = existing?.dialect.ignoresACLs == true ? nil : existing?.item(S3Item.accessControlList)
+        guard present ?? privateACL.stored == (acl ?? privateACL).stored else {
             throw S3Error(.bucketAlreadyExists, "The bucket is there, with other rights.")
         }
         guard !hasLock || existing?.lock != nil, ownership == nil || ownership == existing?.ownership ?? .objectWriter,

@@ -14,12 +14,14 @@ enum S3Policies {
 
     static func put(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         var text = try await S3Document(of: request, limit: 256 << 10).text
+        let bucket = try await permit.readHead()
         // `mc` and all of MinIO's SDKs begin their user agent with this.
         if request.head.value(of: "user-agent")?.starts(with: "MinIO (".utf8) == true {
-            text = MinIOPolicy.translate(bucketPolicy: text, account: permit.account)
+            // `mc anonymous` sends the present statements back, which must keep their meaning.
+            let isStrict = bucket.dialect == .amazon || bucket.bucketPolicy?.deniesSignedRequests == true
+            text = MinIOPolicy.translate(bucketPolicy: text, account: permit.account, isStrict ? .strict : .anonymous)
         }
         let policy = try BucketPolicy(text, bucket: permit.name)
-        let bucket = try await permit.readHead()
         try await PolicyPrincipalCheck.run(policy.named, replacing: bucket.bucketPolicy?.named ?? [], request)
         guard !policy.isPublic || bucket.publicAccess?.blocksPolicy != true else {
             throw S3Error(.accessDenied, "Public policies are blocked by the BlockPublicPolicy setting")

@@ -22,7 +22,7 @@ struct CopyAttributes {
         let head = request.head
         requested = try ObjectMetadata(s3: head, in: request.cluster)
         replacesMetadata = try Self.replaces("metadata", by: "x-amz-metadata-directive", in: head)
-        let isOntoItself = source.isAt(request.s3.address) && source.version == nil
+        let isOntoItself = source.isTarget(of: request) && source.version == nil
         guard replacesMetadata || !isOntoItself || Self.changes.contains(where: { head.contains(prefix: $0) }) else {
             throw S3Error(
                 .invalidRequest,

@@ -51,7 +51,10 @@ struct CopySource {
 }
 
 extension CopySource {
-    func isAt(_ address: S3Address) -> Bool { bucket == address.bucket && key == address.key }
+    /// Whether it is the object that the request writes.
+    func isTarget(of request: ProxyRequest) -> Bool {
+        bucket == request.s3.address.bucket && request.bucket?.dialect.key(key) == request.s3.address.key
+    }
 
     /// The SSE-C key of the source, if the request has one.
     static func customerKey(in head: RequestHead) throws(S3Error) -> CustomerKey? {
@@ -68,7 +71,8 @@ extension CopySource {
         }
         let expected = request.head.value(of: "x-amz-source-expected-bucket-owner")
         guard expected == nil || expected == found.account else { throw S3Error(.accessDenied) }
-        let name = ObjectName(account: found.account, container: found.container, object: key)
+        let name = ObjectName(
+            account: found.account, container: found.container, object: try found.dialect.requireKey(key))
         let permit = try await request.gate.permit(.getObject, on: name, version: version)
         guard let object = try await permit.open(options) else { throw Preconditions(request.head).missingError }
         guard object.head.contentType != DeletionMark.contentType,

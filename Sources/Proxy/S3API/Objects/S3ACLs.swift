@@ -10,7 +10,7 @@ enum S3ACLs {
     /// GetBucketAcl.
     static func getOfBucket(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
         let bucket = try await readBucket(permit, needing: .readACL)
-        return request.response(xml: document(bucket.item(S3Item.accessControlList), owner: bucket.account))
+        return request.response(xml: document(bucket.item(S3Item.accessControlList), bucket.account, in: bucket))
     }
 
     /// PutBucketAcl.
@@ -26,7 +26,8 @@ enum S3ACLs {
     /// GetObjectAcl.
     static func getOfObject(_ request: ProxyRequest, _ permit: ObjectPermit) async throws -> ProxyResponse {
         let object = try await permit.readObject()
-        return request.response(xml: document(object.item(S3Item.accessControlList), owner: object.owner))
+        let stored = object.item(S3Item.accessControlList)
+        return request.response(xml: document(stored, object.owner, in: permit.bucket.head))
     }
 
     /// PutObjectAcl.
@@ -52,7 +53,8 @@ enum S3ACLs {
         return bucket
     }
 
-    private static func document(_ stored: [UInt8]?, owner: [UInt8]) -> ByteBuffer {
+    private static func document(_ stored: [UInt8]?, _ owner: [UInt8], in bucket: TableHead) -> ByteBuffer {
+        let stored = bucket.dialect.ignoresACLs ? nil : stored
         var xml = XMLWriter("AccessControlPolicy")
         xml.add(stored.map { AccessControlList(stored: $0) } ?? .owned(by: owner), owner: owner)
         return xml.finish()

@@ -54,7 +54,7 @@ enum S3Copy {
                 .invalidArgument, "RANGE is not supported in Copy!",
                 details: [S3Error.Detail("ArgumentName", "Range".utf8), S3Error.Detail("ArgumentValue", range)])
         }
-        guard !S3StoredVersion.isWanted(by: request) || source.version != nil && source.isAt(request.s3.address) else {
+        guard !S3StoredVersion.isWanted(by: request) || source.version != nil && source.isTarget(of: request) else {
             throw misplacedRestore
         }
         return source

@@ -19,9 +19,9 @@ enum S3Deletes {
         let version: [UInt8]?
         let condition: DeleteCondition
 
-        init(_ object: XMLElement) throws(S3Error) {
+        init(_ object: XMLElement, in dialect: BucketDialect) throws(S3Error) {
             guard let key = object.value(of: "Key"), !key.isEmpty else { throw S3Error(.malformedXML) }
-            self.key = key
+            self.key = dialect.key(key)
             version = object.value(of: "VersionId")
             condition = try DeleteCondition(object)
         }
@@ -47,7 +47,7 @@ enum S3Deletes {
     static func deleteObjects(_ request: ProxyRequest, _ pending: PendingPermit) async throws -> ProxyResponse {
         var pending = pending
         try await pending.admitDeletions()
-        let (items, isQuiet) = try await readItems(request)
+        let (items, isQuiet) = try await readItems(request, in: pending.bucket.dialect)
         S3KeepAlive.start(request)
 
         var outcomes = [Outcome](repeating: .failure(S3Error(.internalError)), count: items.count)
@@ -77,7 +77,9 @@ enum S3Deletes {
         if case .failure(let error) = outcome { UInt16(error.status) } else { 200 }
     }
 
-    private static func readItems(_ request: ProxyRequest) async throws -> (items: [Item], isQuiet: Bool) {
+    private static func readItems(_ request: ProxyRequest, in dialect: BucketDialect) async throws
+        -> (items: [Item], isQuiet: Bool)
+    {
         let body = try await S3Document(of: request, limit: maxDocumentLength)
         guard body.hasChecksum else {
             throw S3Error(.invalidRequest, "Missing required header for this request: Content-MD5 OR x-amz-checksum-*")
@@ -85,7 +87,8 @@ enum S3Deletes {
         guard let document = try body.xml(), document.has("Delete") else { throw S3Error(.malformedXML) }
         let objects = document.all("Object")
         guard 1...maxObjects ~= objects.count else { throw S3Error(.malformedXML) }
-        return (try objects.map(Item.init), document.child("Quiet")?.trimmedText.equalsIgnoringCase("true") ?? false)
+        let items = try objects.map { try Item($0, in: dialect) }
+        return (items, document.child("Quiet")?.trimmedText.equalsIgnoringCase("true") ?? false)
     }
 
     private static func delete(_ item: Item, _ request: ProxyRequest, _ pending: PendingPermit) async -> Outcome {
@@ -94,7 +97,7 @@ enum S3Deletes {
         do {
             try request.checkConnected()
             guard item.key.count <= request.constraints.maxObjectNameLength else { throw S3Error(.keyTooLongError) }
-            guard !item.key.contains(0) else { throw S3Error(.invalidArgument) }
+            guard !item.key.isEmpty, !item.key.contains(0) else { throw S3Error(.invalidArgument) }
             let permit = try await pending.permitDeletion(of: item.key, version: item.parsedVersion())
             return .success(try await S3Deletion(permit: permit, condition: item.condition).run())
         } catch {

@@ -71,6 +71,7 @@ extension S3Error {
                 S3Error(.invalidRequest, "The encryption parameters are not applicable to this object.")
             case .unavailable: S3Error(.serviceUnavailable, KeyRefusal.unavailable.message)
             case .privateKey: S3Error(.accessDenied, EncryptionProblem.privateKeyMessage)
+            case .noStoreKey: S3Error(.notImplemented, EncryptionProblem.noStoreKeyMessage)
             case .refused(let refusal):
                 S3Error(
                     refusal == .disabled ? .keyDisabled : refusal == .pendingDeletion ? .keyInvalidState : .keyNotFound,
@@ -118,6 +119,7 @@ extension Encryption {
         guard !permit.bucket.head.blocks(encryption) else {
             throw S3Error(.accessDenied, "This bucket has blocked upload requests that specify SSE-C.")
         }
+        guard !permit.loop.lacksKey(for: encryption) else { throw S3Error(EncryptionProblem.noStoreKey) }
         guard let encryption, permit.target.replica?.description.keepsEncryption != true else { return encryption }
         guard permit.target.replicaOrigin == nil else { return encryption.ofReplica(in: permit.bucket) }
         // Without a key manager, the bucket's key is no safer than the cluster key.

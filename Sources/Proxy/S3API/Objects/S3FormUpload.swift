@@ -14,8 +14,8 @@ enum S3FormUpload {
         let form = try await body.readFields()
         let policy = try verify(form, request)
         try gate.requirePayer(of: bucket)
-        let name = ObjectName(
-            account: bucket.head.account, container: bucket.head.container, object: try key(of: form, request))
+        let key = try bucket.dialect.requireKey(Self.key(of: form, request))
+        let name = ObjectName(account: bucket.head.account, container: bucket.head.container, object: key)
         let fields = try headerFields(of: form)
         request.s3.fields = fields
         if let owner = form.value(of: "x-amz-expected-bucket-owner"), !owner.isEmpty, owner != name.account {

@@ -23,7 +23,7 @@ enum S3NewObject {
         let canned = call.header("x-amz-acl", request).map {
             !$0.equals("private") && !$0.equals("bucket-owner-full-control")
         }
-        if canned ?? false || has("x-amz-grant-") { actions.append(.createWithACL) }
+        if canned ?? false || has("x-amz-grant-"), !bucket.dialect.ignoresACLs { actions.append(.createWithACL) }
         if call.requestedTags(request) != nil { actions.append(.createWithTags) }
         if has("x-amz-object-lock-legal-hold") { actions.append(.putLegalHold) }
         if has("x-amz-object-lock-mode") || has("x-amz-object-lock-retain") { actions.append(.putRetention) }
@@ -51,9 +51,9 @@ enum S3NewObject {
 
     /// Source: Amazon S3 User Guide, "Controlling ownership of objects and disabling ACLs for your bucket".
     private static func owner(_ request: ProxyRequest, in bucket: TableHead) -> [UInt8] {
-        guard let ids = request.requester.canonicalIDs, let writer = ids.first, !ids.contains(bucket.account) else {
-            return bucket.account
-        }
+        guard let ids = request.requester.canonicalIDs, let writer = ids.first, !ids.contains(bucket.account),
+            !bucket.dialect.ignoresACLs
+        else { return bucket.account }
         return switch bucket.ownership {
         case .bucketOwnerEnforced: bucket.account
         case .bucketOwnerPreferred:

@@ -15,7 +15,7 @@ enum S3WebsiteRead {
             throw OperationError(.notFound)
         }
         call.bucketForCORS = bucket
-        let (site, path) = (bucket.website, call.address.key ?? [])
+        let (site, path) = (bucket.website, bucket.dialect.key(call.address.key ?? []))
         let key = path.isEmpty || path.last == slash ? path + (site?.index ?? []) : path
         try gate.enter(bucket, key: key.isEmpty ? nil : key)
         guard request.isRead else { throw S3Error(.methodNotAllowed) }

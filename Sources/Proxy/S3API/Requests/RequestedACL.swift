@@ -31,6 +31,13 @@ struct RequestedACL {
     func inFields(_ fields: some HeaderFields, canned: [UInt8]?, owner: [UInt8], bucketOwner: [UInt8]) throws(S3Error)
         -> AccessControlList?
     {
+        guard bucket?.dialect.ignoresACLs != true else { return nil }
+        return try parse(fields, canned: canned, owner: owner, bucketOwner: bucketOwner)
+    }
+
+    private func parse(_ fields: some HeaderFields, canned: [UInt8]?, owner: [UInt8], bucketOwner: [UInt8])
+        throws(S3Error) -> AccessControlList?
+    {
         var grants: [AccessControlList.Grant] = []
         for (name, permission) in Self.headers {
             if let value = fields.value(of: name) {
@@ -59,7 +66,8 @@ struct RequestedACL {
     func inDocument(_ document: XMLElement?, owner: [UInt8], bucketOwner: [UInt8]) throws(S3Error) -> AccessControlList
     {
         guard let document else {
-            guard let list = try inHeaders(owner: owner, bucketOwner: bucketOwner) else {
+            let canned = request.head.value(of: "x-amz-acl")
+            guard let list = try parse(request.head, canned: canned, owner: owner, bucketOwner: bucketOwner) else {
                 throw S3Error(.missingSecurityHeader)
             }
             return list
@@ -92,6 +100,10 @@ struct RequestedACL {
 
     private func checkAgainstBucket(_ list: AccessControlList) throws(S3Error) {
         guard let bucket else { return }
+        // Like MinIO, this does not pretend to have done what a request is only about.
+        guard !bucket.dialect.ignoresACLs || list.grants.allSatisfy({ $0.grantee == .user(bucket.account) }) else {
+            throw S3Error(.notImplemented, "This bucket has MinIO's dialect, so only its policy can grant access.")
+        }
         guard bucket.ownership != .bucketOwnerEnforced || list == .owned(by: bucket.account) else {
             throw S3Error(.accessControlListNotSupported)
         }

@@ -3,7 +3,8 @@ import S3Protocol
 
 /// What a request of the S3 API names: all buckets of its sender, a bucket, or an object in it.
 ///
-/// Names are decoded once and never normalised, as in the Swift API: an object has the same name on both sides.
+/// Names are decoded once, as in the Swift API, so an object has the same name in both. Only the bucket's dialect may
+/// change a key later.
 struct S3Address: Equatable {
     var bucket: [UInt8]?
     var key: [UInt8]?

@@ -23,7 +23,7 @@ enum S3Inputs {
                 "accelerate", "acl", "attributes", "cors", "delete", "encryption", "inventory", "legal-hold",
                 "lifecycle", "location", "logging", "notification", "object-lock", "ownershipControls", "policy",
                 "policyStatus", "publicAccessBlock", "replication", "requestPayment", "retention", "tagging",
-                "uploadId", "uploads", "versioning", "versions", "website", "ringfort-replica",
+                "uploadId", "uploads", "versioning", "versions", "website", "ringfort-dialect", "ringfort-replica",
             ]),
 
         Row(

@@ -147,6 +147,9 @@ final class S3Route: Sendable {
         guard bucket.isOpen(toRecovery: request.requester.isRecovery) else {
             throw bucket.isBeingRecovered ? S3Error(.serviceUnavailable, RecoveryMark.message) : S3Error(.accessDenied)
         }
+        if bucket.dialect == .minio, let key = call.address.key {
+            call.address.key = try bucket.dialect.requireKey(key)
+        }
         try request.gate.enter(bucket, key: call.address.key, isForm: isForm)
         if bucket.hasVersions, let origin = request.head.value(of: "x-ringfort-origin"),
             bucket.versioning == .kept || ReplicaOrigin.keepsID(origin)

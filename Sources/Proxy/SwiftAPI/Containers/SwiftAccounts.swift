@@ -47,12 +47,13 @@ enum SwiftAccounts {
         try await request.wait { (then: @escaping (StorageFailure?) -> Void) in
             MetadataCompaction.runIfDue(loop, table, state, failed: then) { then(nil) }
         }.check()
-        _ = try update.applied(to: state.head?.items ?? [], constraints: request.constraints)
+        _ = try update.applied(
+            to: state.head.map(request.linkKeys.visibleItems) ?? [], constraints: request.constraints)
         guard state.head?.hasRoom(forCustom: update.stored) ?? true else {
             throw OperationError(.invalid, "Too many metadata items and quotas")
         }
         request.audit.note(changes: update.stored)
-        let metadata = try request.linkKeys.withMakers(of: update.stored, table, replacing: state.head)
+        let metadata = try request.linkKeys.stored(update.stored, table, replacing: state.head)
         let outcome = await request.wait {
             TableChanges.update(
                 loop, table, creates: true, policy: UpdateTable.anyPolicy, metadata: metadata, completion: $0)

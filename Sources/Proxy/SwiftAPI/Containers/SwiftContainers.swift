@@ -45,7 +45,7 @@ enum SwiftContainers {
         let head = state.isLive ? state.head : nil
         try refuseIfDenied(update, head, permit)
         try validate(update, against: head, permit)
-        let metadata = try request.linkKeys.withMakers(of: update.stored, permit.table, replacing: head)
+        let metadata = try request.linkKeys.stored(update.stored, permit.table, replacing: head)
         var isNew = false
         if isPut {
             isNew = try await permit.create(policy: policy, metadata: metadata, after: state)
@@ -125,7 +125,7 @@ enum SwiftContainers {
     /// - Parameter head: `nil` if the container does not exist.
     private static func validate(_ update: MetadataUpdate, against head: TableHead?, _ permit: BucketPermit) throws {
         let request = permit.request
-        let stored = head?.items ?? []
+        let stored = head.map(request.linkKeys.visibleItems) ?? []
         _ = try update.applied(to: stored, constraints: request.constraints)
         guard head != nil || request.head.method == .put else { throw OperationError(.notFound) }
         guard !update.mixesVersions(with: stored) else {

@@ -12,11 +12,12 @@ package struct SwiftEntry: Sendable {
 
     private let gateway: Gateway
     private let reports: Reports
-    private let mayReadMetrics: @Sendable (RequestHead) -> Bool
+    private let mayReadMetrics: @Sendable (RequestHead, HTTPExchange) -> Bool
     private let pages: Pages
 
     package init(
-        gateway: Gateway, reports: @escaping Reports, mayReadMetrics: @escaping @Sendable (RequestHead) -> Bool,
+        gateway: Gateway, reports: @escaping Reports,
+        mayReadMetrics: @escaping @Sendable (RequestHead, HTTPExchange) -> Bool,
         pages: @escaping Pages
     ) {
         self.gateway = gateway
@@ -51,7 +52,7 @@ package struct SwiftEntry: Sendable {
         let task: SwiftCall.Task
         if SwiftOperators.isMeant(by: head) {
             task = .report(reports)
-        } else if path == "/metrics", !mayReadMetrics(head) {
+        } else if path == "/metrics", !mayReadMetrics(head, exchange) {
             task = .refuseMetrics
         } else if head.method == .get, path == "/crossdomain.xml", let policy = loop.settings?.crossDomainPolicy {
             task = .page(contentType: "application/xml", body: policy)

@@ -1,3 +1,4 @@
+import Access
 import Daemon
 import Encoding
 import Glibc
@@ -7,6 +8,7 @@ import HTTPClient
 struct CertificateTrust {
     let url: HTTPURL
     let log: ProgressLog
+    var allowsHTTP = false
 
     private static let maxFileBytes = 1 << 20
     private static let filePrefix = "trusted-"
@@ -20,6 +22,9 @@ struct CertificateTrust {
         guard url.isTLS else {
             guard expected == nil, authority == nil else {
                 throw LaunchError("--fingerprint and --ca-file need an https URL")
+            }
+            guard allowsHTTP || AddressRange.isLoopback(url.host) else {
+                throw LaunchError("with http, the password would be sent unencrypted. Use https, or pass --allow-http")
             }
             log.step("Warning: with http, the password and all requests are sent unencrypted")
             return nil

@@ -14,6 +14,8 @@ package struct LogIn {
     package var authorityFile: String?
     /// The SHA-256 digest that the cloud's certificate must have.
     package var fingerprint: String?
+    /// Whether the password may go unencrypted to another machine.
+    package var allowsHTTP = false
 
     private let url: HTTPURL
     private let log: ProgressLog
@@ -29,7 +31,7 @@ package struct LogIn {
         if let name = self.name { try LoginFolder.check(name: name) }
         let known = (LoginFolder.own?.logins ?? []).filter { $0.url == url.description }
         let preferred = self.name ?? (try? LoginFolder.own?.chosenName())
-        let trust = CertificateTrust(url: url, log: log)
+        let trust = CertificateTrust(url: url, log: log, allowsHTTP: allowsHTTP)
         let certificates = try trust.establish(
             authorityFile: authorityFile, fingerprint: fingerprint,
             knownFile: (known.first { $0.name == preferred } ?? known.first)?.caFile)

@@ -18,7 +18,7 @@ package struct ProjectClient {
     package func create(_ name: String, description: String?, domain: String?, members: [String]) throws
         -> CommandResult
     {
-        let users = try members.map { try id(of: $0, "user") }
+        let users = try members.map(id(ofMember:))
         let role = try users.isEmpty ? nil : id(of: "member", "role")
         var fields = [JSONMember("name", .string(name))]
         if let description { fields.append(JSONMember("description", .string(description))) }
@@ -94,6 +94,16 @@ package struct ProjectClient {
 
     private func deletedProjects() throws -> [DeletedProject] {
         try session.ifFound { try session.list(.identity, "/deleted_projects", "deleted_projects") } ?? []
+    }
+
+    /// A name with a colon is that of the store's user, as in `ringfort user`.
+    private func id(ofMember name: String) throws -> String {
+        let id = try id(of: name, "user")
+        guard name.contains(":"),
+            try session.send(.identity, "GET", "/users/\(id)")["user"]?["store_user"]?.string != name
+        else { return id }
+        throw LaunchError(
+            "\(name) is not the store's user of that name, but the identity service's. If you mean them, give \(id)")
     }
 
     private func id(of wanted: String, _ kind: String) throws -> String {

@@ -28,7 +28,7 @@ struct BackupHealth: Sendable {
             "backup-target-unavailable", "A backup target cannot be used", fix: Self.targetFix)
         return [
             HealthCheck("backups", every: .seconds(15)) {
-                $0.findings = try damaged() + unverified() + undecryptable()
+                $0.findings = try damaged() + unverified() + undecryptable() + unencrypted()
             },
             HealthCheck("backup-folders", failure: failure) { $0.findings = try unavailable(areFolders: true) },
             HealthCheck("backup-buckets", every: .seconds(30), grace: .seconds(120), failure: failure) {
@@ -62,6 +62,17 @@ struct BackupHealth: Sendable {
                 "backup-target-unavailable",
                 "Backup target \(name) cannot be used. Its settings cannot be decrypted without the recovery key.",
                 fix: "Add it again with `ringfort volume backup-target add \(name)` and its key file."
+            ).about([name])
+        }
+    }
+
+    private func unencrypted() throws -> [Finding] {
+        try context.backupTargets.all().compactMap { name, endpoint, _ in
+            guard endpoint.key == nil, !endpoint.isPlainByChoice, !endpoint.isReadOnly else { return nil }
+            return .problem(
+                "backup-unencrypted", "The backups at target \(name) are not encrypted.",
+                fix:
+                    "Run `ringfort volume backup-target add \(name) --key-file FILE`, or accept that with --no-encrypt."
             ).about([name])
         }
     }

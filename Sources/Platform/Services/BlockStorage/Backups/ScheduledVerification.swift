@@ -5,7 +5,8 @@ import ServiceAPI
 import Synchronization
 import VolumeBackups
 
-/// Reads backups back as often as their target asks for. It holds none of them, so they can be used meanwhile.
+/// Reads backups back as often as their target asks for, or else a daily sample. It holds none of them, so they can be
+/// used meanwhile.
 final class ScheduledVerification: Sendable {
     private let context: Context
     /// By target, in the unit of `uptime`.
@@ -13,6 +14,9 @@ final class ScheduledVerification: Sendable {
 
     /// In seconds, between two looks at a target's backups, and after a failure.
     private static let maxPause = (usual: 60, afterFailure: 3600)
+
+    /// The seconds before the first sample and between two, and the chunks of each disk in one.
+    private static let sampling = (delay: 900, interval: 86_400, chunks: 32)
 
     init(context: Context) { self.context = context }
 
@@ -40,19 +44,25 @@ final class ScheduledVerification: Sendable {
 
     private func run(goesOn: () -> Bool) throws {
         for (name, endpoint, _) in try context.backupTargets.all() {
-            guard let seconds = endpoint.verifySeconds, pausedUntil.withLock({ $0[name] ?? 0 }) <= uptime else {
-                continue
+            let isSampled = endpoint.verifySeconds == nil
+            let key = isSampled ? "sample " + name : name
+            let due = pausedUntil.withLock { times in
+                if isSampled, times[key] == nil { times[key] = uptime + Self.sampling.delay }
+                return times[key] ?? 0
             }
+            guard due <= uptime, !isSampled || !endpoint.isReadOnly else { continue }
+            let seconds = endpoint.verifySeconds
             var pause = Self.maxPause.afterFailure
-            defer { pausedUntil.withLock { $0[name] = uptime + min(pause, seconds / 4) } }
-            do { try verify(target: name, every: Int64(seconds) * Moment.perSecond, goesOn: goesOn) } catch {
+            defer { pausedUntil.withLock { $0[key] = uptime + min(pause, (seconds ?? .max) / 4) } }
+            do { try verify(target: name, every: seconds.map { Int64($0) * Moment.perSecond }, goesOn: goesOn) } catch {
                 guard error as? Fault == .ending else { throw DiskWork.fault(error) }
             }
-            pause = Self.maxPause.usual
+            pause = isSampled ? Self.sampling.interval : Self.maxPause.usual
         }
     }
 
-    private func verify(target: String, every interval: Int64, goesOn: () -> Bool) throws {
+    /// - Parameter interval: `nil` for a sample of the newest backup of each source.
+    func verify(target: String, every interval: Int64?, goesOn: () -> Bool) throws {
         guard let lease = try context.leases.acquire("verify \(target)") else { return }
         defer { lease.release() }
         let all = try context.read { try BackupTargets.backups(at: target, in: $0) }.filter { $0.isComplete }
@@ -60,9 +70,15 @@ final class ScheduledVerification: Sendable {
         for case (let location?, let backups) in Dictionary(grouping: all, by: { $0.location }) {
             let archive = try context.writableArchive(at: location)
             var intact: Set<UInt64> = []
-            for backup in Self.due(among: backups, every: interval, at: context.world.now) where backup.jobID == nil {
+            var sources: Set<String> = []
+            let chosen =
+                interval.map { Self.due(among: backups, every: $0, at: context.world.now) }
+                ?? backups.filter { !$0.isDamaged && sources.insert("\($0.sourceID)").inserted }
+            for backup in chosen where backup.jobID == nil {
                 do {
-                    try verify(backup, in: archive, intact: &intact) { lease.isHeld && goesOn() }
+                    try verify(backup, in: archive, isSample: interval == nil, intact: &intact) {
+                        lease.isHeld && goesOn()
+                    }
                 } catch BackupError.refused(let reason) {
                     refusal = .refused(reason)
                 }
@@ -72,19 +88,26 @@ final class ScheduledVerification: Sendable {
     }
 
     private func verify<Item: StoredBackup>(
-        _ backup: Item, in archive: BackupArchive, intact: inout Set<UInt64>, goesOn: () -> Bool
+        _ backup: Item, in archive: BackupArchive, isSample: Bool, intact: inout Set<UInt64>, goesOn: () -> Bool
     ) throws {
         let began = context.world.now
         var damage: String?
+        func requireGoingOn() throws { guard goesOn() else { throw Fault.ending } }
         do {
             try backup.requireRecord(in: archive)
             for id in backup.manifestIDs {
-                try archive.verify(DiskWork.manifest(of: id, in: archive), intact: &intact) { _ in
-                    guard goesOn() else { throw Fault.ending }
+                let manifest = try DiskWork.manifest(of: id, in: archive)
+                if isSample {
+                    let day = UInt64(clamping: began / Moment.perSecond / 86_400)
+                    try archive.sample(manifest, count: Self.sampling.chunks, seed: day) { _ in try requireGoingOn() }
+                } else {
+                    try archive.verify(manifest, intact: &intact) { _ in try requireGoingOn() }
+                    try archive.repairManifest(of: id.text)
                 }
-                try archive.repairManifest(of: id.text)
             }
         } catch BackupError.damaged(let problem) { damage = problem }
+        // A sample cannot show that a backup is intact.
+        guard !isSample || damage != nil else { return }
         try context.write(expecting: [backup.lock]) { change in
             // What a deletion has removed meanwhile is no damage.
             guard var current = try Item.find(backup.id, in: change), current.isComplete, current.jobID == nil else {

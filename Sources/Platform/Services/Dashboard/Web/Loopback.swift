@@ -41,6 +41,7 @@ struct Loopback: Sendable {
         var configuration = configuration
         configuration.encryption = nil
         configuration.isTrustedProxy = { $0 == "127.0.0.1" }
+        configuration.trustsScheme = { $0 == "127.0.0.1" }
         key = String(hex: try RandomBytes.make(32))
         listener = try HTTPListener.bind(
             host: "127.0.0.1", port: 0, group: group,

@@ -138,6 +138,15 @@ final class Directories: Sendable {
                     fix: "Check user_tree_dn, query_scope, user_objectclass and user_filter, and that the configured "
                         + "user may read the entries."))
         }
+        if !directory.namesIDAttribute, !directory.needsIDAttribute {
+            findings.append(
+                .problem(
+                    "directory-ids-reused",
+                    "In the domain \(name), a new user gets the roles of a former one with the same cn.",
+                    fix:
+                        "Set user_id_attribute to entryUUID or objectGUID, and give the roles again; or set it to cn to accept that."
+                ))
+        }
         if !directory.isProtected {
             findings.append(
                 .note(

@@ -69,6 +69,9 @@ struct DirectorySettings: Sendable {
     /// Empty if `url` is not usable.
     let servers: [Server]
     let account: (dn: String, password: String)?
+    /// Keystone's default is `cn`, with which a new user gets the roles of a former namesake.
+    let namesIDAttribute: Bool
+    var needsIDAttribute = false
     let usesStartTLS: Bool
     let verifiesCertificate: Bool
     let caFile: String?
@@ -95,6 +98,7 @@ struct DirectorySettings: Sendable {
     init(_ options: [String: JSONValue]) throws(DirectoryError) {
         guard libldap.is_loaded else { throw DirectoryError("libldap 2.5 or 2.6 is not installed") }
         let values = OptionValues(options: options)
+        namesIDAttribute = options["user_id_attribute"]?.string != nil
         let urls = try values.required("url").split { $0 == "," || $0.isWhitespace }
         let parsed = urls.compactMap { Server($0) }
         servers = parsed.count == urls.count && urls.count <= Self.maxServers ? parsed : []
@@ -141,6 +145,10 @@ struct DirectorySettings: Sendable {
     var problem: String? {
         if servers.isEmpty {
             return "url must be 1 to \(Self.maxServers) ldap:// or ldaps:// URLs with a host and port"
+        }
+        guard !needsIDAttribute else {
+            return
+                "set user_id_attribute to an attribute whose values are never used again, such as entryUUID or objectGUID"
         }
         return account?.password.isEmpty == true ? "user is set, but password is empty" : nil
     }

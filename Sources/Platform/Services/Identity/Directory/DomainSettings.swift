@@ -31,7 +31,12 @@ struct DomainSettings: Sendable {
         }
         let (identity, ldap) = (sections["identity"] ?? [:], sections["ldap"] ?? [:])
         let driver = identity["driver"] ?? "sql"
-        let directory = driver == "ldap" ? try DirectorySettings(ldap) : nil
+        var directory = driver == "ldap" ? try DirectorySettings(ldap) : nil
+        // A directory whose users are here keeps working with Keystone's default.
+        if directory?.namesIDAttribute == false {
+            let copied = "SELECT 1 FROM user WHERE domain_id = ? AND \(StoreUserCopy.isNoCopy) LIMIT 1"
+            directory?.needsIDAttribute = try rows.row(copied, [.text(domain)]) == nil
+        }
         var warnings: [String] = []
         if let problem = directory?.problem { warnings.append("The directory can't be used: \(problem)") }
         if directory == nil, driver != "sql" { warnings.append("The driver has no effect: it is neither sql nor ldap") }

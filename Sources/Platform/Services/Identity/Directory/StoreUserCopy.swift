@@ -101,12 +101,6 @@ enum StoreUserCopy {
         }
     }
 
-    /// A local user can have any name. The store's user then still signs in with it, but is listed under another.
-    static func release(name: String, _ rows: SQLConnection) throws {
-        try rows.run(
-            "UPDATE user SET name = id WHERE domain_id = ? AND name = ? AND \(isCopy)", [.text(domain), .text(name)])
-    }
-
     /// What the API shows of such a row besides its columns.
     static func details(_ row: SQLRow) -> [JSONMember] {
         guard let stamp = Stamp(row), !row.bool("is_removed") else { return [] }

@@ -14,7 +14,7 @@ extension StoreUsers {
         ]
     }
 
-    /// Makes a route see the latest changes of the store's users, or take a name from one.
+    /// Makes a route see the latest changes of the store's users, or refuse the name of one.
     func apply(to route: Route) -> Route {
         switch route.rule.action {
         case "identity:list_users", "identity:get_user":
@@ -25,10 +25,8 @@ extension StoreUsers {
             }
         case "identity:create_user", "identity:update_user":
             return Route(route.method, route.path, route.rule) { [self] call in
-                guard let name = call.body["user"]?["name"]?.string, name.utf8.contains(UInt8(ascii: ":")) else {
-                    return try route.handler(call)
-                }
-                return try lending(name) { try route.handler(call) }
+                if let name = call.body["user"]?["name"]?.string { try expectFree(name, forUser: call["id"]) }
+                return try route.handler(call)
             }
         default: return route
         }

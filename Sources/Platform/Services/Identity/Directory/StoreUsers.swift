@@ -96,13 +96,22 @@ package final class StoreUsers: Sendable {
         }
     }
 
-    /// Runs a request that may give a local user the name of one of these rows.
-    func lending(_ name: String, to request: () throws -> Reply) throws -> Reply {
-        try lastSync.withLock { last in
-            try database.write { try StoreUserCopy.release(name: name, $0) }
-            last = nil
-            return try request()
+    /// Refuses a name for a local user if the store has it.
+    func expectFree(_ name: String, forUser id: String) throws {
+        guard file?[Array(name.utf8)] != nil,
+            try database.read({ try $0.row("SELECT 1 FROM user WHERE id = ? AND name = ?", [.text(id), .text(name)]) })
+                == nil
+        else { return }
+        throw Fault(409, "The store has a user named \(name). Choose another name.")
+    }
+
+    /// The names that stand for a user of the store and for a local one.
+    private func namesakes() throws -> [String] {
+        let local = try database.read {
+            try $0.rows("SELECT name FROM user WHERE name LIKE '%:%' AND NOT (\(StoreUserCopy.isCopy))")
         }
+        let file = file
+        return local.compactMap { $0.text("name") }.filter { file?[Array($0.utf8)] != nil }.sorted()
     }
 
     private func write(_ changes: [StoreUserCopy.Change]) throws {
@@ -142,8 +151,18 @@ package final class StoreUsers: Sendable {
         HealthCheck("store-users") { [self] outcome in
             try sync()
             let names = file.map { UserLocks.pending(in: $0) } ?? []
+            let shared = try namesakes()
+            if !shared.isEmpty {
+                outcome.findings.append(
+                    .problem(
+                        "user-name-ambiguous",
+                        "The store and the identity service have different users of one name: \(Finding.list(shared)).",
+                        fix:
+                            "Check whose roles are whose, and rename the identity service's: `openstack user set --name NEW ID`."
+                    ))
+            }
             guard !names.isEmpty else { return }
-            outcome.findings = [
+            outcome.findings += [
                 Finding.problem(
                     "user-not-disabled",
                     "These users were to be disabled, but are unknown, ambiguous, a directory's or the last "

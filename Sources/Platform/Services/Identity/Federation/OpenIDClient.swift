@@ -71,7 +71,7 @@ package struct OpenIDClient: Sendable {
     ///   - now: seconds since 1970.
     ///   - change: is given what holds; `nil` when there is nothing.
     package static func use(
-        path: String, secrets: String, provider: String, protocol way: String, now: Int64,
+        path: String, secrets: KeyDirectory, provider: String, protocol way: String, now: Int64,
         change: (inout OpenIDClient?) throws -> Void
     ) throws -> OpenIDClient? {
         let database = try Database(path: path, migrations: Schema.migrations)

@@ -60,6 +60,7 @@ struct ImportWorkflow: Sendable {
     ) throws -> ImageData.Found {
         // Every image gets a SHA-512 anyway.
         let sha256 = origin.checksum?.algorithm == .sha256 ? ImageHasher(.sha256) : nil
+        let verified = try data.verifying(plan.image, for: call)
         let found = try imports.downloads.download(origin.download) { length, next in
             let progress = ImportProgress(of: plan.image, total: length, in: database)
             func counted() throws -> ByteBuffer? {
@@ -68,7 +69,7 @@ struct ImportWorkflow: Sendable {
                 progress.add(chunk.readableBytes)
                 return chunk
             }
-            return try data.take(whileWanted(counted, attempt), as: upload, format, expected: nil)
+            return try data.take(verified(whileWanted(counted, attempt)), as: upload, format, expected: nil)
         }
         let actual = sha256?.finish() ?? found.sha512 ?? ""
         if let expected = origin.checksum, expected.hex != actual {

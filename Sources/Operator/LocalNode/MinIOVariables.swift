@@ -1,9 +1,10 @@
+import Access
 import Daemon
 
 /// The `MINIO_*` variables, with those of MinIO's file of variables. Each is used, named as ignored, or refused.
-struct MinIOVariables {
+package struct MinIOVariables {
     /// Returns the text of a file, or `nil` if there is none.
-    typealias FileReader = (_ path: String) throws -> String?
+    package typealias FileReader = (_ path: String) throws -> String?
 
     private var values: [String: String]
     private var used: Set<String> = []
@@ -19,7 +20,7 @@ struct MinIOVariables {
     private static let refusals: [(prefixes: [String], advice: String)] = [
         (
             ["MINIO_KMS_", "MINIO_SSE_"],
-            "SSE works without it, with a key in the data directory; the manual's guides/keys has keys elsewhere"
+            "set only MINIO_KMS_SECRET_KEY, and turn encryption on for each bucket; the manual's guides/keys has Vault"
         ),
         (["MINIO_IDENTITY_"], "the manual's guides/web-identity and guides/ldap describe other sources of users"),
         (["MINIO_POLICY_", "MINIO_IAM_OPA_"], "only the store's own policies decide on access"),
@@ -36,7 +37,7 @@ struct MinIOVariables {
     private static let sessionLengths = ["MINIO_BROWSER_SESSION_DURATION", "MINIO_STS_DURATION"]
     private static let maxSessionSeconds = 86_400.0
 
-    init(_ environment: [String: String], read: @escaping FileReader) throws {
+    package init(_ environment: [String: String], read: @escaping FileReader) throws {
         values = environment.filter { $0.key.hasPrefix("MINIO_") }
         self.read = read
         // As in MinIO, the file overrides the environment.
@@ -65,7 +66,7 @@ struct MinIOVariables {
     }
 
     /// The trimmed content of the file that `NAME_FILE` names, or else the variable's value.
-    mutating func take(_ name: String) throws -> String? {
+    package mutating func take(_ name: String) throws -> String? {
         used.insert(name)
         guard let content = try file(of: name).map({ $0[...].withoutSpaces }) else { return values[name] }
         guard !content.isEmpty else { throw CommandError("the file of \(name)_FILE is empty") }
@@ -73,7 +74,7 @@ struct MinIOVariables {
     }
 
     /// A variable that is `on` unless it says otherwise.
-    mutating func takeSwitch(_ name: String) throws -> Bool {
+    package mutating func takeSwitch(_ name: String) throws -> Bool {
         guard let value = try take(name) else { return true }
         guard Self.isOff(value) || ["on", "true", "1", "enabled"].contains(value.lowercased()) else {
             throw CommandError("\(name) must be on or off")
@@ -82,10 +83,7 @@ struct MinIOVariables {
     }
 
     /// Returns the names of the variables that nothing has taken. Throws if one of them must not be ignored.
-    mutating func finish() throws -> [String] {
-        // This one can come from a Docker secret alone.
-        if let key = try take("MINIO_KMS_SECRET_KEY") { values["MINIO_KMS_SECRET_KEY"] = key }
-        used.remove("MINIO_KMS_SECRET_KEY")
+    package mutating func finish() throws -> [String] {
         let left = values.filter { !used.contains($0.key) }.sorted { $0.key < $1.key }
         let refused = left.compactMap { entry in
             Self.advice(for: entry.key, entry.value).map { "\n  \(entry.key): \($0)" }
@@ -102,7 +100,8 @@ struct MinIOVariables {
     private static func advice(for name: String, _ value: String) -> String? {
         if name == "MINIO_CONFIG" { return "move its settings into options and variables" }
         if name == "MINIO_API_ROOT_ACCESS" {
-            return isOff(value) ? "run `ringfort user disable \(MinIORoot.userName)` instead" : nil
+            let user = String(decoding: MinIORootUser.qualifiedName, as: UTF8.self)
+            return isOff(value) ? "run `ringfort user disable \(user)` instead" : nil
         }
         if sessionLengths.contains(name) {
             let seconds = Quantities.seconds(value) ?? 0

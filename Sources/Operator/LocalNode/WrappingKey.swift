@@ -1,0 +1,90 @@
+import Access
+import Daemon
+import Glibc
+import JSON
+
+/// `MINIO_KMS_SECRET_KEY`, which encrypts the cluster key where the data directory is on a data disk (decision 100).
+package struct WrappingKey: Sendable {
+    /// The id by which clients of SSE-KMS name it.
+    package let name: String
+    let keys: ClusterKey
+
+    package static let variable = "MINIO_KMS_SECRET_KEY"
+    private static let recoveryVariable = "RINGFORT_RECOVERY_KEY_FILE"
+
+    /// Parses MinIO's form, `NAME:BASE64`. No error shows the text.
+    package init(_ text: String) throws {
+        let parts = text.split(separator: ":", maxSplits: 1)
+        guard parts.count == 2, (1...255).contains(parts[0].utf8.count), parts[0] != "none",
+            let secret = ByteText.bytes(base64: Array(parts[1].utf8)), secret.count == 32
+        else {
+            throw CommandError(
+                "\(Self.variable) is a name, a colon and 32 bytes in Base64. To make one, run: "
+                    + "echo \"my-key:$(head -c 32 /dev/urandom | base64)\"")
+        }
+        name = String(parts[0])
+        keys = ClusterKey(secret: secret)
+    }
+
+    /// What this process has been given to open a wrapped cluster key: this key, and the recovery key.
+    static let ofProcess = Result { () throws -> [ClusterKey] in
+        let environment = ProcessEnvironment.values
+        var variables = try MinIOVariables(environment, read: ProcessEnvironment.contentsIfPresent)
+        let recovery = environment[recoveryVariable].flatMap { try? ProcessEnvironment.contents(ofFile: $0) }
+        return try [variables.take(variable).map(WrappingKey.init)?.keys, recovery.flatMap(RecoveryKey.init)?.keys]
+            .compactMap { $0 }
+    }
+
+    /// Call it before the process gives up root, who may be the only one to read the keys' files.
+    package static func readOfProcess() throws { _ = try ofProcess.get() }
+
+    static func missing(for path: String) -> CommandError {
+        CommandError(
+            "\(path) is encrypted: set \(variable) to the value that the store was last started with. If that is lost "
+                + "or has changed, set \(recoveryVariable). If both are lost, move the file away and set "
+                + "RINGFORT_WITHOUT_RECOVERY_KEY=true, which gives up the users and the encrypted objects")
+    }
+}
+
+extension ClusterIdentity {
+    private static let purpose = "cluster key"
+
+    /// Whether `cluster.json` has the cluster key only encrypted.
+    package var isWrapped: Bool { wrappedKey != nil }
+
+    package func isWrapped(with wrapping: WrappingKey) -> Bool {
+        wrappedKey.flatMap { Self.unwrap($0, with: wrapping.keys) } == key
+    }
+
+    package mutating func wrap(with wrapping: WrappingKey) throws {
+        wrappedKey = try wrapping.keys.box(Self.purpose).seal(key, context: [])
+    }
+
+    /// What takes the place of `key` and `former_keys`.
+    func wrappedMembers(_ wrappedKey: [UInt8]) throws -> [JSONMember] {
+        let fields = [
+            "wrapped_key": wrappedKey, "recoverable_key": try recoveryKey.keys.box(Self.purpose).seal(key, context: []),
+            "wrapped_former_keys": try accessKey.box(Self.purpose).seal(Array(formerKeys.joined()), context: []),
+        ]
+        return fields.sorted { $0.key < $1.key }.map {
+            JSONMember($0.key, .string(String(decoding: ByteText.hex($0.value), as: UTF8.self)))
+        }
+    }
+
+    /// `nil` if none of the keys opens them.
+    static func unwrapKeys(in json: JSONValue, with keys: [ClusterKey]) -> (key: [UInt8], former: [[UInt8]])? {
+        let boxes = ["wrapped_key", "recoverable_key"].compactMap { json.bytes(hex: $0) }
+        guard let key = keys.flatMap({ key in boxes.compactMap { unwrap($0, with: key) } }).first,
+            let former = json.bytes(hex: "wrapped_former_keys").flatMap({ unwrap($0, with: ClusterKey(secret: key)) })
+        else { return nil }
+        return (key, stride(from: 0, to: former.count, by: key.count).map { Array(former[$0...].prefix(key.count)) })
+    }
+
+    private static func unwrap(_ sealed: [UInt8], with key: ClusterKey) -> [UInt8]? {
+        try? key.box(purpose).open(sealed, context: [])
+    }
+}
+
+extension JSONValue {
+    func bytes(hex member: String) -> [UInt8]? { self[member]?.string.flatMap { ByteText.bytes(hex: $0.utf8) } }
+}

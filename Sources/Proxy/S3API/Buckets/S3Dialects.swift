@@ -1,0 +1,51 @@
+import Daemon
+import HTTPServer
+import Proxy
+import S3Protocol
+import StorageWire
+
+/// Our additions to S3 for a bucket's dialect. GetBucketVersioning shows it in a header.
+enum S3Dialects {
+    static let header: StaticString = "x-ringfort-dialect"
+
+    /// `PUT ?ringfort-dialect`. There is no way to `s3`, because stored ACLs would begin to grant access.
+    static func put(_ request: ProxyRequest, _ permit: BucketPermit) async throws -> ProxyResponse {
+        guard let dialect = try named(by: request), dialect.ignoresACLs else {
+            throw S3Error(.invalidArgument, "A bucket can only be changed to MinIO's dialect.")
+        }
+        guard dialect == dialect.available(in: request.cluster) else {
+            throw S3Error(.invalidRequest, "Ignoring leading slashes needs `ringfort upgrade finish`.")
+        }
+        if dialect == .minio, try await permit.loop.hasKeysWithLeadingSlash(in: permit.table) {
+            throw S3Error(
+                .invalidBucketState, "The bucket has objects, versions or uploads whose keys begin with a slash.")
+        }
+        try await permit.setItem(dialect.item.name, dialect.item.value)
+        return request.response(.ok)
+    }
+
+    /// That of a new bucket whose creator names none.
+    static func standard(for loop: ProxyLoop) -> BucketDialect {
+        loop.settings?.dialect ?? (loop.isInMinIOsPlace ? .minio : .amazon)
+    }
+
+    static func named(by request: ProxyRequest) throws(S3Error) -> BucketDialect? {
+        guard let name = request.head.value(of: header) else { return nil }
+        guard let dialect = BucketDialect(name) else { throw S3Error(.invalidArgument, "\(header) is s3 or minio.") }
+        return dialect
+    }
+}
+
+extension BucketDialect {
+    /// Release 1.0 would not find an object by a key with a leading slash.
+    func available(in cluster: Cluster) -> BucketDialect {
+        self == .minio && cluster.formats < .release1Point1 ? .minioWithExactKeys : self
+    }
+
+    /// The same as `key`. As at MinIO, a key of only slashes is an error.
+    func requireKey(_ given: [UInt8]) throws(S3Error) -> [UInt8] {
+        let key = key(given)
+        guard !key.isEmpty else { throw S3Error(.invalidArgument, "In this bucket, a key is more than slashes.") }
+        return key
+    }
+}
