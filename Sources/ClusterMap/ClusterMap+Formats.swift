@@ -15,7 +15,7 @@ extension ClusterMap {
     /// Whether there may be shards, device classes, large maps and rings that have grown.
     package var isUpgraded: Bool { formats >= .protocol11 }
 
-    /// - Returns: whether partitions should move, because device classes begin to count.
+    /// From 1.0, it also encrypts the links. Returns whether partitions should move, as device classes begin to count.
     mutating func finishUpgrade(to level: FormatLevel, checked: [String]) throws(MapRefusal) -> Bool {
         guard level > formats else { return false }
         guard level == .current else { throw MapRefusal("this node runs \(FormatLevel.current), not \(level)") }
@@ -23,8 +23,7 @@ extension ClusterMap {
             throw MapRefusal("\(unknown.name) has just joined, and its version was not checked: try again")
         }
         let hadClasses = isUpgraded
-        if formats < .release1Point1 { encryptsLinks = true }  // It cuts no client off.
-        finishedFormats = level
+        (encryptsLinks, finishedFormats) = (encryptsLinks || formats < .release1Point1, level)
         return !hadClasses && hasMixedClasses
     }
 }

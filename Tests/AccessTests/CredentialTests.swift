@@ -216,6 +216,17 @@ private func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
         #expect(!users.check(key, now: 10).isValid)
     }
 
+    @Test func norDoesANamesakeReviveALinkKeyOfRelease1() throws {
+        var key = link(users.note(for: link(), madeBy: CredentialChain(["test:ann"]), namesMaker: false, now: 10))
+        #expect(users.finalNote(of: key, now: 10) == nil)
+        try users.edit { file throws(UserFile.Failure) in try file.remove(account: account, name: ann, now: 6) }
+        key.note = users.finalNote(of: key, now: 10)
+        try users.edit { file throws(UserFile.Failure) in
+            try file.add(account: account, name: ann, key: bytes("secret"), roles: [], now: 7)
+        }
+        #expect(!users.check(key, now: 10).isValid)
+    }
+
     @Test func aStoredLinkKeyIsEncryptedAndAPlainOneIsStillRead() throws {
         let stored = try users.encrypted(link())
         #expect(!stored.contains(bytes("the key")) && LinkKey.isEncrypted(stored))

@@ -85,6 +85,14 @@ import Testing
         #expect(users.index.accounts[account]?.names == 99)
     }
 
+    @Test func theTombstoneOfMinIOsRootStays() throws {
+        var users = try files().new
+        try users.add(account: MinIORootUser.account, name: MinIORootUser.name, key: [65], roles: [], now: 11)
+        try users.remove(account: MinIORootUser.account, name: MinIORootUser.name, now: 12)
+        try free(&users, now: later)
+        #expect(users.hasHadMinIORoot)
+    }
+
     @Test func theTombstoneOfAnAttachedPolicyStays() throws {
         var users = try files().new
         try users.add(.policy, account: account, name: [80], key: [65], roles: [], now: 10)

@@ -170,6 +170,16 @@ import Testing
         #expect(recovery.plan.notes.map(\.id).sorted() == ["ann", "ann", "ann", "bob", "eve"])
     }
 
+    @Test func aHashThatWasEncryptedLaterIsTheSamePassword() throws {
+        let (merge, recovery) = (try makeMerge(Self.identity), makeRecovery())
+        for (id, set) in [("same", "1"), ("changed", "2")] {
+            try add("user", ["id": id, "enabled": "1", "password": "$scrypt$", "password_set": "1"], merge)
+            try add("user", to: "present", ["id": id, "enabled": "1", "password": "gAAAA", "password_set": set], merge)
+        }
+        try IdentityRecovery.applyLaterRevocations(merge, recovery)
+        #expect(try ids("user WHERE password IS NOT NULL", merge) == ["same"])
+    }
+
     @Test func theKeyOfAVolumeThatWasDeletedLaterIsNotRevoked() throws {
         let (merge, recovery) = (try makeMerge(KeyManagerService.tables), makeRecovery())
         for id in ["disabled", "pending", "released", "destroyed"] {

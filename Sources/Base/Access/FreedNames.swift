@@ -55,7 +55,9 @@ struct FreedNames: Sendable {
     }
 
     private static func keepsTombstone(of removed: UserFile.User, in users: UserFile, now: UInt64) -> Bool {
-        switch removed.kind {
+        // The dialect of the buckets of release 1.0 depends on it.
+        guard removed.qualifiedName != MinIORootUser.qualifiedName else { return true }
+        return switch removed.kind {
         // An attached policy that has no entry at all denies everything.
         case .policy: !users.dependents(of: removed).isEmpty
         case .user, .role:

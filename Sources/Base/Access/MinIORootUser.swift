@@ -16,7 +16,7 @@ package enum MinIORootUser {
 }
 
 extension UserFile {
-    /// Whether the store has that user, or has removed it recently.
+    /// Whether the store has that user, or has had it.
     package var hasHadMinIORoot: Bool { entries[MinIORootUser.qualifiedName] != nil }
 
     /// The users who have MinIO's default as their password, or as the secret of a key.

@@ -6,8 +6,8 @@ struct UserRevokeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "revoke", abstract: "List and end all credentials that a user or a key has made.",
         discussion: """
-            It ends tokens, sessions, keys, application credentials, trusts and links on every node, and replaces the \
-            password of a user of the store. That includes the keys and roles that were made for applications, and \
+            It ends tokens, sessions, keys, application credentials, trusts and links on every node, and a user's \
+            password. That includes the users, keys and roles that were made for others, with all that they have made, and \
             the link keys that could be read. Nothing that is ended can be brought back.
 
             Examples:

@@ -52,7 +52,7 @@ struct MigrateCommand: EndpointCommand {
     var record: String?
     @Option(
         help: ArgumentHelp(
-            "Look for keys that MinIO does not list on this drive of it. Repeat it with one of each erasure set.",
+            "Find and copy the keys that MinIO does not list, with this drive of it. Repeat it with one of each erasure set.",
             valueName: "path"),
         completion: .directory)
     var sourceDrive: [String] = []

@@ -12,7 +12,7 @@ enum SlashKeys {
             let bucket = Quoting.shell(String(path.split(separator: "/").last ?? ""))
             return .problem(
                 "keys-with-leading-slash",
-                "\(path) has keys that begin with a slash, so clients do not find there what MinIO has stored without it.",
+                "\(path) has keys or rules with a leading slash, so clients do not find there what MinIO has stored without it.",
                 fix: "As the bucket's owner, run `ringfort bucket set \(bucket) --dialect minio`."
             ).about([path])
         }

@@ -116,7 +116,8 @@ struct UpCommand: ServingCommand {
         }
         let recoveryKey = recovery.readKey()
         try Parts.runNode(in: directory, server) { parts, process in
-            let restore = StateRestore(directory, devices: placement.paths, command: minio == nil ? .up : .minio)
+            var restore = StateRestore(directory, devices: placement.paths, command: minio == nil ? .up : .minio)
+            restore.wrappingKey = minio?.server.wrappingKey
             try recovery.prepare(restore, key: recoveryKey, logger: process.logger)
             try restore.refuseOldDisks(isJoining: peers.key != nil)
             try serve(directory, parts: parts, process: process, minio: minio)

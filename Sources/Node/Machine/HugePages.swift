@@ -22,7 +22,8 @@ package enum HugePages {
         guard !given.contains(tunable), isOnRequest, let program = realpath(OwnProgram.path, nil) else { return }
         setenv(mark, "1", 1)
         setenv(variable, given.isEmpty ? "\(tunable)=1" : "\(given):\(tunable)=1", 1)
-        execv(program, CommandLine.unsafeArgv)
+        // The process's own copy of the arguments no longer has the secrets.
+        execv(program, CommandLine.arguments.map { strdup($0) } + [nil])
         // It goes on without them.
         unsetenv(mark)
         free(program)

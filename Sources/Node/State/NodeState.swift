@@ -31,7 +31,7 @@ struct NodeState: Sendable {
     private static let removalDelay = Duration.seconds(1)
     private static let clearOptions: Set = [
         "version", "node", "listen", "advertise", "port", "storage_port", "cloud_port", "tls", "public_url",
-        "cloud_public_url", "trusted_proxies", "access_log", "metrics_token_digest",
+        "cloud_public_url", "trusted_proxies", "access_log", "metrics_token_digest", "public_metrics", "left_open",
     ]
 
     init(_ directory: ClusterDirectory, identity: ClusterIdentity, node: String) {

@@ -14,6 +14,8 @@ package struct StateRestore {
     private let paths: [String]
     private let replacement: Replacement
     private let command: StartCommand
+    /// Encrypts the new cluster key of a start without the recovery key.
+    package var wrappingKey: WrappingKey?
 
     /// Tells the services that their databases have to come from a backup in the store.
     private static let cloudMark = "cloud/restored-from-disks"
@@ -234,6 +236,7 @@ package struct StateRestore {
             clusterID: manifest.clusterID, key: try RandomBytes.make(32),
             hashPrefix: Array(manifest.hashPrefix.utf8), hashSuffix: Array(manifest.hashSuffix.utf8))
         identity.keyGeneration = record.sequence + 1
+        if let wrappingKey, map.formats >= .release1Point1 { try identity.wrap(with: wrappingKey) }
         try directory.write(identity)
         return true
     }

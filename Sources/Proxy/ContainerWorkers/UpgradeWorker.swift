@@ -59,7 +59,7 @@ package final class UpgradeWorker: @unchecked Sendable {
         }
         for slot in LinkKeySlot.all { try await encrypt(slot, in: head, table) }
         guard Self.isBucket(head), head.dialect == .minioWithExactKeys else { return }
-        guard try await !walk.loop.hasKeysWithLeadingSlash(in: table) else {
+        guard !head.hasRulesForLeadingSlash, try await !walk.loop.hasKeysWithLeadingSlash(in: table) else {
             return walk.note(lasting: Self.slashKeysProblem + table.path)
         }
         try await write([BucketDialect.minio.item], to: table, at: nil)
@@ -73,7 +73,7 @@ package final class UpgradeWorker: @unchecked Sendable {
         guard let stored = try? users.encrypted(key) else {
             throw StorageFailure(.io, "a link key cannot be encrypted")
         }
-        let note = users.renewedNote(of: key, namesMaker: true, now: now).map {
+        let note = (users.renewedNote(of: key, namesMaker: true, now: now) ?? users.finalNote(of: key, now: now)).map {
             ObjectHead.Header(name: slot.noteName, value: $0)
         }
         let items = [ObjectHead.Header(name: slot.name, value: stored), note].compactMap { $0 }

@@ -14,7 +14,7 @@ from harness.cloud import Cloud
 from harness.cluster import Cluster
 from harness.nodes import Node
 from harness.operating import run, s3_client, scratch_directory
-from harness.ringfort import Client, Process, call, free_port, ringfort, ringfort_json
+from harness.ringfort import Client, Process, Store, call, free_port, ringfort, ringfort_json
 from harness.s3 import Bucket
 from harness.waiting import eventually
 
@@ -106,6 +106,27 @@ class NewStoreTests(ClosedTestCase):
         self.assertEqual(cloud.stop(), 0)
         self.assert_disks_reveal_nothing([cloud.data / "devices"], keys["ST_KEY"], cloud.variables()["OS_PASSWORD"])
 
+    def test_a_start_without_the_recovery_key(self):
+        store = listen_everywhere(Store())
+        store.arguments += ["--advertise", ADDRESS]
+        self.addCleanup(store.remove)
+        self.assertEqual(store.start().stop(), 0)
+        for path in store.data.iterdir():
+            if path.is_file():
+                path.unlink()
+        store.arguments.append("--without-recovery-key")
+        keys = store.start().credentials()
+        self.assert_closed_to_strangers(store.port, self.fill(s3_client(store.port, "admin:admin", keys["ST_KEY"])))
+
+    def test_a_password_among_the_options_works_and_is_not_in_the_process_list(self):
+        store = Store()
+        self.addCleanup(store.remove)
+        store.arguments += ["--admin-password", "the-password"]
+        # So that it executes itself again, as it does outside the tests.
+        store.huge_pages = dict
+        self.assertEqual(store.start().credentials()["ST_KEY"], "the-password")
+        self.assertNotIn(b"the-password", pathlib.Path(f"/proc/{store.process.pid}/cmdline").read_bytes())
+
     def test_join(self):
         first = Node(self.scratch, "first")
         second = Node(self.scratch, "second", first)
@@ -181,6 +202,54 @@ class InMinIOsPlaceTests(ClosedTestCase):
                 s3_client(self.port, *changed).get_object(Bucket="salaries", Key="encrypted")["Body"].read(), BODY
             )
             self.assertEqual(server.stop(), 0)
+
+    def test_a_key_that_comes_later_covers_what_a_restore_has_put_aside(self):
+        server, data = self.server(disks=self.disks[:1]).start(), self.disks[0] / ".ringfort"
+        self.fill(s3_client(self.port, *ROOT), encrypts=False)
+        key = json.loads((data / "cluster.json").read_text())["key"]
+        self.assertEqual(server.stop(), 0)
+        (data / "replaced-1").mkdir()
+        for name in ("cluster.json", "credentials.env"):
+            shutil.copy(data / name, data / "replaced-1")
+            shutil.copy(data / name, data / f"replaced-2.{name}.old")
+        self.server(KMS_KEY, disks=self.disks[:1]).start()
+        bucket = Bucket(s3_client(self.port, *ROOT), "salaries")
+        bucket.put_object(Key="encrypted", Body=BODY, ServerSideEncryption="aws:kms", SSEKMSKeyId="my-key")
+        self.assert_disks_reveal_nothing(self.disks[:1], key, "export ST_KEY")
+
+    def test_without_both_keys_the_plain_objects_come_back(self):
+        server, data = self.server(KMS_KEY, disks=self.disks[:1]).start(), self.disks[0] / ".ringfort"
+        self.fill(s3_client(self.port, *ROOT))
+        self.assertEqual(server.stop(), 0)
+        (data / "cluster.json").rename(self.scratch / "cluster.json")
+        other_key = "MINIO_KMS_SECRET_KEY=my-key:" + base64.b64encode(bytes(32)).decode()
+        for variables in (["RINGFORT_WITHOUT_RECOVERY_KEY=true"], []):
+            server = self.server(other_key, *variables, disks=self.disks[:1]).start()
+            body = s3_client(self.port, *ROOT).get_object(Bucket="salaries", Key="plain")["Body"].read()
+            self.assertEqual((body, server.stop()), (b"the plain body", 0))
+            self.assertNotIn("key", json.loads((data / "cluster.json").read_text()))
+
+    def test_every_writer_follows_the_dialect(self):
+        self.server("MINIO_BROWSER=off", disks=self.disks[:1]).start()
+        data = ("--data", self.disks[0] / ".ringfort")
+        ringfort("settings", "set", "s3.log-seconds", "1", *data)
+        key = ringfort_json("user", "create", "admin:ann", "--role", ".admin", *data)["key"]
+        swift = Client(self.port, "admin:ann", key)
+        self.addCleanup(swift.close)
+        self.assertEqual(swift("PUT", "/logs").status, 201)
+        self.assertEqual(ringfort_json("bucket", "show", "logs", *data)["dialect"], "minio")
+        logs = Bucket(s3_client(self.port, *ROOT), "logs")
+        grant = {"Effect": "Allow", "Principal": {"Service": "logging.s3.amazonaws.com"}, "Action": "s3:PutObject"}
+        logs.put_bucket_policy(Policy=json.dumps({"Statement": [grant | {"Resource": "*"}]}))
+        logged = Bucket(logs.client, "logged")
+        logged.create_bucket()
+        logged.put_bucket_logging(
+            BucketLoggingStatus={"LoggingEnabled": {"TargetBucket": "logs", "TargetPrefix": "/l/"}}
+        )
+        rows = eventually(
+            lambda: logged.list_objects() and logs.list_objects_v2().get("Contents"), "a log is delivered"
+        )
+        self.assertIn(b"logged", logs.get_object(Key=rows[0]["Key"])["Body"].read())
 
     def test_what_was_harmless_at_minio_is_harmless(self):
         self.server("MINIO_BROWSER=off", disks=self.disks[:1]).start()

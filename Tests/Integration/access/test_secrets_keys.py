@@ -51,6 +51,13 @@ def connect(node):
 
 
 class KeyTestCase(CloudTestCase):
+    """Unknown ids become keys here. `test_closed.py` has the default."""
+
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        ringfort("settings", "set", "s3.kms-keys", "optional", "--data", cls.store.data)
+
     def setUp(self):
         self.api = NetworkAPI(self.store, self.store.cloud_port)
         self.name = "k" + uuid.uuid4().hex[:12]

@@ -33,7 +33,7 @@ class BackupTests(VolumeTestCase):
 
     def make_target(self, name, api):
         self.remote("PUT", f"/{name}")
-        self.add_target(self.store, name, api, name)
+        self.add_target(self.store, name, api, name, "--no-encrypt")
 
     def stored(self, bucket):
         return {row["name"]: row["bytes"] for row in json.loads(self.remote("GET", f"/{bucket}?format=json").body)}
@@ -83,7 +83,7 @@ class BackupTests(VolumeTestCase):
         record = self.api("GET", f"backups/{backup}/export_record")
         elsewhere = VolumeAPI(self.other, self.other.cloud_port)
         self.assertIn(b"backup-target add", elsewhere.send("POST", "backups/import_record", record).body)
-        self.add_target(self.other, "old-cloud", "swift", "offsite")
+        self.add_target(self.other, "old-cloud", "swift", "offsite", "--no-encrypt")
         elsewhere("POST", "backups/import_record", record)
         self.assertEqual(elsewhere.wait("backup", backup)["name"], "kept")
         self.assertTrue(elsewhere.read(elsewhere.make("volume", backup_id=backup), len(FIRST)) == FIRST)
@@ -126,7 +126,7 @@ class BackupTests(VolumeTestCase):
         remote.create_bucket(Bucket="busy", ObjectLockEnabledForBucket=True)
         rule = {"ObjectLockEnabled": "Enabled", "Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}}}
         remote.put_object_lock_configuration(Bucket="busy", ObjectLockConfiguration=rule)
-        self.add_target(self.store, "busy", "s3", "busy", port=relay.server_port)
+        self.add_target(self.store, "busy", "s3", "busy", "--no-encrypt", port=relay.server_port)
 
         def fail_first(*request):
             if request not in failed:
@@ -174,7 +174,8 @@ class BackupTests(VolumeTestCase):
 
     def test_a_target_is_checked_when_it_is_added_and_keeps_its_secret(self):
         self.assertIn(
-            "404 (NoSuchBucket)", self.add_target(self.store, "wrong", "s3", "no-such-bucket", check=False).stderr
+            "404 (NoSuchBucket)",
+            self.add_target(self.store, "wrong", "s3", "no-such-bucket", "--no-encrypt", check=False).stderr,
         )
         self.make_target("secret", "swift")
         listed = ringfort("volume", "backup-target", "list", "--data", self.store.data, "--json").stdout

@@ -31,7 +31,7 @@ class EncryptionTests(ComputeTestCase):
         kind = cls.api.make_type("secret", **{"ringfort:rewind_window": "1h"})
         cls.api("POST", f"types/{kind}/encryption", {"encryption": {"provider": "luks"}})
         cls.targets = cls.store.scratch / "targets"
-        for name, key in (("keyed", ("--key-file", cls.store.scratch / "key")), ("open", ())):
+        for name, key in (("keyed", ("--key-file", cls.store.scratch / "key")), ("open", ("--no-encrypt",))):
             (cls.targets / name).mkdir(parents=True)
             folder = ("--folder", cls.targets / name)
             ringfort("volume", "backup-target", "add", name, *folder, *key, "--data", cls.store.data)

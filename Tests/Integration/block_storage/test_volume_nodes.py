@@ -92,6 +92,7 @@ class TakeoverTests(JoinTestCase):
         secret = self.first.data.parent / "secret"
         secret.write_text("secret")
         settings = ("--s3", f"http://127.0.0.1:{bucket.server_port}", "--bucket", "b", "--user", "u", "--default")
+        settings += ("--no-encrypt",)
         ringfort(
             "volume", "backup-target", "add", "slow", "--data", self.first.data, "--secret-file", secret, *settings
         )

@@ -362,7 +362,7 @@ class ProjectTests(unittest.TestCase):
         folder = self.store.scratch / "shelf"
         folder.mkdir()
         target = ("volume", "backup-target", "add", "shelf", "--data", self.store.data)
-        ringfort(*target, "--folder", folder)
+        ringfort(*target, "--folder", folder, "--no-encrypt")
         self.cinder(owner, "backup", volume_id=volume, name="shelved", container="shelf")
         ringfort(*target, "--read-only")
         files = sorted(folder.rglob("*"))

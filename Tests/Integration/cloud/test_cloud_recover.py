@@ -182,6 +182,7 @@ class RecoveryTests(unittest.TestCase):
         add_remote(lost, "peer", cls.site)
         add_remote(lost, "other", cls.site, port=relay.server_port)
         s3, cls.customer = connect(lost), customer()
+        lost.command("kms", "create", "payroll")
         for name, remote in ("albums", "peer"), ("sealed", "peer"), ("plain", "other"):
             versioned(cls.site.s3, name)
             replicate(versioned(s3, name), rule(remote, name))

@@ -56,6 +56,8 @@ class IncompleteBucketTests(unittest.TestCase):
         self.assertIn("has ended, but 1 bucket(s) have fewer objects", last.stdout.splitlines()[-1])
 
     def fill_papers(self, lost, site):
+        for name in ("archive", "payroll"):
+            lost.command("kms", "create", name)
         papers = versioned(connect(lost), "papers")
         versioned(site.s3, "papers")
         encrypted = {"SourceSelectionCriteria": {"SseKmsEncryptedObjects": {"Status": "Enabled"}}}

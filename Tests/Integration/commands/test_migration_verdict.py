@@ -145,24 +145,30 @@ class VerdictTests(unittest.TestCase):
         moved = json.loads(self.mc("admin", "user", "svcacct", "info", "--json", "new", "TEMPORARY"))
         self.assertEqual(datetime.datetime.fromisoformat(moved["expiration"]), expiry)
 
+        self.check_unlisted_keys(drives)
+
+    def check_unlisted_keys(self, drives):
         self.old.create_bucket(Bucket="photos")
-        for key in ("img/1/a", "img/1/b/c", "img/1"):
-            self.old.put_object(Bucket="photos", Key=key, Body=b"1")
-        photos = ("--bucket", "photos")
+        keys, photos = ["img/1", "img/1/a", "img/1/b/c"], ("--bucket", "photos")
+        for key in keys:
+            self.old.put_object(Bucket="photos", Key=key, Body=key.encode())
+
+        def is_counted():
+            done = run("migrate", "old", "--data", self.store.data, *photos, "--dry-run", **self.variables)
+            return "counts 2 key(s) more" in done.stdout
+
+        gap = "has not checked: keys such as a/b.* in photos"
         if drives == 1:
-            count = lambda: json.loads(self.mc("admin", "info", "--json", "old"))["info"]["objects"]["count"]  # noqa: E731
-            listed = sum(
-                len({row["Key"] for row in self.old.list_object_versions(Bucket=name)["Versions"]})
-                for name in ("files", "site")
-            )
-            eventually(lambda: count() >= listed + 3, "MinIO has scanned", 90)
-            self.assertIn("counts 2 key(s) more", self.migrate(*photos, status=1))
-        else:
-            self.assertRegex(self.migrate(*photos), "has not checked: keys such as a/b.* in photos")
-        self.assertIn("img/1/a, img/1/b/c", self.migrate(*photos, "--source-drive", self.minio.drives[0], status=1))
-        self.old.delete_object(Bucket="photos", Key="img/1")
-        self.migrate(*photos, "--source-drive", self.minio.drives[0])
-        self.assertEqual(self.new.list_objects_v2(Bucket="photos")["KeyCount"], 2)
+            eventually(is_counted, "MinIO has scanned", 90)
+        self.assertRegex(self.migrate(*photos, status=1 if drives == 1 else 0), gap)
+        (self.scratch / "empty/.minio.sys").mkdir(parents=True)
+        self.assertRegex(
+            self.migrate(*photos, "--source-drive", self.scratch / "empty", status=1 if drives == 1 else 0), gap
+        )
+        for copied in (2, 0):
+            report = self.migrate(*photos, "--source-drive", self.minio.drives[0])
+            self.assertRegex(report, f"(?s): {copied} copied.*no differences, but has not checked: other buckets")
+        self.assertEqual([self.new.get_object(Bucket="photos", Key=key)["Body"].read().decode() for key in keys], keys)
 
     def test_2023_with_one_drive(self):
         self.check(2023, 1)
@@ -187,3 +193,14 @@ class VerdictTests(unittest.TestCase):
         self.add_user("tagger", [ALL, statement("Deny", ["PutObjectTagging"], "files/*")])
         self.assertIn("the meaning of the policy tagger", self.migrate(status=1))
         self.assertIn("no other differences", self.migrate("--skip", "unmovable"))
+
+    def test_an_unlisted_key_of_a_versioned_bucket(self):
+        self.start(2025, 4)
+        self.old.create_bucket(Bucket="tables")
+        self.old.put_bucket_versioning(Bucket="tables", VersioningConfiguration={"Status": "Enabled"})
+        for key, body in (("t", b"0"), ("t/a", b"1"), ("t/a", b"2")):
+            self.old.put_object(Bucket="tables", Key=key, Body=body)
+        self.old.delete_object(Bucket="tables", Key="t")
+        for _ in range(2):
+            self.assertIn("not checked: the earlier versions", self.migrate("--source-drive", self.minio.drives[1]))
+            self.assertEqual(self.new.get_object(Bucket="tables", Key="t/a")["Body"].read(), b"2")

@@ -3,6 +3,7 @@
 
 import datetime
 import json
+import unittest.mock
 
 from botocore.exceptions import ClientError
 from harness import remotes, s3
@@ -145,6 +146,40 @@ class RestrictionTests(CommandTestCase):
         self.command("cp", "--allow-unencrypted", "--from-profile", "old", f"{self.url}/secret", f"{self.url}/plain")
         self.assertNotIn("ServerSideEncryption", self.bucket.head_object(Key="plain"))
 
+    def test_a_copy_by_a_key_that_can_only_write(self):
+        self.old.put_object(Key="secret", Body=b"1", ServerSideEncryption="AES256")
+        data, writing = (
+            ("--data", self.store.data),
+            {"Effect": "Allow", "Action": ["s3:PutObject", "s3:ListBucket"], "Resource": "*"},
+        )
+        self.write({"policy.json": json.dumps({"Statement": [writing]}).encode()})
+        key = ringfort_json("user", "create", "admin:writer", *data)["key"]
+        ringfort("user", "policy", "set", "admin:writer", "writing", self.home / "policy.json", *data)
+        with unittest.mock.patch.dict(self.variables, AWS_ACCESS_KEY_ID="admin:writer", AWS_SECRET_ACCESS_KEY=key):
+            self.command("cp", "--from-profile", "old", f"{self.url}/secret", f"{self.url}/secret")
+        self.assert_kept("cp")
+
+    def test_a_replica_takes_no_other_keys_place(self):
+        copy = remotes.versioned(self.s3, self.name + "-copy")
+        self.command("bucket", "set", copy.name, "--dialect", "minio")
+        self.old.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        self.replicate(copy)
+        for key in ("a", "/a"):
+            self.old.put_object(Key=key, Body=key.encode())
+        outcomes = {"a": "COMPLETED", "/a": "FAILED"}
+        eventually(
+            lambda: {key: self.old.head_object(Key=key)["ReplicationStatus"] for key in outcomes} == outcomes,
+            "both are sent",
+        )
+        self.assertEqual(copy.get_object(Key="a")["Body"].read(), b"a")
+
+    def replicate(self, copy):
+        self.store.access_key, self.store.secret = (
+            self.credentials[f"AWS_{name}"] for name in ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY")
+        )
+        remotes.add_remote(self.other, self.name, self.store)
+        remotes.replicate(self.old, remotes.rule(self.name, copy.name, ExistingObjectReplication={"Status": "Enabled"}))
+
     def test_rewind(self):
         self.restrict(self.bucket, self.store, COMMANDS["bucket rewind"])
         later = self.bucket.head_object(Key="secret")["LastModified"] + datetime.timedelta(seconds=1)
@@ -164,18 +199,14 @@ class RestrictionTests(CommandTestCase):
         self.command("bucket", "import", self.name, "--from-profile", "old")
         self.assert_kept("bucket import")
 
-        self.store.access_key, self.store.secret = (
-            self.credentials[f"AWS_{name}"] for name in ("ACCESS_KEY_ID", "SECRET_ACCESS_KEY")
-        )
-        remotes.add_remote(self.other, "new", self.store)
-        remotes.replicate(self.old, remotes.rule("new", copy.name, ExistingObjectReplication={"Status": "Enabled"}))
+        self.replicate(copy)
         eventually(lambda: copy.list_objects_v2()["KeyCount"], "it is replicated")
         self.assert_kept("replication", copy)
 
     def test_migrate(self):
         self.restrict(self.old, self.other, COMMANDS["migrate"])
         self.bucket.delete_bucket()
-        self.assertIn("has not checked: other buckets", self.text("migrate", self.source, "--bucket", self.name))
+        self.assertIn("has not checked: quotas, limits", self.text("migrate", self.source, "--bucket", self.name))
         self.assert_kept("migrate")
 
     def test_transfer(self):
@@ -236,3 +267,22 @@ class BucketAccessTests(CommandTestCase):
         self.assertEqual(self.objects(), {"a": b"with", "b": b"2", "c": b"3"})
         self.assertEqual(self.bucket.head_object(Key="/c")["ServerSideEncryption"], "AES256")
         self.refused("only be changed to MinIO's", *change, "s3")
+
+    def test_a_change_of_dialect_escapes_no_restriction(self):
+        change = ("bucket", "set", self.name, "--dialect", "minio")
+        self.put({"/secret/a": b"1"})
+        denial = {
+            "Effect": "Deny",
+            "Principal": "*",
+            "Action": "s3:DeleteObject",
+            "Resource": f"arn:aws:s3:::{self.name}//secret/*",
+        }
+        self.bucket.put_bucket_policy(Policy=json.dumps({"Statement": [denial]}))
+        self.refused("policy or lifecycle names keys", *change)
+        self.bucket.delete_bucket_policy()
+        upload = self.bucket.create_multipart_upload(Key="/parts")["UploadId"]
+        self.refused("unfinished upload", *change)
+        self.bucket.abort_multipart_upload(Key="/parts", UploadId=upload)
+        self.bucket.put_bucket_versioning(VersioningConfiguration={"Status": "Enabled"})
+        self.refused("versions cannot be renamed", *change)
+        self.assertEqual(self.objects(), {"/secret/a": b"1"})

@@ -299,6 +299,9 @@ class PlainStore(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_):
         pass
 
+    def version_string(self):
+        return self.server.product
+
     def do_GET(self):
         (path, _, query), server = self.path.partition("?"), self.server
         # A list stands for the parts of a multipart upload.
@@ -316,6 +319,8 @@ class PlainStore(http.server.BaseHTTPRequestHandler):
                 for key in sorted(objects)
             )
             body = f"<ListBucketResult><IsTruncated>false</IsTruncated>{rows}</ListBucketResult>".encode()
+        elif query.startswith("policy") and server.policy:
+            body = json.dumps(server.policy).encode()
         elif query.startswith("partNumber="):
             body = parts[key][int(query.removeprefix("partNumber=")) - 1]
         elif query:
@@ -344,6 +349,7 @@ class PlainStoreTests(GuideTestCase):
         """Returns its name as a source."""
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), PlainStore)
         server.objects, server.year, server.on_read = objects, 2021, lambda _: None
+        server.product, server.policy = "Plain", None
         self.source = server
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.server_close)
@@ -354,6 +360,15 @@ class PlainStoreTests(GuideTestCase):
             file.write(f"[profile {name}]\nendpoint_url = http://127.0.0.1:{server.server_port}\n")
             file.write("aws_access_key_id = key\naws_secret_access_key = secret\n")
         return name
+
+    def test_a_public_policy_from_amazon_waits_for_the_accounts_block(self):
+        source = self.serve({"a": b"1"})
+        grant = {"Effect": "Allow", "Principal": "*", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::files/*"}
+        self.source.product, self.source.policy = "AmazonS3", {"Statement": [grant]}
+        self.assertIn("the account may block", self.migrate(source, status=1)["not_moved"][0])
+        self.assertEqual(call(self.store.port, "GET", "/files/a").status, 403)
+        self.migrate(f"{source} --skip public-access-block")
+        self.assertEqual(call(self.store.port, "GET", "/files/a").status, 200)
 
     def test_only_its_own_copies_follow_the_source(self):
         objects = {"changed": b"1", "erased": b"1", "kept": b"1", "damaged": b"1"}

@@ -55,12 +55,12 @@ class BackupTestCase(unittest.TestCase):
         self.image = json.loads(self.cloud(port, "POST", "/image/v2/images", image))["id"]
         self.cloud(port, "PUT", f"/image/v2/images/{self.image}/file", IMAGE)
 
-    def wait_for_cloud(self, port):
+    def wait_for_cloud(self, port, user="ann", password="ann's password"):
         """The services start once the store has answered for their backups."""
 
         def signs_in():
             with contextlib.suppress(ConnectionError):
-                return cloud_sign_in(port, "ann's password", user="ann").status == 201
+                return cloud_sign_in(port, password, user=user).status == 201
 
         eventually(signs_in, "the services have started", 60)
 
@@ -260,7 +260,7 @@ class SingleNodeBackupTests(BackupTestCase):
             return f"/key-manager/v1/secrets/{reference.rsplit('/', 1)[1]}/payload"
 
         def start(password, *options):
-            self.wait_for_cloud(store.restart("--storage-port", 0, *options).cloud_port)
+            self.wait_for_cloud(store.restart("--storage-port", 0, *options).cloud_port, "admin", password)
             response = cloud_sign_in(port, password)
             self.token = response.headers["X-Subject-Token"]
             return json.loads(response.body)["token"]
@@ -273,6 +273,7 @@ class SingleNodeBackupTests(BackupTestCase):
         admin = start("interim", "--without-recovery-key", "--admin-password", "interim")
         self.assertEqual(self.cloud(port, "GET", f"/image/v2/images/{self.image}/file"), IMAGE)
         self.assertFalse(works(self.pair))
+        self.assertEqual(cloud_sign_in(port, "ann's password", user="ann").status, 401)
         self.assertIn(b"recovery key", call(port, "GET", old, None, {"X-Auth-Token": self.token}).body)
         path = f"/v3/users/{admin['user']['id']}/credentials/OS-EC2"
         pair = json.loads(self.cloud(port, "POST", path, {"tenant_id": admin["project"]["id"]}))["credential"]
@@ -280,6 +281,7 @@ class SingleNodeBackupTests(BackupTestCase):
 
         start(PASSWORD, "--recovery-key-file", key)
         self.assertEqual(cloud_sign_in(port, "interim").status, 401)
+        self.assertEqual(cloud_sign_in(port, "ann's password", user="ann").status, 201)
         self.assertEqual([self.cloud(port, "GET", one) for one in (old, new)], [b"text", b"text"])
         self.assertEqual([works(self.pair), works(pair)], [True, True])
         self.assertEqual(list(store.data.glob("cloud/restored-*")), [])

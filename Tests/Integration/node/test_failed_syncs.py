@@ -111,7 +111,7 @@ class FailedSyncs:
         api, data = VolumeAPI(self.node.start(), port), ("--data", self.node.data)
         local = api.make("volume", size=1, volume_type=api.make_type("file", volume_backend_name="file"))
         folder.mkdir()
-        ringfort("volume", "backup-target", "add", "usb", "--folder", folder, *data)
+        ringfort("volume", "backup-target", "add", "usb", "--folder", folder, "--no-encrypt", *data)
         source = api.make("volume", size=1)
         api.write(source, OLD)
         api.make("backup", volume_id=source, container="usb")

@@ -24,11 +24,9 @@ class ReleasedStoresTests(unittest.TestCase):
     def assert_shown(self, recorded, shown):
         self.assertEqual(list(differences(recorded, shown, "")), [])
 
-    def assert_usable(self, store, public=200):
+    def assert_usable(self, store):
         objects, locked = store.bucket("objects"), store.bucket("locked")
-        self.assertEqual(
-            [call(store.port, "GET", f"/objects/{key}").status for key in ("small", "packed")], [public, 403]
-        )
+        self.assertEqual([call(store.port, "GET", f"/objects/{key}").status for key in ("small", "packed")], [200, 403])
         part = objects.get_object(Key="packed", Range="bytes=100000-100023")["Body"].read()
         self.assertEqual(part, released.PACKED[100_000:100_024])
         objects.copy_object(Key="copy", CopySource="objects/packed")
@@ -81,13 +79,14 @@ class ReleasedStoresTests(unittest.TestCase):
         store.finish_upgrade()
         self.assert_shown(load_responses("minio", FIFTH), describe_buckets(store.s3))
         self.assertEqual(store.client("admin:app", "apps-password")("GET", "/objects/secret").body, b"secret")
-        self.assert_usable(store, public=403)
+        self.assert_usable(store)
 
     def test_such_a_store_closes_by_itself(self):
         store = released.RecordedVolume(self.addCleanup).restore()
         store.prefix += ("RINGFORT_REPLICATE_EVERY=1",)
         objects, locked = store.start().bucket("objects"), store.bucket("locked")
-        self.assertEqual(call(store.port, "GET", "/objects/small").status, 403)
+        objects.put_object(Key="upload", Body=b"1", ACL="public-read")
+        self.assertEqual(call(store.port, "GET", "/objects/upload").status, 403)
         objects.put_object(Key="/slash", Body=b"1")
         store.finish_upgrade()
         eventually(lambda: response(locked.head_object, Key="/kept") != "404", "a bucket ignores leading slashes")

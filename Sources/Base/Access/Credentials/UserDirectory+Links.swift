@@ -54,6 +54,15 @@ extension UserDirectory {
         return isValid && chain.ids.count > 1 ? note(chain, in: link.account, namesMaker: namesMaker, now: now) : nil
     }
 
+    /// A note that no later user of the maker's name makes valid; `nil` unless the maker is known to be removed.
+    package func finalNote(of link: LinkKey, now: UInt64) -> [UInt8]? {
+        let chain = check(link, now: now).chain
+        guard let holder = chain.holder, users(now: now, { $0.entries[Array(holder.utf8)]?.isRemoved }) == true else {
+            return nil
+        }
+        return Array("\(stamp(of: chain, in: link.account, now: now) &+ 1) \(chain.text)".utf8)
+    }
+
     private func note(_ chain: CredentialChain, in account: [UInt8], namesMaker: Bool, now: UInt64) -> [UInt8] {
         let created = namesMaker ? creation(ofHolder: chain, now: now) ?? 0 : 0
         return Array("\(stamp(of: chain, in: account, now: now) &+ created) \(chain.text)".utf8)

@@ -139,11 +139,17 @@ struct SetUserKey: UserChange {
                     try file.setKey(account: own.account, name: own.user, key: Array(secret.text.utf8), now: now)
                     try own.note(maker: maker, in: &file, now: now)
                 }
+                if name == "admin:admin" {
+                    try users.directory.replacePassword("ST_KEY", in: "credentials.env", with: secret.text)
+                }
                 return AdminReport(user: name, done: "changed", key: secret)
             }
         }
         try users.identityService(for: name).run {
-            try $0.update($0.id(of: "user", name), ["password": .string(secret.text)])
+            let user = try $0.find("user", name)
+            try $0.update(IdentityUsers.text("id", in: user), ["password": .string(secret.text)])
+            guard user["name"] == "admin", user["domain_id"] == "default" else { return }
+            try users.directory.replacePassword("OS_PASSWORD", in: "openrc", with: secret.text)
         }
         return AdminReport(user: name, done: "changed", key: secret)
     }

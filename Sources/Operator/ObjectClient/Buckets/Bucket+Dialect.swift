@@ -35,13 +35,9 @@ extension Bucket {
         if present == .s3 { try send(.minioWithExactKeys) }
         let slash = location.appending(ObjectKey("/"))
         if try S3Failure.ignoring(409, in: { try send(dialect) }) == nil {
+            try requireOnlyObjects(under: slash)
             try removeSlashes(of: client.entries(under: slash, .current))
-            guard try S3Failure.ignoring(409, in: { try send(dialect) }) != nil else {
-                throw CommandError(
-                    "earlier versions or unfinished uploads have keys that begin with a slash, and would be hidden. Copy "
-                        + "what you need, abort the uploads, run `ringfort rm -r --versions \(Quoting.shell(slash.description))`, "
-                        + "and try again")
-            }
+            try send(dialect)
         }
         sleep(Self.settingsDelay)
         guard try !client.firstEntries(in: slash, count: 1).isEmpty else { return }
@@ -53,6 +49,20 @@ extension Bucket {
         var request = request("PUT", "ringfort-dialect")
         request.headers = [dialect.header]
         try client.send(request)
+    }
+
+    /// A renamed object would leave its versions behind, and with them its lock.
+    private func requireOnlyObjects(under slash: S3Location) throws {
+        let uploads = S3Request("GET", location, query: ["uploads": "", "prefix": "/", "max-uploads": "1"])
+        guard try client.document("ListMultipartUploadsResult", uploads).all("Upload").isEmpty else {
+            throw CommandError(
+                "an unfinished upload has a key that begins with a slash. Complete or abort it, and try again")
+        }
+        guard try versioning() == .off else {
+            throw CommandError(
+                "keys begin with a slash, and their versions cannot be renamed. Copy what you need to keys without it, "
+                    + "run `ringfort rm -r --versions \(Quoting.shell(slash.description))`, and try again")
+        }
     }
 
     private func removeSlashes(of entries: [ObjectEntry]) throws {

@@ -15,6 +15,8 @@ package struct ImportPass: Sendable {
         /// Whether tags and locks are compared, which takes two requests or more for each version.
         package var checksAttributes = true
         package var isDryRun = false
+        /// Keys that the source has and does not list. The current version of each is copied if nothing is here yet.
+        var unlisted: [ObjectKey] = []
         /// Keys at a time.
         package var parallelism = BucketImport.parallelKeys
 
@@ -115,6 +117,7 @@ package struct ImportPass: Sendable {
         var leftovers = Leftovers()
         var batch: [(key: ObjectKey, there: ObjectHistory, here: ObjectHistory)] = []
         var listed = 0
+        let unlisted = Set(options.unlisted)
         func flush() throws {
             let outcomes = try threads.map(count: batch.count) { [batch] index in
                 var key = KeyImport(batch[index].key, there: batch[index].there, here: batch[index].here, self)
@@ -130,7 +133,7 @@ package struct ImportPass: Sendable {
             listed = 0
         }
         let late = try walk { key, there, here in
-            if !there.entries.isEmpty { totals.keysThere += 1 }
+            if !there.entries.isEmpty, !unlisted.contains(key) { totals.keysThere += 1 }
             if !here.entries.isEmpty { leftovers.keysHere += 1 }
             batch.append((key, there, here))
             listed += there.entries.count + here.entries.count
@@ -163,6 +166,15 @@ package struct ImportPass: Sendable {
                 last = key
             }
             try visit(key, original, copy)
+        }
+        for key in options.unlisted {
+            let original = ObjectEntry(location: copier.from.appending(key))
+            guard try !existsHere || copier.client.history(of: copier.bucket.appending(key)).entries.isEmpty,
+                let head = try S3Failure.ignoring(404, in: { try copier.source.head(original) })
+            else { continue }
+            var entry = head.entry
+            entry.versionID = head.response.header("x-amz-version-id") ?? "null"
+            try visit(key, ObjectHistory(entries: [entry]), ObjectHistory())
         }
         return Set(late)
     }

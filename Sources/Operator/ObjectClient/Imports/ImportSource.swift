@@ -7,7 +7,7 @@ package struct ImportSource: Sendable {
     let client: S3Client
     /// Tells it from other stores: MinIO's deployment id if the key may read that, and otherwise the address.
     let identity: String
-    let isMinIO: Bool
+    let isMinIO, isAmazon: Bool
     /// `nil` if the key may not list them.
     let buckets: [ObjectEntry]?
 
@@ -19,6 +19,7 @@ package struct ImportSource: Sendable {
         // At another store, a request to MinIO's admin API would read from whoever owns the bucket `minio`.
         let isMinIO = response?.header("Server")?.hasPrefix("MinIO") == true || owner?.string("ID") == Self.minIOOwner
         self.isMinIO = isMinIO
+        isAmazon = response?.header("Server") == "AmazonS3" || client.endpoint.url.host.hasSuffix(".amazonaws.com")
         buckets = listing == nil ? nil : try client.buckets()
         let info = isMinIO ? try MinIOAdmin(client).readIfAvailable("info") : nil
         identity = info?["deploymentID"]?.string ?? client.endpoint.url.authority

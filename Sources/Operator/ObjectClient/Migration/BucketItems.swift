@@ -52,6 +52,11 @@ struct BucketItems {
             ("ACL", has("acl", "AccessControlPolicy") { $0.child("AccessControlList")?.children.count ?? 0 > 1 }),
             ("policy's Allow statements, which wait for the public access block", lacksBlock()),
             (
+                "policy's Allow statements, which the account may block (if not, pass --skip public-access-block),",
+                source.isAmazon
+                    && mayBeBlockedByAccount(S3Failure.ignoring(403) { try policy(at: source.client) } ?? nil)
+            ),
+            (
                 "lifecycle transitions",
                 has("lifecycle", "LifecycleConfiguration") {
                     $0.all("Rule").flatMap(\.children).contains(where: Self.isTransition)
@@ -158,6 +163,14 @@ struct BucketItems {
         return try !existsHere || restrictsPolicy(at: client) != true
     }
 
+    /// Amazon has a public access block for a whole account too, which S3 does not show.
+    private func mayBeBlockedByAccount(_ policy: JSONValue?) throws -> Bool {
+        guard source.isAmazon, !skipsBlock, let policy,
+            (try? BucketPolicy(stored: policy.encoded, bucket: Array(bucket.bucket.utf8)))?.isPublic == true
+        else { return false }
+        return try restrictsPolicy(at: source.client) != true
+    }
+
     /// A policy can be older than the source's `BlockPublicPolicy`. The copy of that is lifted while it is written.
     private func put(policy: [UInt8]?) throws {
         do { try put("policy", policy) } catch let refusal as S3Failure where refusal.status == 403 {
@@ -193,7 +206,10 @@ struct BucketItems {
     private func policy() throws -> MigrationItem {
         let read = policy(at:)
         let wanted = try read(source.client).flatMap { policy -> JSONValue? in
-            guard source.isMinIO else { return try lacksBlock() ? PolicyStatements(policy: policy).denying : policy }
+            guard source.isMinIO else {
+                return try lacksBlock() || mayBeBlockedByAccount(policy)
+                    ? PolicyStatements(policy: policy).denying : policy
+            }
             let fidelity: MinIOPolicy.Fidelity =
                 try Bucket(bucket, source.client).versioning() == .off ? .anonymous : .withVersions
             return try JSONValue(

@@ -45,8 +45,10 @@ package struct Migration {
     private var abandoned: Set<S3Location> = []
     /// The buckets whose versioning is on only while versions are copied.
     private var suspended: Set<S3Location> = []
-    /// How many keys the source has listed in each bucket.
+    /// How many keys the source has listed in each bucket whose drives have not shown all of them.
     private var listedKeys: [String: Int] = [:]
+    /// The versioned buckets with keys that MinIO does not list.
+    private var withUnlistedVersions: Set<String> = []
     /// How many versions others have written in each bucket, as of its last pass.
     private var foreignVersions: [S3Location: Int] = [:]
     private var isComparing = false
@@ -111,15 +113,23 @@ package struct Migration {
 
     /// Adds what clients would miss although the run has written all that it meant to.
     private mutating func finish() throws -> MigrationReport {
-        if source.isMinIO, moves(.unlistedKeys) {
-            progress.begin("Looking for keys that MinIO does not list")
-            let keys = UnlistedKeys(source: source.client, client: client, listed: listedKeys)
+        if source.isMinIO, moves(.unlistedKeys), !listedKeys.isEmpty {
+            progress.begin("Comparing MinIO's counts")
+            let counts = MinIOCounts(admin: MinIOAdmin(source.client), listed: listedKeys)
             let waits = !isDryRun && report.failures.count + report.differences.count == 0
-            let outcome =
-                try options.sourceDrives.isEmpty
-                ? keys.compareCounts(waits: waits) : keys.find(on: options.sourceDrives)
-            for finding in outcome.findings { report.differences.add(finding) }
-            report.unchecked += outcome.unchecked
+            for finding in try counts.differences(waits: waits) { report.differences.add(finding) }
+            let buckets = listedKeys.keys.sorted().abridged
+            report.unchecked.append(
+                "keys such as a/b beside an object a, which MinIO does not list, in \(buckets) (see --source-drive)")
+        }
+        if !withUnlistedVersions.isEmpty {
+            report.unchecked.append(
+                "the earlier versions of the keys that MinIO does not list in \(withUnlistedVersions.sorted().abridged)"
+            )
+        }
+        if !source.isMinIO {
+            report.unchecked.append(
+                "quotas, limits, the ACLs of objects, and the public access block of the whole account")
         }
         report.acceptsNotMoved = !moves(.unmovable)
         let skipped = Part.allCases.filter { options.skipped.contains($0) && $0 != .unmovable }.map(\.rawValue)
@@ -284,6 +294,13 @@ package struct Migration {
             objects.checksAttributes = false
             objects.maxDeletions = .max
         }
+        let drives =
+            try existsThere && !options.sourceDrives.isEmpty
+            ? MinIODrives(options.sourceDrives, bucket: bucket.bucket) : nil
+        objects.unlisted = drives?.unlisted.sorted() ?? []
+        if try !objects.unlisted.isEmpty && Bucket(bucket, source.client).versioning() != .off {
+            withUnlistedVersions.insert(bucket.bucket)
+        }
         let totals = try walk(bucket, objects, existsThere: existsThere) { migration, finding in
             // The comparison does not look at tags and locks again.
             if finding.kind == .conflict, migration.writes, finding.reason != ImportFinding.byOthers {
@@ -292,7 +309,9 @@ package struct Migration {
                 migration.note(finding)
             }
         }
-        if existsThere { listedKeys[bucket.bucket] = totals.keysThere }
+        // Drives that lack listed keys are not all, or are out of date.
+        let isCovered = !existsThere || drives.map { $0.listedCount >= totals.keysThere } == true
+        listedKeys[bucket.bucket] = isCovered ? nil : totals.keysThere
         if !isComparing { report.objects.add(totals) }
     }
 

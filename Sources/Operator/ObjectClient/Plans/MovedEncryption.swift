@@ -21,13 +21,11 @@ struct MovedEncryption: Sendable {
             kept = [HTTPField(Self.methodHeader, "aws:kms"), HTTPField(Self.keyHeader, kmsKey)]
             if source.bucket == target.bucket { return kept }
         }
-        let usual: BucketConfiguration.Encryption?
-        do {
-            usual = try BucketConfiguration(of: Bucket(target, context.client)).encryption()
-        } catch let failure as S3Failure where [403, 501].contains(failure.status) {
-            // Asking for SSE-S3 could override a KMS key of the bucket.
-            return kept
-        }
+        // A default that cannot be read may be none.
+        let usual =
+            try S3Failure.ignoring(403, 501) {
+                try BucketConfiguration(of: Bucket(target, context.client)).encryption()
+            } ?? nil
         guard let usual else { return kept.isEmpty ? [HTTPField(Self.methodHeader, "AES256")] : kept }
         return usual.kmsKey == nil ? kept : []
     }
@@ -55,9 +53,13 @@ extension Copy {
             let encryption = MovedEncryption(of: try context.source.head(from))
         else { return try run(context) }
         let size = try run(context, encryptedWith: encryption.headers(from: from.location, to: to, context))
-        let head = try S3Failure.ignoring(403) { try context.client.head(ObjectEntry(location: to)) }
-        if let refusal = head.flatMap(encryption.refusal) { throw CommandError(refusal) }
-        return size
+        // Some stores ignore the request. Their copy must not stay, or the next `sync` would take it for done.
+        guard let head = try S3Failure.ignoring(403, in: { try context.client.head(ObjectEntry(location: to)) }),
+            let refusal = encryption.refusal(of: head)
+        else { return size }
+        try context.client.send(
+            S3Request("DELETE", ObjectEntry(location: to, versionID: head.response.header("x-amz-version-id"))))
+        throw CommandError(refusal)
     }
 
     /// Returns the number of bytes.

@@ -44,6 +44,11 @@ package struct Revocation: Sendable {
                 "\(Self.printable(password.user ?? name)) has no known password now. To give them one: ringfort user set-key \(name)"
             )
         }
+        if passwords.contains(where: { $0.user == "admin" }) {
+            notes.append(
+                "The store's admin:admin began with the same password, and each start writes that one to openrc. Revoke "
+                    + "admin:admin too, and give both the same new password with `ringfort user set-key --key-file`.")
+        }
         return notes
     }
 

@@ -40,15 +40,16 @@ struct CredentialMakers: Sendable {
             [.text(id), .text(user), .text(extra)])
     }
 
-    /// Notes who has set the password of another user, in a row with that user's id. It stays when the user changes
-    /// the password, which the maker could do too.
-    func setMaker(ofPassword user: String, _ maker: CredentialChain?, _ rows: SQLConnection) throws {
-        try rows.run("DELETE FROM credential WHERE id = ? AND blob = ''", [.text(user)])
+    /// Notes who has set a user's password, in a row with that user's id. The earlier makers stay, since each could
+    /// have caused this change too.
+    func addMaker(ofPassword user: String, _ maker: CredentialChain?, _ rows: SQLConnection) throws {
         guard let maker, mayAddRows() else { return }
-        let chain = CredentialChain([Self.id(ofUser: user)] + maker.ids)
+        let row = try rows.row("SELECT extra FROM credential WHERE id = ? AND blob = ''", [.text(user)])
+        let known = Self.parse(row?.text("extra"))?.chain.ids ?? [Self.id(ofUser: user)]
+        let chain = CredentialChain(known.prefix(1) + maker.ids.filter { !known.contains($0) } + known.dropFirst())
         let extra: JSONValue = ["chain": .string(chain.text), "created": .integer(Int(now()))]
         try rows.run(
-            "INSERT INTO credential (id, user_id, type, blob, extra) VALUES (?1, ?1, 'maker', '', ?2)",
+            "INSERT OR REPLACE INTO credential (id, user_id, type, blob, extra) VALUES (?1, ?1, 'maker', '', ?2)",
             [.text(user), .text(extra.text)])
     }
 

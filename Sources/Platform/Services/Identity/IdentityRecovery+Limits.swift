@@ -31,6 +31,7 @@ extension IdentityRecovery {
             where: """
                 directory_id IS NULL AND password IS NOT NULL AND NOT \(isAdmin) AND id IN (SELECT id FROM present.user)
                 AND (id, password) NOT IN (SELECT id, password FROM present.user WHERE password IS NOT NULL)
+                AND id NOT IN (\(PasswordHashes.onlyEncrypted))
                 """, set: "password = NULL", effect: "and has none until an administrator sets one")
         try change(
             "project", as: "project", "was disabled",

@@ -59,7 +59,7 @@ private enum IdentityRevocations {
             // A directory checks its users' passwords itself.
             RevocationRule.changed(
                 "changed password", in: "user", ["password", "password_set", "is_own"],
-                where: "new.directory_id IS NULL"
+                where: "new.directory_id IS NULL AND new.id NOT IN (\(PasswordHashes.onlyEncrypted))"
             ).then(keepOldPasswords),
             RevocationRule.changed("changed sign-in options", in: "user", ["options"]).then([keepDevices]),
             passwordRules,

@@ -13,6 +13,12 @@ struct PasswordHashes: Sendable {
         (table: "user", column: "password"), (table: "old_password", column: "password"),
         (table: "application_credential", column: "secret"),
     ]
+    /// The users of a copy whose password is the same in the later one, `present`, where only its hash is encrypted.
+    static let onlyEncrypted = """
+        SELECT early.id FROM main.user AS early JOIN present.user AS late USING (id)
+        WHERE substr(early.password, 1, 1) = '$' AND substr(late.password, 1, 1) <> '$'
+            AND early.password_set IS late.password_set
+        """
     private static let plainPrefix = "$scrypt$"
     private static let rowsPerTransaction = 500
     /// Somebody unknown costs as much time as a wrong password.

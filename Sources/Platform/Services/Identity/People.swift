@@ -49,7 +49,7 @@ struct People: Sendable {
             name == "password_expires_at" && !value.isEmpty ? try Passwords.filter(expiry: value) : nil
         }
         users.follow = { id, user, call, rows in
-            if user["password"] != nil { try makers.setMaker(ofPassword: id, call.caller?.credential, rows) }
+            if user["password"] != nil { try makers.addMaker(ofPassword: id, call.caller?.credential, rows) }
             if let links = user["federated"] { try FederatedLinks.set(links, of: id, rows) }
         }
         users.details = { row in

@@ -39,6 +39,7 @@ package struct StoredCredentials: Sendable {
                         [.integer(now + 1), .text(user)])
                     guard record.kind == "password" else { continue }
                     try rows.run("UPDATE user SET password = NULL WHERE id = ? AND directory_id IS NULL", [.text(user)])
+                    try rows.run("DELETE FROM credential WHERE id = ? AND blob = ''", [.text(user)])
                 } else if let auditID = Prefix.token.rest(of: record.id).flatMap({ ByteText.bytes(hex: $0.utf8) }) {
                     for mark in [auditID, Token.familyMark(of: auditID)] {
                         try rows.run(
@@ -80,7 +81,7 @@ package struct StoredCredentials: Sendable {
             """
             SELECT owner.id, owner.name, maker.extra FROM user AS owner
             LEFT JOIN credential AS maker ON maker.id = owner.id AND maker.blob = ''
-            WHERE owner.password IS NOT NULL AND owner.directory_id IS NULL
+            WHERE (owner.password IS NOT NULL OR maker.id IS NOT NULL) AND owner.directory_id IS NULL
             """
         ).map { row in
             let stored = CredentialMakers.parse(row.text("extra"))

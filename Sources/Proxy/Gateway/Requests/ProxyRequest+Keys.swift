@@ -20,7 +20,7 @@ extension ProxyRequest: KeyUser {
 
     /// An import takes the ids from another store, where they name keys.
     package func createsKeys(in account: [UInt8]) -> Bool {
-        (head.first("x-ringfort-import") ?? head.first("x-ringfort-origin")) != nil && requester.owns(account)
+        isCopyFromOtherStore && requester.owns(account)
     }
 
     private func noteRefusal(of facts: KeyFacts?, _ query: KeyQuery) {
@@ -30,5 +30,12 @@ extension ProxyRequest: KeyUser {
             case .version(_, let id): id
             }
         refusedKey = AuditTarget(type: "key", id: facts?.id ?? asked, name: facts?.name)
+    }
+}
+
+extension ProxyRequest {
+    /// Whether a migration or another site's replication has sent it.
+    package var isCopyFromOtherStore: Bool {
+        (head.first("x-ringfort-import") ?? head.first("x-ringfort-origin")) != nil
     }
 }

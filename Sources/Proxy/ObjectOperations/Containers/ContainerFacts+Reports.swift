@@ -20,7 +20,7 @@ extension ContainerFacts {
 
     /// `nil` if the bucket's storage policy is not known.
     func reportTarget(_ object: [UInt8], _ loop: ProxyLoop) -> ObjectTarget? {
-        var target = ownTarget(object, in: loop.cluster)
+        var target = ownTarget(dialect.key(object), in: loop.cluster)
         if quotas != nil {
             target?.quotaCheck = QuotaCheck.bound(to: loop, commits: QuotaCommits(), ignoresAccount: false)
         }

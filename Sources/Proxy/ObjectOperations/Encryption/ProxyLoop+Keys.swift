@@ -12,11 +12,13 @@ extension ProxyLoop {
         then: @escaping (Result<ManagedKey?, EncryptionProblem>) -> Void
     ) {
         guard !lacksKey(for: method) else { return then(.failure(.noStoreKey)) }
-        guard case .named(let name)? = method, !isStoreKey(name), let use = objectKeys?.managed?.use(), use != .unused
+        guard case .named(let name)? = method, !Encryption.isOwnKey(name), let use = objectKeys?.managed?.use(),
+            use != .unused
         else { return then(.success(nil)) }
         let query = KeyQuery.newest(account: account, name: name, creates: user?.createsKeys(in: account) ?? false)
+        let mayBeUnknown = use == .optional || isStoreKeyID(name)
         findKey(query) { response in
-            if case .failure(.unknown) = response, use == .optional { return then(.success(nil)) }
+            if case .failure(.unknown) = response, mayBeUnknown { return then(.success(nil)) }
             then(Self.key(in: response, to: query, for: user))
         }
     }
@@ -27,9 +29,8 @@ extension ProxyLoop {
     }
 
     /// MinIO's clients may write an id with this prefix.
-    private func isStoreKey(_ name: [UInt8]) -> Bool {
-        Encryption.isOwnKey(name)
-            || settings?.storeKeyID.elementsEqual(name.trimmingPrefix("arn:aws:kms:".utf8)) == true
+    private func isStoreKeyID(_ name: [UInt8]) -> Bool {
+        settings?.storeKeyID.elementsEqual(name.trimmingPrefix("arn:aws:kms:".utf8)) == true
     }
 
     /// The stored `BodyLock` by which a manifest, which is not encrypted itself, says how its segments are.

@@ -1,3 +1,4 @@
+import Daemon
 package import StorageWire
 
 /// Whose S3 a bucket follows where Amazon and MinIO differ. See "Dialects" in Documentation/reference/minio.md.
@@ -20,6 +21,11 @@ package enum BucketDialect: String, Sendable {
     /// Whether no request of the S3 API can name an object with this key.
     package func hides(_ key: [UInt8]) -> Bool { self == .minio && key.first == UInt8(ascii: "/") }
 
+    /// Release 1.0 would not find an object by a key with a leading slash.
+    package func available(in cluster: Cluster) -> BucketDialect {
+        self == .minio && cluster.formats < .release1Point1 ? .minioWithExactKeys : self
+    }
+
     package var item: ObjectHead.Header { ObjectHead.Header(name: S3Item.dialect, value: Array(rawValue.utf8)) }
 }
 
@@ -28,12 +34,26 @@ extension TableHead {
     package var dialect: BucketDialect {
         item(S3Item.dialect).map { BucketDialect($0) ?? .minioWithExactKeys } ?? .amazon
     }
+
+    /// Whether the policy or a lifecycle rule names keys with a leading slash, which the dialect `minio` would escape.
+    package var hasRulesForLeadingSlash: Bool {
+        item(S3Item.policy)?.contains(Array(":::".utf8) + container + Array("//".utf8)) == true
+            || item(S3Item.lifecycle)?.contains("<Prefix>/".utf8) == true
+    }
 }
 
 extension ProxyLoop {
     /// Whether `minio server` has ever run this store.
     package var isInMinIOsPlace: Bool {
         policySubjects?.hasMinIORoot(now: timestamps.wallTicks() / SwiftTimestamp.ticksPerSecond) ?? false
+    }
+
+    /// That of a new bucket whose creator names none.
+    package var standardDialect: BucketDialect { settings?.dialect ?? (isInMinIOsPlace ? .minio : .amazon) }
+
+    /// What a new bucket has to store for its dialect.
+    package func items(for dialect: BucketDialect) -> [ObjectHead.Header] {
+        dialect != .amazon || isInMinIOsPlace ? [dialect.available(in: cluster).item] : []
     }
 
     /// Whether an object, a version or an unfinished upload would be hidden by the dialect `minio`.

@@ -16,17 +16,18 @@ enum S3Dialects {
         guard dialect == dialect.available(in: request.cluster) else {
             throw S3Error(.invalidRequest, "Ignoring leading slashes needs `ringfort upgrade finish`.")
         }
+        if dialect == .minio, try await permit.readHead().hasRulesForLeadingSlash {
+            throw S3Error(
+                .invalidRequest,
+                "The bucket's policy or lifecycle names keys with a leading slash. Make it cover them without the slash."
+            )
+        }
         if dialect == .minio, try await permit.loop.hasKeysWithLeadingSlash(in: permit.table) {
             throw S3Error(
                 .invalidBucketState, "The bucket has objects, versions or uploads whose keys begin with a slash.")
         }
         try await permit.setItem(dialect.item.name, dialect.item.value)
         return request.response(.ok)
-    }
-
-    /// That of a new bucket whose creator names none.
-    static func standard(for loop: ProxyLoop) -> BucketDialect {
-        loop.settings?.dialect ?? (loop.isInMinIOsPlace ? .minio : .amazon)
     }
 
     static func named(by request: ProxyRequest) throws(S3Error) -> BucketDialect? {
@@ -37,11 +38,6 @@ enum S3Dialects {
 }
 
 extension BucketDialect {
-    /// Release 1.0 would not find an object by a key with a leading slash.
-    func available(in cluster: Cluster) -> BucketDialect {
-        self == .minio && cluster.formats < .release1Point1 ? .minioWithExactKeys : self
-    }
-
     /// The same as `key`. As at MinIO, a key of only slashes is an error.
     func requireKey(_ given: [UInt8]) throws(S3Error) -> [UInt8] {
         let key = key(given)

@@ -148,6 +148,10 @@ final class S3Route: Sendable {
             throw bucket.isBeingRecovered ? S3Error(.serviceUnavailable, RecoveryMark.message) : S3Error(.accessDenied)
         }
         if bucket.dialect == .minio, let key = call.address.key {
+            // At its source, the key without the slash is another object.
+            guard !bucket.dialect.hides(key) || !request.isCopyFromOtherStore else {
+                throw S3Error(.invalidArgument, "In a bucket with MinIO's dialect, no key begins with a slash.")
+            }
             call.address.key = try bucket.dialect.requireKey(key)
         }
         try request.gate.enter(bucket, key: call.address.key, isForm: isForm)

@@ -48,7 +48,8 @@ enum SwiftContainers {
         let metadata = try request.linkKeys.stored(update.stored, permit.table, replacing: head)
         var isNew = false
         if isPut {
-            isNew = try await permit.create(policy: policy, metadata: metadata, after: state)
+            let dialect = head == nil ? permit.loop.items(for: permit.loop.standardDialect) : []
+            isNew = try await permit.create(policy: policy, metadata: metadata + dialect, after: state)
         } else {
             try await permit.update(metadata, after: state)
         }
