@@ -196,7 +196,9 @@ extension Settling.Device {
         let advice = "drain it and wait (`ringfort rebalance status --watch`), or"
         guard partitions == 0 else { return "device \(name) still has \(partitions) replicas of partitions: \(advice)" }
         // Tables stay as copies when all their primaries have them; objects are given up.
-        guard status.objects + status.misplacedTables + status.pendingUpdates > 0 || !isSettled else { return nil }
+        guard status.objects + status.misplacedTables + status.pendingUpdates > 0 else {
+            return isSettled ? nil : "device \(name) has yet to confirm that it has handed everything over: \(advice)"
+        }
         return "device \(name) still has \(status.objects) objects, \(status.misplacedTables) tables and "
             + "\(status.pendingUpdates) updates that may not be elsewhere yet: \(advice)"
     }

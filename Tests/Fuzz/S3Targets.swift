@@ -99,7 +99,9 @@ func policy(_ input: [UInt8]) {
     }
     for text in Set([text, MinIOPolicy.translate(bucketPolicy: text, account: account, .withVersions)]) {
         guard let policy = try? BucketPolicy(stored: text, bucket: bucket) else { continue }
-        checkVerdicts(hasDenials: policy.hasDenials, policy.judge)
+        for asMinIO in [false, true] {
+            checkVerdicts(hasDenials: policy.hasDenials) { policy.judge($0, asMinIO: asMinIO) }
+        }
         _ = (policy.isPublic, policy.named, policy.problem)
     }
     for text in Set([text, MinIOPolicy.translate(userPolicy: text)]) {

@@ -167,7 +167,10 @@ struct BackupCommand: ParsableCommand {
                     "It catches up with its disks when it starts. Without them, users removed since the backup are back."
                 )
             }
-            print("Start the node: ringfort up --data \(Quoting.shell(location.path))")
+            let isMinIO = location.path.split(separator: "/").last == ".ringfort"
+            print(
+                "Start the node: ringfort \(isMinIO ? "minio server, with its volumes" : "up --data " + Quoting.shell(location.path))"
+            )
         }
     }
 }

@@ -273,7 +273,7 @@ final class Member: Sendable {
             } stop: { $0.close() }
         }
         var openings = proxy == nil ? [] : places.frontend.leftOpen
-        if places.volumes != nil, try !directory.open().isWrapped { openings.insert(.keyOnDataDisk) }
+        if try hasKeyOnDataDisk(isMinIO: places.volumes != nil) { openings.insert(.keyOnDataDisk) }
         NodeDiagnosis.serve(on: calls.own, map: self.map, rates: rates, openings: openings) { [weak proxy] in
             proxy?.blockedLogBuckets ?? []
         }

@@ -109,6 +109,7 @@ struct JoinCommand: ServingCommand {
             // Last: from here on the node starts without a token.
             try directory.write(identity)
         }
+        try member.wrapKeysIfGiven()
         file.storagePort = member.storagePort
         try process.logger.toleratingFullDisk { try file.write(to: directory) }
         try MemberRun(

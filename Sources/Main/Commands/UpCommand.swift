@@ -146,7 +146,7 @@ struct UpCommand: ServingCommand {
         }
         try minio?.volumes.checkDisks(of: member, logger: process.logger)
         try checkShape(member, volumes: minio?.volumes, logger: process.logger)
-        try minio?.wrapKeys(of: member)
+        if let minio { try minio.wrapKeys(of: member) } else { try member.wrapKeysIfGiven() }
         let firstKey = try addFirstUser(member, places, logger: process.logger)
         if let minio { try minio.setRoot(of: member, logger: process.logger) } else { try refuseDefaultRoot(member, places) }
         try process.logger.toleratingFullDisk { try file.write(to: directory) }

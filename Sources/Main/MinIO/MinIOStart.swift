@@ -73,7 +73,11 @@ struct MinIOStart {
     /// Once the node serves.
     func applySettings(to member: Member) throws {
         var settings = server.settings
-        settings[Setting.storeKey.rawValue] = server.wrappingKey?.name
+        // Buckets and objects may go by the key's former names.
+        let former = member.map.map?.settings[Setting.storeKey.rawValue]?.split(separator: ",").map(String.init) ?? []
+        settings[Setting.storeKey.rawValue] = server.wrappingKey.map { key in
+            ([key.name] + former.filter { ![key.name, Setting.noStoreKey].contains($0) }).joined(separator: ",")
+        }
         let changed = settings.filter { member.map.map?.settings[$0.key] != $0.value }
         guard !changed.isEmpty else { return }
         if changed[MinIOServer.corsSetting] != nil, let formats = member.map.map?.formats, formats < .release1 {

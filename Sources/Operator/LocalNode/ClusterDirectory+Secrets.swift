@@ -74,5 +74,8 @@ extension ClusterDirectory {
             return holdsIt ? "export \(key)=\(Quoting.shell(password))\n" : line + "\n"
         }
         try secretFiles.write(Array(lines.joined().utf8), to: file(name))
+        guard name == "openrc", let clouds = try secretFiles.read(file("clouds.yaml")) else { return }
+        let (before, after) = (" password: \(Quoting.yaml(old))\n", " password: \(Quoting.yaml(password))\n")
+        try secretFiles.write(clouds.replacing(Array(before.utf8), with: Array(after.utf8)), to: file("clouds.yaml"))
     }
 }

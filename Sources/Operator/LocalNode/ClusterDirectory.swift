@@ -170,7 +170,7 @@ package struct ClusterDirectory: Sendable {
             try json.requireVersion(FormatLevel.current.rawValue, of: file("cluster.json"))
         }
         let isWrapped = json["wrapped_key"] != nil
-        let keys = try isWrapped ? WrappingKey.ofProcess.get() : []
+        let keys = try isWrapped ? WrappingKey.openers() : []
         guard let identity = ClusterIdentity(json: json, unwrappingWith: keys) else {
             guard !isWrapped else { throw WrappingKey.missing(for: file("cluster.json")) }
             throw CommandError("\(file("cluster.json")) is damaged")

@@ -15,7 +15,7 @@ package struct WrappingKey: Sendable {
     /// Parses MinIO's form, `NAME:BASE64`. No error shows the text.
     package init(_ text: String) throws {
         let parts = text.split(separator: ":", maxSplits: 1)
-        guard parts.count == 2, (1...255).contains(parts[0].utf8.count), parts[0] != "none",
+        guard parts.count == 2, (1...255).contains(parts[0].utf8.count), parts[0] != "none", !parts[0].contains(","),
             let secret = ByteText.bytes(base64: Array(parts[1].utf8)), secret.count == 32
         else {
             throw CommandError(
@@ -26,22 +26,27 @@ package struct WrappingKey: Sendable {
         keys = ClusterKey(secret: secret)
     }
 
-    /// What this process has been given to open a wrapped cluster key: this key, and the recovery key.
-    static let ofProcess = Result { () throws -> [ClusterKey] in
+    /// This process's variables: this key, and the recovery key.
+    private static let given = Result { () throws -> (own: WrappingKey?, recovery: RecoveryKey?) in
         let environment = ProcessEnvironment.values
         var variables = try MinIOVariables(environment, read: ProcessEnvironment.contentsIfPresent)
         let recovery = environment[recoveryVariable].flatMap { try? ProcessEnvironment.contents(ofFile: $0) }
-        return try [variables.take(variable).map(WrappingKey.init)?.keys, recovery.flatMap(RecoveryKey.init)?.keys]
-            .compactMap { $0 }
+        return (try variables.take(variable).map(WrappingKey.init), recovery.flatMap(RecoveryKey.init))
     }
 
     /// Call it before the process gives up root, who may be the only one to read the keys' files.
-    package static func readOfProcess() throws { _ = try ofProcess.get() }
+    @discardableResult
+    package static func readOfProcess() throws -> WrappingKey? { try given.get().own }
+
+    /// What this process has been given to open a wrapped cluster key.
+    static func openers() throws -> [ClusterKey] {
+        try [given.get().own?.keys, given.get().recovery?.keys].compactMap { $0 }
+    }
 
     static func missing(for path: String) -> CommandError {
         CommandError(
-            "\(path) is encrypted: set \(variable) to the value that the store was last started with. If that is lost "
-                + "or has changed, set \(recoveryVariable). If both are lost, move the file away and set "
+            "\(path) is encrypted: set \(variable) to the value that it was written with. If that is lost "
+                + "or has changed, set \(recoveryVariable). If both are lost, move the node's cluster.json away and set "
                 + "RINGFORT_WITHOUT_RECOVERY_KEY=true, which gives up the users and the encrypted objects")
     }
 }

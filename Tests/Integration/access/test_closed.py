@@ -6,6 +6,7 @@ import json
 import pathlib
 import shutil
 import subprocess
+import types
 import unittest
 
 from botocore.exceptions import ClientError
@@ -186,7 +187,7 @@ class InMinIOsPlaceTests(ClosedTestCase):
         self.assertEqual(server.stop(), 0)
         self.assert_disks_reveal_nothing(self.disks, ROOT[1], "anns-key", "export ST_KEY", "OS_PASSWORD")
 
-        other_key = "MINIO_KMS_SECRET_KEY=my-key:" + base64.b64encode(bytes(32)).decode()
+        other_key = "MINIO_KMS_SECRET_KEY=new-name:" + base64.b64encode(bytes(32)).decode()
         for number, disk in enumerate(self.disks):
             found = [pathlib.Path(self.scratch, f"found{number}", other.name) for other in self.disks]
             shutil.copytree(disk, found[number])
@@ -198,6 +199,8 @@ class InMinIOsPlaceTests(ClosedTestCase):
         changed = (ROOT[0], "another-password")
         for variables in ([KMS_KEY], [other_key, f"RINGFORT_RECOVERY_KEY_FILE={recovery_key}"], [other_key]):
             server = self.server(*variables, root=changed).start()
+            old_name = {"ServerSideEncryption": "aws:kms", "SSEKMSKeyId": "my-key"}
+            s3_client(self.port, *changed).put_object(Bucket="salaries", Key="new", **old_name)
             self.assertEqual(
                 s3_client(self.port, *changed).get_object(Bucket="salaries", Key="encrypted")["Body"].read(), BODY
             )
@@ -216,6 +219,31 @@ class InMinIOsPlaceTests(ClosedTestCase):
         bucket = Bucket(s3_client(self.port, *ROOT), "salaries")
         bucket.put_object(Key="encrypted", Body=BODY, ServerSideEncryption="aws:kms", SSEKMSKeyId="my-key")
         self.assert_disks_reveal_nothing(self.disks[:1], key, "export ST_KEY")
+
+    def test_a_further_node_gets_the_key_too(self):
+        self.server(KMS_KEY, f"RINGFORT_ADVERTISE={ADDRESS}", disks=self.disks[:1]).start()
+        data, given = ("--data", self.disks[0] / ".ringfort"), dict([KMS_KEY.split("=", 1)])
+        second = Node(self.scratch, "second", types.SimpleNamespace(url=f"http://{ADDRESS}:{self.port}"))
+        self.addCleanup(second.kill)
+        second.places[second.places.index("--listen") + 1] = ADDRESS
+        second.join(json.loads(run("token", "create", *data, "--json", **given).stdout)["token"])
+        key = json.loads((second.data / "cluster.json").read_text())["key"]
+        eventually(lambda: "disk of second has the key" in run("doctor", *data, **given).stdout, "doctor reports it")
+        second.stop()
+        second.prefix = ["env", KMS_KEY]
+        second.again("join")
+        self.assertNotIn("has the key", run("doctor", *data, **given).stdout)
+        self.assertEqual([path for path in second.data.glob("*.*") if key.encode() in path.read_bytes()], [])
+
+    def test_a_revoked_root_user_needs_another_name(self):
+        server = self.server("MINIO_BROWSER=off", disks=self.disks[:1]).start()
+        report = ringfort("user", "revoke", "admin:minio-root", "--data", self.disks[0] / ".ringfort").stdout
+        self.assertIn("another MINIO_ROOT_USER", report)
+        self.assertEqual(server.stop(), 0)
+        with self.assertRaisesRegex(AssertionError, "Choose another name"):
+            self.server(disks=self.disks[:1], root=(ROOT[0], "another-password")).start()
+        self.server(disks=self.disks[:1], root=("another-name", "another-password")).start()
+        self.assertEqual(s3_client(self.port, "another-name", "another-password").list_buckets()["Buckets"], [])
 
     def test_without_both_keys_the_plain_objects_come_back(self):
         server, data = self.server(KMS_KEY, disks=self.disks[:1]).start(), self.disks[0] / ".ringfort"

@@ -48,6 +48,7 @@ class PasswordTests(AdminTestCase):
         self.assertEqual(cloud.token("admin", old), 401)
         for name in ("admin", "admin:admin"):
             ringfort("user", "set-key", name, "--key", "a-new-password", *data)
+        self.assertIn("a-new-password", (cloud.data / "clouds.yaml").read_text())
         for _ in range(2):
             eventually(lambda: ringfort("project", "list", *data, check=False).returncode == 0, "openrc works")
             ringfort("ls", *data)

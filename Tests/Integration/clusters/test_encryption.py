@@ -107,13 +107,13 @@ class WireTests(unittest.TestCase):
         return bytes(wire.bytes)
 
     def test_nothing_is_read_on_the_wire(self):
-        cluster, client = self.cluster("--encrypt")
+        cluster, client = self.cluster()
         wire = self.exchange(cluster, client)
         for secret in (self.MARK, b"marked-container", b"RFW1", b"middle"):
             self.assertNotIn(secret, wire)
 
     def test_without_it_everything_is(self):
-        wire = self.exchange(*self.cluster())
+        wire = self.exchange(*self.cluster("--no-encrypt"))
         for word in (self.MARK, b"marked-container", b"RFW1"):
             self.assertIn(word, wire)
 
@@ -215,6 +215,7 @@ class SwitchTests(JoinTestCase):
 
     def setUp(self):
         super().setUp()
+        self.encryption("off")
         self.grow("two", "three")
         self.agree()
 
@@ -304,7 +305,7 @@ class SwitchTests(JoinTestCase):
         lone = self.node("lone")
         lone.first = None
         make_builders(lone.data)
-        lone.up("--encrypt")
+        lone.up()
         self.assertEqual(lone.status()["encryption"], "on")
         status = ringfort_json("encryption", "status", "--data", lone.data)
         self.assertFalse(status["nodes"][0]["takes_clear_links"])

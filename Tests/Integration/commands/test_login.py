@@ -2,11 +2,13 @@
 # run.py: level=ci part=cloud
 
 import base64
+import contextlib
 import hashlib
 import hmac
 import json
 import shutil
 import signal
+import sqlite3
 import ssl
 import time
 import unittest
@@ -114,7 +116,11 @@ class EveryDoorTests(CommandTestCase):
         node = ("--data", cloud.data)
         self.succeed("user", "add", "old:ann", *node)
         self.assertIn("old:ann (IAM user of the store)", self.succeed("user", "list", *node))
-        other = admin("POST", "/identity/v3/users", {"user": {"name": "old:ann", "password": "x"}})["user"]["id"]
+        other = admin("POST", "/identity/v3/users", {"user": {"name": "old", "password": "x"}})["user"]["id"]
+        # As release 1.0 has allowed it.
+        with contextlib.closing(sqlite3.connect(cloud.data / "cloud/identity.db")) as database, database:
+            database.execute("UPDATE user SET name = id WHERE name = 'old:ann'")
+            database.execute("UPDATE user SET name = 'old:ann' WHERE id = ?", (other,))
         for command, status in (("revoke", 0), ("disable", 1), ("delete", 0), ("delete", 1)):
             done = self.execute("ringfort", "user", command, "old:ann", *node)
             self.assertEqual(done.returncode, status, done.stderr)

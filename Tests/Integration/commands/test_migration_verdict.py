@@ -69,6 +69,7 @@ def decisions(port, root):
             requests = [
                 ("get_object", place),
                 ("get_object", place | {"Key": "/" + key}),
+                ("get_object", place | {"Key": key + "-missing"}),
                 ("get_object", version),
                 ("get_object_tagging", place),
                 ("list_objects_v2", {"Bucket": bucket}),
@@ -140,7 +141,7 @@ class VerdictTests(unittest.TestCase):
         self.assertEqual(
             {request: (there[request], outcome) for request, outcome in here.items() if outcome != there[request]}, {}
         )
-        self.assertEqual(set(here.values()), {"allowed", "AccessDenied", "NoSuchBucketPolicy"})
+        self.assertEqual(set(here.values()), {"allowed", "AccessDenied", "NoSuchBucketPolicy", "NoSuchKey"})
         self.variables["MC_HOST_new"] = f"http://{':'.join(ROOT)}@127.0.0.1:{self.store.port}"
         moved = json.loads(self.mc("admin", "user", "svcacct", "info", "--json", "new", "TEMPORARY"))
         self.assertEqual(datetime.datetime.fromisoformat(moved["expiration"]), expiry)
@@ -169,6 +170,12 @@ class VerdictTests(unittest.TestCase):
             report = self.migrate(*photos, "--source-drive", self.minio.drives[0])
             self.assertRegex(report, f"(?s): {copied} copied.*no differences, but has not checked: other buckets")
         self.assertEqual([self.new.get_object(Bucket="photos", Key=key)["Body"].read().decode() for key in keys], keys)
+        dates = [s3.head_object(Bucket="photos", Key="img/1/a")["LastModified"] for s3 in (self.old, self.new)]
+        self.assertEqual(dates[0], dates[1])
+        self.old.put_object(Bucket="photos", Key="img/1/a", Body=b"changed")
+        self.old.delete_object(Bucket="photos", Key="img/1/b/c")
+        self.assertRegex(self.migrate(*photos, "--source-drive", self.minio.drives[0]), ": 1 copied.* 1 deleted")
+        self.assertEqual(self.new.get_object(Bucket="photos", Key="img/1/a")["Body"].read(), b"changed")
 
     def test_2023_with_one_drive(self):
         self.check(2023, 1)
@@ -204,3 +211,7 @@ class VerdictTests(unittest.TestCase):
         for _ in range(2):
             self.assertIn("not checked: the earlier versions", self.migrate("--source-drive", self.minio.drives[1]))
             self.assertEqual(self.new.get_object(Bucket="tables", Key="t/a")["Body"].read(), b"2")
+        self.old.delete_object(Bucket="tables", Key="t/a")
+        self.assertNotIn("others have written", self.migrate("--source-drive", self.minio.drives[1]))
+        with self.assertRaisesRegex(ClientError, "NoSuchKey"):
+            self.new.get_object(Bucket="tables", Key="t/a")

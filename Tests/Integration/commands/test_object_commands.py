@@ -324,13 +324,13 @@ class RingfortTests(AnyEndpoint, CommandTestCase):
         self.assertEqual(shown["encryption"], {"algorithm": "AES256"})
         self.assertNotIn("encryption", self.json("bucket", "set", self.name, "--encryption", "off"))
 
-    def test_an_acl_keeps_a_bucket_public(self):
+    def test_an_acl_shows_a_bucket_as_public_until_it_is_ignored(self):
         own = (self.name, "--data", self.store.data)
         self.store.client()("POST", f"/{self.name}", None, {"X-Container-Read": ".r:*,.rlistings"})
         self.assertTrue(self.json("bucket", "show", *own)["public"])
-        self.refused("still public, by its Swift ACL", "bucket", "set", *own, "--public", "off")
         self.bucket.put_bucket_acl(ACL="public-read")
-        self.refused("still public, by its S3 ACL", "bucket", "set", self.name, "--public", "off")
+        self.assertTrue(self.json("bucket", "show", self.name)["public"])
+        self.assertFalse(self.json("bucket", "set", *own, "--public", "off")["public"])
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_a_replaced_file_keeps_its_owner(self):

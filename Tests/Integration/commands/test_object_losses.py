@@ -232,7 +232,7 @@ class MigrationTests(CommandTestCase):
         self.set_policy(self.old, Allow="*")
         block = {"RestrictPublicBuckets": True, "BlockPublicAcls": True}
         self.old.put_public_access_block(PublicAccessBlockConfiguration=block)
-        self.assertIn("Allow statements", self.migrate("--skip", "public-access-block")["not_moved"][0])
+        self.assertIn("Allow statements", self.migrate("--skip", "public-access-block", status=1)["not_moved"][0])
         self.assertEqual(status(), 403)
 
         self.migrate()

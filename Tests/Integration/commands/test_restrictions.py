@@ -261,11 +261,12 @@ class BucketAccessTests(CommandTestCase):
         self.bucket.put_object(Key="/c", Body=b"3", ACL="public-read", ServerSideEncryption="AES256")
         self.refused(f"{self.url}//a", *change, "minio")
         self.assertEqual(self.objects(), {"//b": b"2", "/a": b"with", "/c": b"3", "a": b"without"})
-        self.assertEqual(self.status(f"/{self.name}//c"), 403)
+        self.assertNotIn("dialect", self.json("bucket", "show", self.name))
         self.bucket.delete_object(Key="a")
         self.assertEqual(self.json(*change, "minio")["dialect"], "minio")
         self.assertEqual(self.objects(), {"a": b"with", "b": b"2", "c": b"3"})
         self.assertEqual(self.bucket.head_object(Key="/c")["ServerSideEncryption"], "AES256")
+        self.assertEqual(self.status(f"/{self.name}/c"), 403)
         self.refused("only be changed to MinIO's", *change, "s3")
 
     def test_a_change_of_dialect_escapes_no_restriction(self):

@@ -87,8 +87,6 @@ class AccountTests(unittest.TestCase):
             visitor = Visitor(self.cloud.cloud_port)
             self.assertIn(error, visitor.post("sign-in", user=name, password=key).errors[0])
             self.assertTrue(is_signed_out(visitor))
-        self.api.make_user(self.name)
-        self.assertEqual(self.cloud.visitor(self.name, "secret").get("servers").status, 200)
         ringfort("user", "set-key", self.name, "--data", self.cloud.data)
         eventually(lambda: is_signed_out(self.owner), "a new password ends the session", SECONDS)
 

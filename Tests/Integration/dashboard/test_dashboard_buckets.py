@@ -150,6 +150,7 @@ class BucketFormTests(unittest.TestCase):
             return head.get("ServerSideEncryption"), head.get("SSEKMSKeyId")
 
         self.assertIn("Choose SSE-KMS", user.submit(user.click(tab, "Edit encryption"), key_id="payroll").errors[0])
+        user.do(user.get("encryption-keys"), "Create encryption key", name="payroll")
         user.do(tab, "Edit encryption", algorithm="With a named key", key_id="payroll", blocks_clients="on")
         self.assertEqual(upload(), ("aws:kms", "payroll"))
         user.do(user.get("encryption-keys"), "Disable")

@@ -39,14 +39,19 @@ class Incident:
         eventually(lambda: self.working() == dict.fromkeys(everything, len(self.nodes)), "every credential works")
         self.leak()
 
+        # The other domain's passwords are in a directory.
+        is_local = self.domain == "Default"
         plan = self.revoke(self.user, "--dry-run", "--keep-applications")
         kinds = {"token", "access key", "application credential", "trust", "session", "link key", "share link"}
-        self.test.assertEqual({one["kind"] for one in plan["ended"]}, kinds)
+        self.test.assertEqual({one["kind"] for one in plan["ended"]}, kinds | ({"password"} if is_local else set()))
         self.test.assertEqual({one["kind"] for one in plan["kept"]}, {"access key", "role", "link keys"})
         self.test.assertTrue(next(one for one in plan["ended"] if one["id"] == self.pair[0])["last_used"])
         self.test.assertEqual(self.working(), dict.fromkeys(everything, len(self.nodes)))
         self.revoke(self.user)
         self.test.assertEqual(self.working(), dict.fromkeys(everything, 0))
+        if is_local:
+            self.test.assertEqual(self.sign_in(self.nodes[0], self.identity).status, 401)
+            ringfort("user", "set-key", self.user, "--key", self.password, "--data", self.nodes[0].data)
         self.test.assertEqual([self.set_link_key(key, self.new_token()) for key in ("k", "another")], [400, 204])
         refused = self.audit("--credential", f"user/{self.user}", "--result", "refused")
         self.test.assertLessEqual({"s3", "swift", "identity"}, {record["service"] for record in refused})

@@ -2,10 +2,12 @@
 # run.py: level=ci part=store
 
 import json
+import os
 import re
 import shlex
 import shutil
 import unittest
+import unittest.mock
 
 from harness import manual
 from harness.cloud_client import run_aws
@@ -78,6 +80,7 @@ class MinIOTests(FirstDiskTestCase):
         return {finding["check"] for finding in findings if finding["severity"] == "problem"}
 
     def test_the_recipe_of_the_manual_survives_each_disk(self):
+        self.enterContext(unittest.mock.patch.dict(os.environ, MINIO_KMS_SECRET_KEY=f"my-key:{'A' * 43}="))
         self.configure(self.disks[:1], MINIO_BROWSER="on").start()
         self.fill(ServerSideEncryption="AES256")
         recipe = manual.text("minio.md").split("### From one copy to three")[1].split("\n### ")[0]

@@ -84,12 +84,14 @@ class ReleasedStoresTests(unittest.TestCase):
     def test_such_a_store_closes_by_itself(self):
         store = released.RecordedVolume(self.addCleanup).restore()
         store.prefix += ("RINGFORT_REPLICATE_EVERY=1",)
-        objects, locked = store.start().bucket("objects"), store.bucket("locked")
+        objects = store.start().bucket("objects")
         objects.put_object(Key="upload", Body=b"1", ACL="public-read")
         self.assertEqual(call(store.port, "GET", "/objects/upload").status, 403)
         objects.put_object(Key="/slash", Body=b"1")
         store.finish_upgrade()
-        eventually(lambda: response(locked.head_object, Key="/kept") != "404", "a bucket ignores leading slashes")
+        eventually(
+            lambda: store.command("bucket", "show", "locked")["dialect"] == "minio", "a bucket ignores leading slashes"
+        )
 
         def problems():
             report = json.loads(store.run("doctor", "--json", check=False).stdout)

@@ -92,7 +92,8 @@ class FinishTests(unittest.TestCase):
         eventually(lambda: b'"class"' in (node.data / "cluster.map").read_bytes(), "the node has described itself")
         status = ringfort("upgrade", "status", "--data", node.data).stdout
         self.assertIn("You can roll back to 0.11 (protocol 9)", status)
-        self.assertIn("that you have revoked", status)
+        ringfort("user", "revoke", "token/" + "0" * 24, "--data", node.data)
+        self.assertEqual(upgrade(node, "status")["rollback_to"], "1.0")
         self.assertIn("upgrade-unfinished", checks(node))
         self.assertEqual((self.device_format_after_a_copy(node), directory_format(node)), (1, 1))
         set_class = ("device", "set-class", "released/d1", "ssd", "--data", node.data)

@@ -14,6 +14,7 @@ import sys
 import tempfile
 import unittest
 
+from cryptography.fernet import Fernet
 from harness.ringfort import ROOT, Store, free_port
 
 BUILD = runpy.run_path(str(ROOT / "scripts/build"))
@@ -105,7 +106,9 @@ class PasswordTests(unittest.TestCase):
         store.arguments += ["--cloud-port", str(free_port())]
         self.assertEqual(store.start().stop(), 0)
         with contextlib.closing(sqlite3.connect(store.data / "cloud/identity.db")) as database:
-            self.assertEqual(set(re.findall(r"\$scrypt\$ln=(\d+)", "".join(database.iterdump()))), {"15"})
+            (stored,) = database.execute("SELECT password FROM user WHERE name = 'admin'").fetchone()
+        key = Fernet((store.data / "cloud/credential-keys/1").read_bytes())
+        self.assertRegex(key.decrypt(stored + "=" * (-len(stored) % 4)), rb"^\$scrypt\$ln=15,")
 
 
 if __name__ == "__main__":

@@ -32,7 +32,7 @@ package struct MinIORoot: Equatable, Sendable {
         let (id, secret) = (Array(name.utf8), Array(password.utf8))
         let path = MinIORootUser.path(forKey: id)
         if let known = users[Array(Self.userName.utf8)] {
-            guard known.path != path || known.key != secret else { return }
+            guard known.path != path || known.key != secret || users.revocationTime(of: name) != nil else { return }
             guard !isDefault else {
                 throw .inUse(
                     "this store has had a root user, and does not fall back to \(Self.standard): set MINIO_ROOT_USER "
@@ -46,7 +46,9 @@ package struct MinIORoot: Equatable, Sendable {
         } else {
             try users.add(account: account, name: user, key: secret, roles: [.admin], now: now)
         }
-        if let problem = users.importProblem(id: id, secret: secret) { throw .inUse("MINIO_ROOT_USER: \(problem)") }
+        if let problem = users.importProblem(id: id, secret: secret) {
+            throw .inUse("MINIO_ROOT_USER: \(problem). Choose another name")
+        }
         try users.importAccessKey(id: id, secret: secret, account: account, name: user, now: now)
         try users.setPath(path, account: account, name: user, now: now)
     }

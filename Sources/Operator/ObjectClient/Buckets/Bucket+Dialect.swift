@@ -32,7 +32,6 @@ extension Bucket {
         }
         guard present != dialect else { return }
         guard dialect == .minio else { return try send(dialect) }
-        if present == .s3 { try send(.minioWithExactKeys) }
         let slash = location.appending(ObjectKey("/"))
         if try S3Failure.ignoring(409, in: { try send(dialect) }) == nil {
             try requireOnlyObjects(under: slash)

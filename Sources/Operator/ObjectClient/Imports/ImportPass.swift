@@ -15,7 +15,7 @@ package struct ImportPass: Sendable {
         /// Whether tags and locks are compared, which takes two requests or more for each version.
         package var checksAttributes = true
         package var isDryRun = false
-        /// Keys that the source has and does not list. The current version of each is copied if nothing is here yet.
+        /// Keys that the source has and does not list. The current version of each is copied.
         var unlisted: [ObjectKey] = []
         /// Keys at a time.
         package var parallelism = BucketImport.parallelKeys
@@ -168,13 +168,17 @@ package struct ImportPass: Sendable {
             try visit(key, original, copy)
         }
         for key in options.unlisted {
+            let copy = existsHere ? try copier.client.history(of: copier.bucket.appending(key)) : ObjectHistory()
             let original = ObjectEntry(location: copier.from.appending(key))
-            guard try !existsHere || copier.client.history(of: copier.bucket.appending(key)).entries.isEmpty,
+            // Only its current version is known, so the copies of earlier ones would pass for leftovers.
+            guard !keepsVersions || copy.entries.isEmpty,
                 let head = try S3Failure.ignoring(404, in: { try copier.source.head(original) })
             else { continue }
             var entry = head.entry
+            guard let modified = entry.modified else { throw S3Failure.malformed("it lacks Last-Modified") }
+            entry.milliseconds = modified.seconds * 1000
             entry.versionID = head.response.header("x-amz-version-id") ?? "null"
-            try visit(key, ObjectHistory(entries: [entry]), ObjectHistory())
+            try visit(key, ObjectHistory(entries: [entry]), copy)
         }
         return Set(late)
     }

@@ -218,7 +218,9 @@ struct KeyImport {
             if current.hasListedContent(of: found) { return true }
             if try mark(current)?.content == ImportMark.content(of: found) { return true }
         }
-        outcome.findings.append(ImportFinding(.outdated, found, "the source has changed it, and has not listed it"))
+        let step = pass.keepsVersions ? "Remove its versions here, and migrate" : "Migrate"
+        let reason = "the source has changed it, and does not list it. \(step) with --source-drive"
+        outcome.findings.append(ImportFinding(.outdated, found, reason))
         return true
     }
 }

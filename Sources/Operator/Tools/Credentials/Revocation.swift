@@ -38,7 +38,12 @@ package struct Revocation: Sendable {
             notes.append(
                 "The user has no password here. If a directory or a provider signs them in, lock them out there.")
         }
-        for password in passwords where !isDryRun {
+        let root = String(decoding: MinIORootUser.qualifiedName, as: UTF8.self)
+        if ended.contains(where: { $0.user == root && $0.kind != "link keys" && !$0.isStateless }) {
+            notes.append(
+                "If that ends the root user's key, restart with another MINIO_ROOT_USER and MINIO_ROOT_PASSWORD.")
+        }
+        for password in passwords where !isDryRun && password.id != root {
             let name = Quoting.shell(CredentialChain.Prefix.user.rest(of: password.id) ?? password.id)
             notes.append(
                 "\(Self.printable(password.user ?? name)) has no known password now. To give them one: ringfort user set-key \(name)"

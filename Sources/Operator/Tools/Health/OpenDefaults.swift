@@ -58,7 +58,7 @@ package struct OpenDefaults {
     private func keyOnDataDisk(of nodes: String) -> Finding? {
         guard map.settings["s3.store-key"] != "none" else { return nil }
         return finding(
-            "key-on-data-disk", "The first disk of \(nodes) has the key to all encrypted objects.",
+            "key-on-data-disk", "A data disk of \(nodes) has the key to all encrypted objects.",
             fix:
                 "Run `ringfort backup key \(data)`, and restart with \(WrappingKey.variable). If nothing is encrypted, "
                 + "run `ringfort settings set s3.store-key none \(data)` instead.")

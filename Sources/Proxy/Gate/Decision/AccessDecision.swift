@@ -37,7 +37,8 @@ enum AccessDecision {
             if verdict == .denied { return .failure(OperationError(.forbidden)) }
             if verdict == .allowed { return .success(Grant(isOwner: true, isByPolicy: true)) }
         }
-        let acceptsObjectACL = context.api == .s3 && access.action.acceptsObjectACL
+        let ignoresACLs = facts.bucket??.dialect.ignoresACLs == true
+        let acceptsObjectACL = context.api == .s3 && access.action.acceptsObjectACL && !ignoresACLs
         guard let grant = try applyRule(access, context, facts) else {
             return acceptsObjectACL ? .success(Grant(objectMustGrant: .read)) : .failure(refusal(context))
         }

@@ -89,6 +89,7 @@ package final class ObjectPermit {
         {
             return true
         }
+        if grant.isByPolicy, bucket.dialect != .amazon, request.requester.principal == nil { return true }
         return try await request.gate.allows(.learnOfAbsence, in: bucket, conditions: ["s3:prefix": key])
     }
 

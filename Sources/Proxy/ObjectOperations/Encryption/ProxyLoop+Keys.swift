@@ -30,7 +30,7 @@ extension ProxyLoop {
 
     /// MinIO's clients may write an id with this prefix.
     private func isStoreKeyID(_ name: [UInt8]) -> Bool {
-        settings?.storeKeyID.elementsEqual(name.trimmingPrefix("arn:aws:kms:".utf8)) == true
+        settings?.storeKeyIDs.contains(Array(name.trimmingPrefix("arn:aws:kms:".utf8))) == true
     }
 
     /// The stored `BodyLock` by which a manifest, which is not encrypted itself, says how its segments are.

@@ -28,9 +28,9 @@ package final class ProxySettings: Sendable {
     package let corsRules: CORSRules?
     /// Of new buckets; `nil` if it is not set.
     package let dialect: BucketDialect?
-    /// Whether the cluster key may encrypt objects, and the SSE-KMS id that names it.
+    /// Whether the cluster key may encrypt objects, and the SSE-KMS ids that name it.
     let hasStoreKey: Bool
-    let storeKeyID: [UInt8]
+    let storeKeyIDs: [[UInt8]]
     /// How long requests are collected for the access logs of buckets.
     let logSeconds: Int64
     static let standardLogSeconds: Int64 = 300
@@ -94,7 +94,7 @@ package final class ProxySettings: Sendable {
         guard let named = BucketDialect(rawValue: values.text(.dialect)) else { throw values.wrong(.dialect) }
         dialect = values.values[Setting.dialect.rawValue] == nil ? nil : named
         hasStoreKey = values.text(.storeKey) != Setting.noStoreKey
-        storeKeyID = Array(values.text(.storeKey).utf8)
+        storeKeyIDs = values.text(.storeKey).split(separator: ",").map { Array($0.utf8) }
         logSeconds = Int64(try values.number(.logSeconds, in: 1...86_400))
         lifecycleDay = Int64(try values.number(.lifecycleDay, in: 1...86_400))
         emails = try values.emails(.emails)

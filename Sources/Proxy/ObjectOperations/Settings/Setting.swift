@@ -90,7 +90,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case destination = "syslog://HOST:PORT, syslog+tcp://HOST:PORT, or https://HOST/PATH token=TOKEN"
         case keyUse = "unused, optional or required"
         case dialect = "s3 or minio"
-        case keyID = "a key id, or none"
+        case keyID = "key ids separated by commas, or none"
         case checks = "names of checks, separated by commas"
         case queueType = "transient, durable or quorum"
         case targets =
@@ -131,7 +131,7 @@ package enum Setting: String, CaseIterable, Sendable {
         case .websiteDomains: (.domains, "", "BUCKET.DOMAIN shows the website of a bucket.")
         case .corsOrigins: (.origins, "", "Websites whose pages can call the buckets that have no CORS rules.")
         case .dialect: (.dialect, "s3", "The dialect of new buckets. A store of `minio server` defaults to minio.")
-        case .storeKey: (.keyID, "", "An SSE-KMS id for the store's own key; none refuses SSE-S3 and SSE-KMS.")
+        case .storeKey: (.keyID, "", "SSE-KMS ids for the store's own key; none refuses SSE-S3 and SSE-KMS.")
         case .acceptedRisks: (.checks, "", "Open defaults of an earlier release that `doctor` no longer reports.")
         case .logSeconds: (.seconds, "300", "How long requests are collected for the access logs of buckets.")
         case .lifecycleDay:

@@ -150,7 +150,7 @@ final class S3Route: Sendable {
         if bucket.dialect == .minio, let key = call.address.key {
             // At its source, the key without the slash is another object.
             guard !bucket.dialect.hides(key) || !request.isCopyFromOtherStore else {
-                throw S3Error(.invalidArgument, "In a bucket with MinIO's dialect, no key begins with a slash.")
+                throw S3Error(.invalidObjectName)
             }
             call.address.key = try bucket.dialect.requireKey(key)
         }

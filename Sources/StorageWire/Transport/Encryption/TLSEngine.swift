@@ -8,9 +8,7 @@ final class TLSEngine {
     let context: TLSContext
     private let role: Handshake.Role
     private let ssl: OpaquePointer
-    /// From the network and to it. `ssl` owns both.
-    private let input: OpaquePointer
-    private let output: OpaquePointer
+    private let buffers = TLSBuffers()
     private let recordsPerKey: Int
     private var recordsSent = 0
     /// The peer has named this cluster; whether it has the key is another question.
@@ -28,8 +26,6 @@ final class TLSEngine {
     static let recordsPerKey = 1 << 23
     /// Plaintext of the largest record.
     private static let recordSize = 1 << 14
-    /// Plaintext that is encrypted at once, so that what libssl keeps for that stays small.
-    private static let pieceSize = 4 * recordSize
     /// What a record is larger than its plaintext, with room.
     private static let recordOverhead = 32
 
@@ -39,18 +35,14 @@ final class TLSEngine {
     init(
         _ context: TLSContext, role: Handshake.Role, host: String? = nil, recordsPerKey: Int = TLSEngine.recordsPerKey
     ) {
-        guard let ssl = context.configuration.makeConnection(), let input = ssl_memory_bio(),
-            let output = ssl_memory_bio()
-        else {
+        guard let ssl = context.configuration.makeConnection(), let bio = buffers.makeBIO() else {
             preconditionFailure("no memory for a TLS connection")
         }
         self.context = context
         self.role = role
         self.ssl = ssl
-        self.input = input
-        self.output = output
         self.recordsPerKey = recordsPerKey
-        SSL_set_bio(ssl, input, output)
+        SSL_set_bio(ssl, bio, bio)
         SSL_set_ex_data(ssl, 0, Unmanaged.passUnretained(self).toOpaque())
         isHostValid = host.map { ssl_expect_host(ssl, $0) == 1 } ?? true
         switch role {
@@ -108,14 +100,7 @@ final class TLSEngine {
     // MARK: Receiving
 
     /// Takes what came from the network. It is to be read at once: what is taken is kept until then.
-    func receive(_ bytes: ByteBuffer) {
-        bytes.withUnsafeReadableBytes { bytes in
-            var written = 0
-            guard bytes.count > 0 else { return }
-            let isTaken = BIO_write_ex(input, bytes.baseAddress, bytes.count, &written) == 1 && written == bytes.count
-            precondition(isTaken, "no memory for what came over TLS")
-        }
-    }
+    func receive(_ bytes: ByteBuffer) { buffers.receive(bytes) }
 
     /// What the peer has said since, `nil` if that is nothing.
     ///
@@ -123,9 +108,9 @@ final class TLSEngine {
     func read() throws(WireError) -> ByteBuffer? {
         var plaintext = ByteBuffer()
         // Without either, libssl has a record in part at most.
-        while case let expected = ssl_bio_waiting(input) + Int(SSL_pending(ssl)), expected > 0, !isEnded {
+        while case let expected = buffers.unreadCount + Int(SSL_pending(ssl)), expected > 0, !isEnded {
             var count = 0
-            ERR_clear_error()
+            Self.clearErrors()
             plaintext.writeWithUnsafeMutableBytes(minimumWritableBytes: expected) { bytes in
                 _ = SSL_read_ex(ssl, bytes.baseAddress, bytes.count, &count)
                 return count
@@ -146,23 +131,21 @@ final class TLSEngine {
     ///
     /// - Returns: what is to be sent, with all that waited.
     func encrypt(_ plaintext: ByteBuffer) throws(WireError) -> ByteBuffer {
-        var ciphertext = ByteBuffer()
         let records = Self.records(plaintext.readableBytes)
-        ciphertext.reserveCapacity(plaintext.readableBytes + (records + 1) * Self.recordOverhead)
-        var rest = plaintext
-        while let piece = rest.readSlice(length: min(rest.readableBytes, Self.pieceSize)), piece.readableBytes > 0 {
-            changeKeyIfWornOut()
-            recordsSent += Self.records(piece.readableBytes)
-            ERR_clear_error()
-            let isWritten = piece.withUnsafeReadableBytes { bytes in
-                var count = 0
-                return SSL_write_ex(ssl, bytes.baseAddress, bytes.count, &count) == 1 && count == bytes.count
-            }
-            guard isWritten else { throw .malformed("TLS: \(TLSError.reason(ERR_peek_last_error()))") }
-            takeOutput(into: &ciphertext)
+        buffers.reserve(plaintext.readableBytes + (records + 1) * Self.recordOverhead)
+        changeKeyIfWornOut()
+        recordsSent += records
+        Self.clearErrors()
+        let isWritten = plaintext.withUnsafeReadableBytes { bytes in
+            var count = 0
+            return bytes.isEmpty || SSL_write_ex(ssl, bytes.baseAddress, bytes.count, &count) == 1 && count == bytes.count
         }
-        return ciphertext
+        guard isWritten else { throw .malformed("TLS: \(TLSError.reason(ERR_peek_last_error()))") }
+        return buffers.takeOutput() ?? ByteBuffer()
     }
+
+    /// Looking costs less than clearing.
+    private static func clearErrors() { if ERR_peek_error() != 0 { ERR_clear_error() } }
 
     private static func records(_ count: Int) -> Int { (count + recordSize - 1) / recordSize }
 
@@ -173,22 +156,7 @@ final class TLSEngine {
     }
 
     /// What the engine itself has for the peer: the handshake, an alert. `nil` if that is nothing.
-    func takeOutput() -> ByteBuffer? {
-        guard ssl_bio_waiting(output) > 0 else { return nil }
-        var bytes = ByteBuffer()
-        takeOutput(into: &bytes)
-        return bytes
-    }
-
-    private func takeOutput(into bytes: inout ByteBuffer) {
-        let waiting = ssl_bio_waiting(output)
-        guard waiting > 0 else { return }
-        bytes.writeWithUnsafeMutableBytes(minimumWritableBytes: waiting) { space in
-            var count = 0
-            _ = BIO_read_ex(output, space.baseAddress, waiting, &count)
-            return count
-        }
-    }
+    func takeOutput() -> ByteBuffer? { buffers.takeOutput() }
 
     /// Says that nothing more comes; `takeOutput` has the words.
     func end() {
