@@ -184,16 +184,6 @@ struct RollbackTests {
         #expect(try cloud.restorePoints().map(\.status) == [.available, .available])
     }
 
-    @Test func aSampleFindsDamageWithoutBeingAskedFor() throws {
-        let tenant = try Tenant(seed: 1)
-        let cloud = tenant.cloud
-        defer { cloud.close() }
-        _ = try cloud.new(.backup, of: tenant.newServer())
-        try cloud.backups.delete(cloud.backups.names.filter { $0.contains("/chunks/") || $0.contains("/spares/") })
-        cloud.time.run(upTo: .seconds(1000))
-        #expect(try cloud.restorePoints().map(\.status) == [.damaged])
-    }
-
     @Test(arguments: [false, true])
     func theOldestHistoryGoesWhenTheStoreFills(isFull: Bool) throws {
         let tenant = try Tenant(seed: 1, nodes: ["a"])

@@ -1,3 +1,4 @@
+import Daemon
 import Ring
 import StorageWire
 import Testing
@@ -137,6 +138,7 @@ struct LastCopiesTests {
 
     @Test func aNewSecondReplicaMayLackTheLatestWrites() throws {
         var map = try store(replicas: 1, devices: 3)
+        map.finishedFormats = .current
         var policy = map.policies[0]
         policy.targetReplicas = 2
         map = try map.applying(.changePolicy(name: policy.name, policy), id: "more", now: Self.now).map

@@ -272,6 +272,19 @@ class BackupTargetTests(TargetTestCase):
         self.admin("POST", f"/volume/v3/backups/{self.volume_backups('nfs')[0]['id']}/action", {"os-forget": {}})
         self.assertEqual((self.volume_backups("nfs"), set(folder.rglob("*"))), ([], files))
 
+    def test_a_sample_finds_damage_without_being_asked_for(self):
+        ringfort("workers", "pause", "volume-backup-verifier", "--data", self.store.data)
+        folder = self.folder("sampled")
+        self.server_with_data("sampled")
+        self.backup("create", "sampled", "aged", "--target", "sampled")
+        self.addCleanup(self.backup, "delete", "sampled", "aged")
+        rot(largest_pack(folder))
+        self.store.sql(
+            "UPDATE restore_point SET created_at = created_at - 4000000000 WHERE name = 'aged'", service="volumes"
+        )
+        ringfort("workers", "resume", "volume-backup-verifier", "--data", self.store.data)
+        self.await_finding("These backups are damaged: aged")
+
     def test_deletions_that_arrive_after_the_next_backup_take_nothing_from_it(self):
         site, late = Site(self.addCleanup), set()
         relay = self.relay(site)

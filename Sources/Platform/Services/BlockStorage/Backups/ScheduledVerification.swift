@@ -15,8 +15,8 @@ final class ScheduledVerification: Sendable {
     /// In seconds, between two looks at a target's backups, and after a failure.
     private static let maxPause = (usual: 60, afterFailure: 3600)
 
-    /// The seconds before the first sample and between two, and the chunks of each disk in one.
-    private static let sampling = (delay: 900, interval: 86_400, chunks: 32)
+    /// How old a backup is at least, and the time between two samples, in seconds; and the chunks of each disk in one.
+    private static let sampling = (age: Int64(3600), interval: 86_400, chunks: 32)
 
     init(context: Context) { self.context = context }
 
@@ -44,30 +44,36 @@ final class ScheduledVerification: Sendable {
 
     private func run(goesOn: () -> Bool) throws {
         for (name, endpoint, _) in try context.backupTargets.all() {
-            let isSampled = endpoint.verifySeconds == nil
-            let key = isSampled ? "sample " + name : name
-            let due = pausedUntil.withLock { times in
-                if isSampled, times[key] == nil { times[key] = uptime + Self.sampling.delay }
-                return times[key] ?? 0
-            }
-            guard due <= uptime, !isSampled || !endpoint.isReadOnly else { continue }
             let seconds = endpoint.verifySeconds
+            let key = seconds == nil ? "sample " + name : name
+            guard pausedUntil.withLock({ $0[key] ?? 0 }) <= uptime, seconds != nil || !endpoint.isReadOnly else {
+                continue
+            }
             var pause = Self.maxPause.afterFailure
             defer { pausedUntil.withLock { $0[key] = uptime + min(pause, (seconds ?? .max) / 4) } }
-            do { try verify(target: name, every: seconds.map { Int64($0) * Moment.perSecond }, goesOn: goesOn) } catch {
+            do {
+                let hasRead = try verify(
+                    target: name, every: seconds.map { Int64($0) * Moment.perSecond }, goesOn: goesOn)
+                pause = seconds == nil && hasRead ? Self.sampling.interval : Self.maxPause.usual
+            } catch {
                 guard error as? Fault == .ending else { throw DiskWork.fault(error) }
+                pause = Self.maxPause.usual
             }
-            pause = isSampled ? Self.sampling.interval : Self.maxPause.usual
         }
     }
 
-    /// - Parameter interval: `nil` for a sample of the newest backup of each source.
-    func verify(target: String, every interval: Int64?, goesOn: () -> Bool) throws {
-        guard let lease = try context.leases.acquire("verify \(target)") else { return }
+    /// Returns whether it has read a backup.
+    ///
+    /// - Parameter interval: `nil` for a sample of one backup of each source.
+    private func verify(target: String, every interval: Int64?, goesOn: () -> Bool) throws -> Bool {
+        guard let lease = try context.leases.acquire("verify \(target)") else { return false }
         defer { lease.release() }
         let all = try context.read { try BackupTargets.backups(at: target, in: $0) }.filter { $0.isComplete }
-        var refusal: BackupError?
-        for case (let location?, let backups) in Dictionary(grouping: all, by: { $0.location }) {
+        let latest = interval == nil ? context.world.now - Self.sampling.age * Moment.perSecond : .max
+        var (refusal, hasRead): (BackupError?, Bool) = (nil, false)
+        for case (let location?, let backups) in Dictionary(
+            grouping: all.filter { $0.createdAt <= latest }, by: { $0.location })
+        {
             let archive = try context.writableArchive(at: location)
             var intact: Set<UInt64> = []
             var sources: Set<String> = []
@@ -75,6 +81,7 @@ final class ScheduledVerification: Sendable {
                 interval.map { Self.due(among: backups, every: $0, at: context.world.now) }
                 ?? backups.filter { !$0.isDamaged && sources.insert("\($0.sourceID)").inserted }
             for backup in chosen where backup.jobID == nil {
+                hasRead = true
                 do {
                     try verify(backup, in: archive, isSample: interval == nil, intact: &intact) {
                         lease.isHeld && goesOn()
@@ -85,6 +92,7 @@ final class ScheduledVerification: Sendable {
             }
         }
         if let refusal { throw refusal }
+        return hasRead
     }
 
     private func verify<Item: StoredBackup>(
