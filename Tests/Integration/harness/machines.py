@@ -15,6 +15,7 @@ from harness.ringfort import BINARY
 
 VIRTUAL_IP, EXTERNAL_NETWORK = "10.0.0.100", "172.24.4.0/24"
 LINKS = range(3)
+METRICS_TOKEN = "the-metrics-token"
 READY_SECONDS = 400
 
 
@@ -67,7 +68,7 @@ class Machine:
 
     def command(self, *words):
         entry = ("nsenter", "-t", self.init, "-n", "-p", "-m", "-u", "env", f"RINGFORT_DATA={self.data}")
-        return list(map(str, (*entry, *words)))
+        return list(map(str, (*entry, f"RINGFORT_METRICS_TOKEN={METRICS_TOKEN}", *words)))
 
     def run(self, *words):
         return run(*self.command(*words))

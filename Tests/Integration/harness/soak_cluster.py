@@ -32,7 +32,7 @@ class SoakMember(Member):
     def __init__(self, scratch, number, network):
         super().__init__(scratch, number, network)
         self.namespace, self.cloud_options = network.name(number), ()
-        self.prefix = (*self.prefix, "env", f"RINGFORT_TEST_SHARD_ROWS={SHARD_ROWS}")
+        self.prefix = (*self.prefix, "env", f"RINGFORT_TEST_SHARD_ROWS={SHARD_ROWS}", "RINGFORT_METRICS_TOKEN=none")
 
     @property
     def places(self):

@@ -14,7 +14,7 @@ from harness import isolation, manual
 from harness.machine_clients import APIWriter, Counter, Pinger, S3Writer
 from harness.machine_cloud import MachineCloud
 from harness.machine_site import BACKUP_TARGET, MachineSite
-from harness.machines import READY_SECONDS, wait_until
+from harness.machines import METRICS_TOKEN, READY_SECONDS, wait_until
 from harness.ringfort import BINARY, call
 from releases import cloud_sample
 
@@ -51,7 +51,8 @@ def report(machine, *words):
 
 def sharded_rows(machine):
     """Since its last start."""
-    metrics = call(8080, "GET", "/metrics", host=machine.address).body.decode()
+    headers = {"Authorization": f"Bearer {METRICS_TOKEN}"}
+    metrics = call(8080, "GET", "/metrics", headers=headers, host=machine.address).body.decode()
     return float(re.search(r'^ringfort_worker_done_total{.*"sharder".*} (\S+)', metrics, re.M)[1])
 
 

@@ -82,7 +82,7 @@ class OperationsTests(unittest.TestCase):
         """As the systemd unit does, with addresses of this machine."""
         node = self.nodes[machine] = self.node(machine)
         first, variables = self.nodes["store-1"], self.variables[machine]
-        actual = {f"10.0.0.{machine[-1]}": "127.0.0.1", "http://10.0.0.1:8080": first.url, "TOKEN": self.token}
+        actual = {f"10.0.0.{machine[-1]}": "127.0.0.1", "https://10.0.0.1:8080": first.url, "TOKEN": self.token}
         node.prefix = ["env", f"RINGFORT_DATA={node.data}", *(f"{name}={actual[value]}" for name, value in variables.items())]
         node.arguments = ["join" if "RINGFORT_JOIN_URL" in variables else "up", "--name", machine, *REPLICATE]
         node.arguments += ["--port", str(node.port), "--storage-port", str(free_port())]
