@@ -242,7 +242,9 @@ class MinIOTests(GuideTestCase):
         self.assertEqual(differences(first), [("conflict", "policy readonly"), ("failed", "user reader")])
         self.assert_refused("InvalidAccessKeyId", "reader", "the-secret")
         self.shell("mc admin policy remove new readonly; mc admin user svcacct edit old app-key --name renamed")
-        self.migrate("old")
+        (left,) = self.migrate("old", status=1)["not_moved"]
+        self.assertIn("disabled group former", left)
+        self.migrate("old --skip unmovable")
         for key in ("member", "member-key", "disabled", "disabled-key", "app-key", "denied", "reader"):
             self.assert_refused("AccessDenied|InvalidAccessKeyId", key, "the-secret")
 

@@ -2,7 +2,7 @@ import Access
 import SQL
 import Synchronization
 
-/// Ends the link keys that a user has set through this node when the user is deleted.
+/// Ends the link keys that a user has set, at any node, when the user is deleted.
 final class LinkKeyMakers: Sendable {
     private struct State {
         /// The ids of the users who have set a link key.
