@@ -187,7 +187,8 @@ class HowToTests(unittest.TestCase):
 
     @full_only
     def test_monitoring(self):
-        self.start()
+        self.start("--tls")
+        self.replacements["localhost:8080"] = f"localhost:{self.store.port}"
         self.assertIn("ringfort_device_free_bytes", self.follow("monitoring.md"))
 
     @full_only
