@@ -182,7 +182,8 @@ class ProxiedStoreTests(unittest.TestCase):
     def test_metrics_need_the_token(self):
         for headers in ({}, {"Authorization": "Bearer another-token"}, {"Authorization": TOKEN}):
             response = call(self.store.port, "GET", "/metrics", headers=headers)
-            self.assertEqual((response.status, response.body), (401, b""))
+            self.assertEqual(response.status, 401)
+            self.assertEqual(response.body, b"Send the node's --metrics-token as a bearer token.\n")
         self.assertNotIn(TOKEN, (self.store.data / "member.json").read_text())
         self.assertEqual(call(self.store.port, "GET", "/healthcheck").status, 200)
 

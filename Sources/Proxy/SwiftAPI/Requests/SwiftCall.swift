@@ -68,9 +68,10 @@ final class SwiftCall: APICall {
         case .page(let type, let body): return request.response(.ok, contentType: type, body: ByteBuffer(bytes: body))
         case .refuse(let error): throw error
         case .refuseMetrics:
-            var headers = request.headers()
-            headers.append("WWW-Authenticate", "Bearer realm=\"metrics\"")
-            return ProxyResponse(HTTPStatus(rawValue: 401), headers)
+            let advice = ByteBuffer(staticString: "Send the node's --metrics-token as a bearer token.\n")
+            var response = request.response(HTTPStatus(rawValue: 401), contentType: "text/plain", body: advice)
+            response.headers.append("WWW-Authenticate", "Bearer realm=\"metrics\"")
+            return response
         }
     }
 
