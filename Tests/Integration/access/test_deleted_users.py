@@ -21,11 +21,11 @@ class DeletedUserTests(JoinTestCase):
         self.agree()
         port, admin = self.nodes[1].port, cloud.sign_in()
 
-        carl = cloud.json("POST", "/identity/v3/users", admin, {"user": {"name": "carl", "password": "his own"}})
+        carl = cloud.json("POST", "/identity/v3/users", admin, {"user": {"name": "carl", "password": "secret"}})
         user = carl["user"]["id"]
         role = cloud.json("GET", "/identity/v3/roles?name=member", admin)["roles"][0]["id"]
         self.assertEqual(cloud.call("PUT", f"/identity/v3/projects/admin/users/{user}/roles/{role}", admin).status, 204)
-        identity = {"methods": ["password"], "password": {"user": {"id": user, "password": "his own"}}}
+        identity = {"methods": ["password"], "password": {"user": {"id": user, "password": "secret"}}}
         auth = {"auth": {"identity": identity, "scope": {"project": {"id": "admin"}}}}
         token = {"X-Auth-Token": cloud.call("POST", "/identity/v3/auth/tokens", body=auth).headers["X-Subject-Token"]}
 
