@@ -53,8 +53,6 @@ def on_config(config: MkDocsConfig) -> None:
 def linked_files() -> set[str]:
     """The manual's files and all that they link to, relative to the repository."""
     queue = [str(path.relative_to(ROOT)) for path in (ROOT / "Documentation").rglob("*")]
-    # It only points to the page in design/.
-    queue.remove("Documentation/ARCHITECTURE.md")
     found: set[str] = set()
     while queue:
         path = queue.pop()

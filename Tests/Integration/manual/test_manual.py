@@ -218,10 +218,10 @@ class LinkTests(unittest.TestCase):
         self.assertEqual([path for path in paths if f"]({path})" not in index], [])
 
     def test_every_page_is_in_a_folder_and_has_a_name_of_its_own(self):
-        """Otherwise its examples would not be checked, or its old path would be ambiguous."""
+        """Otherwise its examples would not be checked, or tests could not find it by its name."""
         others = {page.parent.name for page in set(ROOT.glob("Documentation/*/**/*.md")) - set(manual.book())}
         self.assertEqual(others, {"api", "decisions", "formats"})
-        self.assertEqual({page.name for page in ROOT.glob("Documentation/*.md")}, {"README.md", "ARCHITECTURE.md"})
+        self.assertEqual({page.name for page in ROOT.glob("Documentation/*.md")}, {"README.md"})
         self.assertEqual(len({pathlib.Path(page).name for page in PAGES}), len(PAGES))
 
     def test_the_pages_that_the_program_names_exist(self):

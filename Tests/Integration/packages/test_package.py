@@ -233,8 +233,6 @@ class PackageTests(unittest.TestCase):
         pages = [page for page in root.rglob("*.md") if not page.is_relative_to(root / "licenses")]
         self.assertIn(root / "Documentation/getting-started/install.md", pages)
         self.assertEqual(manual.broken_links(pages, root), [])
-        for page in manual.book():
-            self.assertIn(f"({page.parent.name}/{page.name})", (root / "Documentation" / page.name).read_text())
 
     @full_only
     def test_the_tarball(self):
