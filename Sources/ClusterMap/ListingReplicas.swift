@@ -1,7 +1,8 @@
 import Daemon
 import Ring
 
-/// The rings of accounts and containers get as many replicas as the strongest storage policy has (decision 75).
+/// The rings of accounts and containers get as many replicas as the strongest storage policy has.
+/// See Documentation/design/consistency.md.
 package struct ListingReplicas {
     fileprivate var map: ClusterMap
 

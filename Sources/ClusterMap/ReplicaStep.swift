@@ -1,6 +1,6 @@
 package import Ring
 
-/// What one change of the map does to the number of replicas of a ring (decision 75).
+/// What one change of the map does to the number of replicas of a ring. See Documentation/design/consistency.md.
 ///
 /// Every majority of n replicas meets every majority of n + 1, but not of n + 2. So the cluster settles between steps.
 package enum ReplicaStep: Equatable, Sendable {

@@ -4,7 +4,8 @@ package import NIOCore
 package import StorageWire
 import Synchronization
 
-/// The numbers that break timestamp ties in a cluster that has ring files and no map. See decision 28.
+/// The numbers that break timestamp ties in a cluster that has ring files and no map.
+/// See Documentation/design/consistency.md.
 ///
 /// A storage process has a place in the rings. A proxy has none, so it leases a number from the storage processes.
 package enum ProcessNumbers {

@@ -1,4 +1,4 @@
-/// A container is closed to writes before it is deleted (decision 77).
+/// A container is closed to writes before it is deleted. See Documentation/design/consistency.md.
 extension TableHead {
     package static let closureName = Array("s3-closed".utf8)
     /// The value of a closure that every writer obeys.

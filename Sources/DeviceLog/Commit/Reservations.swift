@@ -1,6 +1,7 @@
 internal import Ring
 
-/// Objects that conditional writes have to themselves for a moment: nothing else is written to them (decision 0029).
+/// Objects that conditional writes have to themselves for a moment: nothing else is written to them.
+/// See Documentation/design/consistency.md.
 ///
 /// No reservation outlives a restart. Those that were persisted come back as abandoned writes (`ReservationFile`).
 struct Reservations {

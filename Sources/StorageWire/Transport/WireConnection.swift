@@ -251,7 +251,8 @@ final class WireConnection: ChannelInboundHandler {
             probeStart = eventLoop.now
             write(message)
         case .finish(let message):
-            // The waiting writes may be older than a reservation that the server's restart has ended (decision 0029).
+            // The waiting writes may be older than a reservation that the server's restart has ended.
+            // See Documentation/design/consistency.md.
             if role == .client, let elapsed, elapsed >= handshake.serverUptime {
                 throw .unreachable("peer started after the connection was requested")
             }

@@ -49,7 +49,8 @@ extension BucketCall {
         // A manifest's report names the segments that could not be read.
         if means == .manifest, response.status == 400 {
             if text(response.body).hasSuffix(", 503 Service Unavailable\n") { return 503 }
-            // As for the source of a copy: a bucket can seem missing after the loss of its own table (decision 75).
+            // As for the source of a copy: a bucket can seem missing after the loss of its own table.
+            // See Documentation/design/consistency.md.
             if text(response.body).hasSuffix(", 404 Not Found\n") { return 404 }
         }
         guard response.status == 200, let document else { return response.status }

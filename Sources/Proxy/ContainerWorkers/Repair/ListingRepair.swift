@@ -2,7 +2,7 @@ package import NIOCore
 import Ring
 import StorageWire
 
-/// Finds the listings that are lost, and rebuilds listings from the objects (decision 75).
+/// Finds the listings that are lost, and rebuilds listings from the objects. See Documentation/design/consistency.md.
 ///
 /// It blocks, and throws a `StorageFailure` if a device does not respond. Its memory grows with the number of buckets,
 /// and not with that of objects.

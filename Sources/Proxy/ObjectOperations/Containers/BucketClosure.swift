@@ -2,7 +2,8 @@ import Daemon
 import NIOCore
 import StorageWire
 
-/// The mark of a bucket that is about to be deleted. Writes wait while it is there. See decision 77.
+/// The mark of a bucket that is about to be deleted. Writes wait while it is there.
+/// See Documentation/design/consistency.md.
 enum BucketClosure {
     static let item = TableHead.closureName
 

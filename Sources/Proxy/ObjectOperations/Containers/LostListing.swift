@@ -1,6 +1,7 @@
 import StorageWire
 
-/// Tells a table that has lost all its replicas from an empty one, by what refers to it (decision 75).
+/// Tells a table that has lost all its replicas from an empty one, by what refers to it.
+/// See Documentation/design/consistency.md.
 enum LostListing {
     static let failure = StorageFailure(.corrupt, "a part of the listing is lost: run `ringfort bucket repair`")
 

@@ -5,7 +5,7 @@ import StorageWire
 /// A version that is stored, but not yet known to be committed. It is not listed, read, replicated or promoted.
 ///
 /// The write that points its key to it is the commit. Then it is published: its mark is removed, before the client gets
-/// a response. See decision 76.
+/// a response. See Documentation/design/consistency.md.
 package struct PendingVersion {
     let place: ObjectTarget
     var head: ObjectHead
