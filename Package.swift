@@ -236,7 +236,7 @@ let package = Package(
         target(
             "NetworkAgent", "Platform/Host/NetworkAgent",
             [
-                "Addressing", "Access", "JSON", "Cryptography", "Daemon", "DiskImages", "HTTPServer", "PlatformKit",
+                "Addressing", "Access", "JSON", "Cryptography", "Daemon", "HTTPServer", "PlatformKit",
                 "HostNetwork", "HAProxy", "CNamespace", nioCore, logging,
             ]),
         target(
@@ -277,7 +277,7 @@ let package = Package(
         target(
             "ControlNode", "Platform/Host/ControlNode",
             [
-                "Access", "Addressing", "JSON", "Encoding", "Daemon", "DiskImages", "HTTPClient", "SQL", "PlatformKit",
+                "Access", "Addressing", "JSON", "Encoding", "Daemon", "HTTPClient", "SQL", "PlatformKit",
                 logging,
             ]),
 
@@ -287,7 +287,7 @@ let package = Package(
 
         target("OpenAPI", "Platform/Libraries/OpenAPI", ["JSON", "HTTPServer", "PlatformKit", nioCore]),
 
-        target("Setup", "Operator/Setup", ["Addressing", "Daemon", "DiskImages"]),
+        target("Setup", "Operator/Setup", ["Addressing", "Daemon"]),
 
         target(
             "LocalNode", "Operator/LocalNode",

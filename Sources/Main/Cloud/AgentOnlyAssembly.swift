@@ -4,7 +4,6 @@ import BlockStorage
 import ClusterMap
 import ComputeHost
 import Daemon
-import DiskImages
 import Identity
 import Logging
 import Membership

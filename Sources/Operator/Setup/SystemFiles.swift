@@ -1,5 +1,4 @@
 import Daemon
-import DiskImages
 import Glibc
 
 /// The files of `/sys`, `/proc` and `/dev`, and the programs that describe disks: the machine's, or a test's.

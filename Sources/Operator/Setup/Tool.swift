@@ -1,4 +1,4 @@
-import DiskImages
+import Daemon
 
 /// Runs a program of the system.
 enum Tool {

@@ -1,3 +1,4 @@
+import Daemon
 import Glibc
 import LocalNode
 import SQL
@@ -41,24 +42,16 @@ struct PostgreSQLDump {
     private func run(_ program: String, _ options: [String], redirecting stream: Int32, to file: FileStream) throws {
         let connection = try DatabaseBackup.environment(for: url)
         let inherited = ProcessEnvironment.all.filter { entry in connection[String(entry.prefix { $0 != "=" })] == nil }
-        let arguments = ([program, "--no-password"] + options).map { strdup($0) }
-        let variables = (inherited + connection.map { "\($0)=\($1)" }).map { strdup($0) }
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer {
-            for text in arguments + variables { free(text) }
-            posix_spawn_file_actions_destroy(&actions)
+        defer { withExtendedLifetime(file) {} }
+        let child: SpawnedProcess
+        do {
+            child = try SpawnedProcess(
+                program, arguments: [program, "--no-password"] + options,
+                environment: inherited + connection.map { "\($0)=\($1)" },
+                descriptors: [stream: .duplicate(file.descriptor)], isolation: .none)
+        } catch {
+            throw CommandError("cannot run \(program): \(CommandError.systemText(error.code)). Install postgresql-client")
         }
-        posix_spawn_file_actions_adddup2(&actions, file.descriptor, stream)
-        var child: pid_t = 0
-        let code = withExtendedLifetime(file) {
-            posix_spawnp(&child, program, &actions, nil, arguments + [nil], variables + [nil])
-        }
-        guard code == 0 else {
-            throw CommandError("cannot run \(program): \(CommandError.systemText(code)). Install postgresql-client")
-        }
-        var status: Int32 = -1
-        while waitpid(child, &status, 0) < 0, errno == EINTR {}
-        guard status == 0 else { throw CommandError("\(program) failed; see its message above") }
+        guard child.wait() else { throw CommandError("\(program) failed; see its message above") }
     }
 }

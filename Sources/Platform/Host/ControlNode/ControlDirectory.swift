@@ -1,6 +1,5 @@
 package import Access
 import Daemon
-import DiskImages
 import Encoding
 import Glibc
 import PlatformKit

@@ -1,5 +1,4 @@
 import Daemon
-import DiskImages
 import Glibc
 
 /// One supervised daemon. It outlives a crash of the node, and the next start finds it by its process id and arguments.

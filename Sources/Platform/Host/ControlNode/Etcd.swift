@@ -1,4 +1,4 @@
-import DiskImages
+import Daemon
 
 /// This node's member of etcd, in which Patroni keeps which PostgreSQL is the primary.
 struct Etcd: Sendable {

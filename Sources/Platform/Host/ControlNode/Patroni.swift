@@ -1,5 +1,4 @@
 import Daemon
-import DiskImages
 import Glibc
 import JSON
 import PlatformKit

@@ -2,7 +2,6 @@ package import Logging
 import PlatformKit
 import Addressing
 import Daemon
-import DiskImages
 import Glibc
 import JSON
 

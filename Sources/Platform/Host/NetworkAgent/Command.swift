@@ -1,4 +1,4 @@
-import DiskImages
+import Daemon
 import Glibc
 
 /// Why the host's network could not be set up.

@@ -1,5 +1,4 @@
 import Daemon
-import DiskImages
 import Glibc
 import LocalNode
 import NBD

@@ -1,3 +1,5 @@
+import Daemon
+
 /// An empty file system or swap area, as the contents of a new disk.
 package struct FileSystemImage: Sendable {
     private let format: String

@@ -1,3 +1,4 @@
+import Daemon
 import JSON
 
 /// `qemu-img` in a child process with limited memory. Formats are always named, never probed.

@@ -1,4 +1,4 @@
-import DiskImages
+import Daemon
 import Glibc
 import Hypervisor
 

@@ -10,8 +10,8 @@ struct DetachedProcess {
     /// Its files are `base.pid` and `base.log`.
     let base: String
 
-    /// `F_OFD_GETLK`, `F_OFD_SETLK` and `POSIX_SPAWN_SETSID`, which Swift's Glibc module hides.
-    private static let (getLock, setLock, newSession): (Int32, Int32, Int32) = (36, 37, 0x80)
+    /// `F_OFD_GETLK` and `F_OFD_SETLK`, which Swift's Glibc module hides.
+    private static let (getLock, setLock): (Int32, Int32) = (36, 37)
 
     var isRunning: Bool {
         let file = open("\(base).pid", O_RDONLY | O_CLOEXEC)
@@ -40,8 +40,13 @@ struct DetachedProcess {
         try FileError.check("truncate", path) { ftruncate(file, 0) }
         // The shell ends at once, so that init adopts the program.
         let shell = ["/bin/sh", "-c", #"cd "$0" || exit; "$@" & echo $! >&3"#, directory]
-        let child = try spawn(shell + arguments, lock: file)
-        while waitpid(child, nil, 0) < 0, errno == EINTR {}
+        try SpawnedProcess(
+            shell[0], arguments: shell + arguments, environment: Self.environment,
+            descriptors: [
+                3: .duplicate(file), 0: .file("/dev/null", flags: O_RDONLY),
+                1: .file("\(base).log", flags: O_WRONLY | O_CREAT | O_TRUNC), 2: .duplicate(1),
+            ], isolation: .detached
+        ).wait()
     }
 
     /// `nil` unless it is running.
@@ -62,35 +67,6 @@ struct DetachedProcess {
         var lock = flock()
         lock.l_type = Int16(F_WRLCK)
         return lock
-    }
-
-    private func spawn(_ arguments: [String], lock: Int32) throws -> pid_t {
-        typealias CloseFrom = @convention(c) (UnsafeMutablePointer<posix_spawn_file_actions_t>, Int32) -> Int32
-        guard let closeFrom = dlsym(nil, "posix_spawn_file_actions_addclosefrom_np") else {
-            throw HypervisorError.unsupported("A hypervisor needs glibc 2.34 or newer.")
-        }
-        var (actions, attributes, signals) = (posix_spawn_file_actions_t(), posix_spawnattr_t(), sigset_t())
-        posix_spawn_file_actions_init(&actions)
-        posix_spawnattr_init(&attributes)
-        defer {
-            posix_spawn_file_actions_destroy(&actions)
-            posix_spawnattr_destroy(&attributes)
-        }
-        posix_spawn_file_actions_adddup2(&actions, lock, 3)
-        posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
-        posix_spawn_file_actions_addopen(&actions, 1, "\(base).log", O_WRONLY | O_CREAT | O_TRUNC, 0o600)
-        posix_spawn_file_actions_adddup2(&actions, 1, 2)
-        // It must not keep this process's listeners and locks.
-        _ = unsafeBitCast(closeFrom, to: CloseFrom.self)(&actions, 4)
-        sigemptyset(&signals)
-        posix_spawnattr_setsigmask(&attributes, &signals)
-        posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | Self.newSession))
-        let (words, environment) = (arguments.map { strdup($0) }, Self.environment.map { strdup($0) })
-        defer { for text in words + environment { free(text) } }
-        var child: pid_t = 0
-        let code = posix_spawn(&child, arguments[0], &actions, &attributes, words + [nil], environment + [nil])
-        guard code == 0 else { throw FileError(operation: "start", path: base, code: code) }
-        return child
     }
 
     /// The node's other variables can hold passwords, or become options of `ringfort volume export`.

@@ -1,4 +1,3 @@
-import DiskImages
 import Daemon
 import Glibc
 import Hypervisor

@@ -73,8 +73,8 @@ struct AttachmentClient {
         let child = try startChild(on: ends[1])
         var response: ExportResponse?
         defer {
-            if response == nil { kill(child, SIGKILL) }
-            while waitpid(child, nil, 0) < 0, errno == EINTR {}
+            if response == nil { kill(child.id, SIGKILL) }
+            child.wait()
         }
         response = try connection.ask(
             request, greetingSeconds: Self.responseTimeoutSeconds, responseSeconds: Self.responseTimeoutSeconds)
@@ -82,20 +82,11 @@ struct AttachmentClient {
     }
 
     /// Closes `socket` in this process. The child inherits the blocked signals, so Ctrl-C does not interrupt it.
-    private func startChild(on socket: Int32) throws -> pid_t {
-        let arguments = (["ringfort"] + childArguments).map { strdup($0) }
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer {
-            for text in arguments { free(text) }
-            posix_spawn_file_actions_destroy(&actions)
-            close(socket)
-        }
-        posix_spawn_file_actions_adddup2(&actions, socket, STDIN_FILENO)
-        var child: pid_t = 0
+    private func startChild(on socket: Int32) throws -> SpawnedProcess {
+        defer { close(socket) }
         // Without the tarball's loader, this names the running program even after an upgrade has replaced its file.
-        let code = posix_spawn(&child, OwnProgram.path, &actions, nil, arguments + [nil], environ)
-        guard code == 0 else { throw FileError(operation: "start", path: "ringfort", code: code) }
-        return child
+        return try SpawnedProcess(
+            OwnProgram.path, arguments: ["ringfort"] + childArguments, environment: ProcessEnvironment.all,
+            descriptors: [STDIN_FILENO: .duplicate(socket)], isolation: .none)
     }
 }

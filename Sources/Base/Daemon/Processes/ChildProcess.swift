@@ -1,4 +1,3 @@
-import Daemon
 import Glibc
 
 /// Another program, started without a shell and with an empty environment. It is killed when this value goes, and also
@@ -19,10 +18,11 @@ package final class ChildProcess {
         }
     }
 
-    private let id: pid_t
+    private let process: SpawnedProcess
     /// Standard output, then standard error.
     private var streams: [Stream]
-    private var exitStatus: Int32?
+    /// `nil` while it runs.
+    private var succeeded: Bool?
 
     private static let maxErrorBytes = 64 << 10
     private static let searchPath = getenv("PATH").map { String(cString: $0) } ?? "/usr/bin:/bin"
@@ -42,36 +42,18 @@ package final class ChildProcess {
             throw error
         }
         defer { close(errors.writer) }
-        var (actions, attributes, signals) = (posix_spawn_file_actions_t(), posix_spawnattr_t(), sigset_t())
-        posix_spawn_file_actions_init(&actions)
-        posix_spawnattr_init(&attributes)
-        defer {
-            posix_spawn_file_actions_destroy(&actions)
-            posix_spawnattr_destroy(&attributes)
-        }
-        posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
-        posix_spawn_file_actions_adddup2(&actions, output.writer, 1)
-        posix_spawn_file_actions_adddup2(&actions, errors.writer, 2)
-        // A child that outlives this process must not keep its listeners and locks.
-        typealias CloseFrom = @convention(c) (UnsafeMutablePointer<posix_spawn_file_actions_t>, Int32) -> Int32
-        if let closeFrom = dlsym(nil, "posix_spawn_file_actions_addclosefrom_np") {
-            _ = unsafeBitCast(closeFrom, to: CloseFrom.self)(&actions, 3)
-        }
-        // Servers block the signals that stop them, and a child would inherit that.
-        sigemptyset(&signals)
-        posix_spawnattr_setsigmask(&attributes, &signals)
-        posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK))
-        let words = (["setpriv", "--pdeathsig", "KILL", "--no-new-privs", "--"] + arguments).map { strdup($0) }
-        let environment = [strdup("PATH=\(Self.searchPath)")]
-        defer { for text in words + environment { free(text) } }
-        var child: pid_t = 0
-        let code = posix_spawnp(&child, "setpriv", &actions, &attributes, words + [nil], environment + [nil])
-        guard code == 0 else {
+        do {
+            process = try SpawnedProcess(
+                "setpriv", arguments: ["setpriv", "--pdeathsig", "KILL", "--no-new-privs", "--"] + arguments,
+                environment: ["PATH=\(Self.searchPath)"],
+                descriptors: [
+                    0: .file("/dev/null", flags: O_RDONLY), 1: .duplicate(output.writer), 2: .duplicate(errors.writer),
+                ], isolation: .isolated)
+        } catch {
             close(output.reader)
             close(errors.reader)
-            throw FileError(operation: "start", path: "setpriv", code: code)
+            throw error
         }
-        id = child
         streams = [
             Stream(descriptor: output.reader, maxBytes: maxOutputBytes),
             Stream(descriptor: errors.reader, maxBytes: Self.maxErrorBytes),
@@ -79,9 +61,9 @@ package final class ChildProcess {
     }
 
     deinit {
-        if exitStatus == nil {
-            kill(id, SIGKILL)
-            while waitpid(id, nil, 0) < 0, errno == EINTR {}
+        if succeeded == nil {
+            kill(process.id, SIGKILL)
+            process.wait()
         }
         for stream in streams { close(stream.descriptor) }
     }
@@ -93,20 +75,16 @@ package final class ChildProcess {
     package var text: String { String(decoding: streams[1].bytes + streams[0].bytes, as: UTF8.self) }
 
     /// Asks the program to stop.
-    package func terminate() { if exitStatus == nil { kill(id, SIGTERM) } }
+    package func terminate() { if succeeded == nil { kill(process.id, SIGTERM) } }
 
     /// Waits up to the given time. Returns whether the program succeeded, or `nil` if it is still running.
     package func wait(milliseconds: Int32) -> Bool? {
         var events = streams.map { pollfd(fd: $0.hasEnded ? -1 : $0.descriptor, events: Int16(POLLIN), revents: 0) }
-        if exitStatus == nil, poll(&events, nfds_t(events.count), milliseconds) > 0 {
+        if succeeded == nil, poll(&events, nfds_t(events.count), milliseconds) > 0 {
             for index in streams.indices where events[index].revents != 0 { streams[index].receive() }
-            if streams.allSatisfy(\.hasEnded) {
-                var status: Int32 = -1
-                while waitpid(id, &status, 0) < 0, errno == EINTR {}
-                exitStatus = status
-            }
+            if streams.allSatisfy(\.hasEnded) { succeeded = process.wait() }
         }
-        return exitStatus.map { $0 == 0 }
+        return succeeded
     }
 
     /// A program that has failed or has not ended in time.
