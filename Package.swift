@@ -95,7 +95,9 @@ let package = Package(
             cSettings: [.unsafeFlags(["-O2"], .when(configuration: .debug))], linkerSettings: [.linkedLibrary("crypto")]),
 
         // Floor 0
-        target("JSON", "Base/JSON", []),
+        target("Faults", "Base/Faults", []),
+        target("JSON", "Base/JSON", ["Encoding", "Faults"]),
+        target("Dates", "Base/Dates", ["Encoding"]),
         target("Encoding", "Base/Encoding", []),
         target("Cryptography", "Base/Cryptography", ["Encoding", "CArgon2", "CCrypto", "CDigest"]),
         // Optimized in debug builds too: without that, a first start spends ten seconds on building its rings.
@@ -124,6 +126,8 @@ let package = Package(
 
         target("ErasureCoding", "ErasureCoding", ["Ring", "StorageWire", "CISAL", nioCore]),
         target("SQL", "Base/SQL", ["JSON", "Daemon", "CSQLite", "CPostgreSQL"]),
+        target("Monitoring", "Base/Monitoring", ["Daemon", "Faults", "JSON", "SQL", logging]),
+        target("RemoteCalls", "Base/RemoteCalls", ["Cryptography", "Daemon", "Faults", "JSON", "Monitoring", "SQL"]),
         target("Messaging", "Base/Messaging", ["JSON", "Daemon", "AMQP", logging]),
 
         target("OVSDB", "Platform/Libraries/OVSDB", ["Daemon", "JSON", "TLS", "CSSL"]),
@@ -149,6 +153,7 @@ let package = Package(
             "PlatformKit", "Platform/Kit",
             [
                 "JSON", "Encoding", "Cryptography", "Access", "Daemon", "SQL", "HTTPServer", nioCore, logging,
+                "Dates", "Faults", "Monitoring", "RemoteCalls",
                 .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
             ]),
         target(

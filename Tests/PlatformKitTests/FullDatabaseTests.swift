@@ -2,6 +2,7 @@ import SQL
 import Testing
 
 @testable import PlatformKit
+@testable import RemoteCalls
 
 struct FullDatabaseTests {
     @Test(arguments: ["database or disk is full", "disk I/O error", "could not extend file: No space left on device"])

@@ -1,6 +1,7 @@
 import JSON
 import Testing
 
+@testable import Monitoring
 @testable import PlatformKit
 
 struct HealthTests {

@@ -2,6 +2,7 @@ import Synchronization
 import Testing
 
 @testable import PlatformKit
+@testable import RemoteCalls
 
 struct NodeCallTests {
     private let table = CallTable()

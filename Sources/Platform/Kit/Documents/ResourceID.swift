@@ -21,8 +21,7 @@ package struct ResourceID<Kind>: RecordID, FieldValue, StoredValue, Comparable, 
 }
 
 /// The primary key of a `Record`, or a value that is compared with one.
-package protocol RecordID: Hashable, Sendable, CustomStringConvertible {
-    init(_ text: String)
+package protocol RecordID: TextKey {
     var sql: SQLValue { get }
 }
 

@@ -80,11 +80,5 @@ extension Fault {
     package static let cancelled = Fault.conflict("The operation was cancelled.")
 }
 
-extension Error {
-    /// Whether it only puts a step off, and does not fail it.
-    package var isInterruption: Bool {
-        let error: any Error = self
-        if let failure = error as? SQLFailure { return failure.kind == .unreachable || failure.kind == .busy }
-        return error as? Fault == .ending || error is Wait || error is Lease.Lost
-    }
-}
+extension Wait: Interruption {}
+extension Lease.Lost: Interruption {}

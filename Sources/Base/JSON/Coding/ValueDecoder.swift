@@ -1,5 +1,5 @@
 import Encoding
-package import JSON
+import Faults
 
 /// Decodes `Decodable` types from request bodies and table rows. Property `volumeID` is read from `volume_id`.
 ///
@@ -132,7 +132,7 @@ extension Set: DecodableCollection where Element: Decodable {
     fileprivate static func decode(from node: Node) throws -> Self { Set(try [Element].decode(from: node)) }
 }
 
-extension Dictionary: DecodableCollection where Key: RecordID, Value: Decodable {
+extension Dictionary: DecodableCollection where Key: TextKey, Value: Decodable {
     fileprivate static func decode(from node: Node) throws -> Self {
         let pairs = try node.required(node.value.members, "object").map {
             (Key($0.name), try node.child($0.value, $0.name).decode(Value.self))
@@ -171,7 +171,7 @@ private struct Members<Key: CodingKey>: KeyedDecodingContainerProtocol {
     func decode<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value {
         let child = try child(key)
         guard node.source == .row, type != String.self, let text = child.value.string,
-            text.hasPrefix("{") || text.hasPrefix("["), !(type is any RecordID.Type)
+            text.hasPrefix("{") || text.hasPrefix("["), !(type is any TextKey.Type)
         else { return try child.decode(type) }
         return try node.child(JSONValue(parsing: Array(text.utf8)), child.path).decode(type)
     }
@@ -197,27 +197,5 @@ extension JSONValue: Decodable {
             throw DecodingError.dataCorrupted(.init(codingPath: [], debugDescription: "not a ValueDecoder"))
         }
         self = node.value
-    }
-}
-
-extension Reply {
-    /// Another service's response, or the member of it with this name, as a typed value.
-    package func read<View: Decodable>(_ type: View.Type = View.self, _ name: String? = nil) throws -> View {
-        let value = name.map { body?[$0] ?? .null } ?? body ?? .null
-        do {
-            return try ValueDecoder.decode(type, from: value, named: name ?? "body", source: .lenientRequest)
-        } catch let fault as Fault {
-            throw Fault(500, "Another service has sent an unexpected response.", detail: "\(type): \(fault.message)")
-        }
-    }
-}
-
-extension Call {
-    /// The object that the body has under `name`, as a typed request.
-    package func decode<Request: Decodable>(
-        _ name: String, as type: Request.Type = Request.self, source: ValueDecoder.Source = .request
-    ) throws -> Request {
-        guard let value = body[name] else { throw Fault.invalid("Invalid input: '\(name)' is a required property.") }
-        return try ValueDecoder.decode(type, from: value, named: name, source: source)
     }
 }

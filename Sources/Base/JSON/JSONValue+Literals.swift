@@ -1,5 +1,3 @@
-package import JSON
-
 // Answers are written down as they look. There is no nil literal: `nil` in a closure would silently become null.
 extension JSONValue: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, ExpressibleByBooleanLiteral,
     ExpressibleByArrayLiteral, ExpressibleByDictionaryLiteral
@@ -25,7 +23,7 @@ extension JSONValue: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, Ex
     }
 
     /// Whether any text in it has U+0000.
-    var hasNUL: Bool {
+    package var hasNUL: Bool {
         switch self {
         case .null, .bool, .integer, .number: false
         case .string(let text): text.utf8.contains(0)

@@ -1,4 +1,4 @@
-import Access
+import Encoding
 
 extension Moment {
     /// Parses an ISO 8601 calendar date with an optional time and zone; `nil` for anything else.
@@ -31,16 +31,6 @@ extension Moment {
         let seconds = date.epochSeconds - Int64(offset)
         // The zone must not move it to a year that cannot be written with four digits.
         return (1...9999).contains(CivilDate(epochSeconds: seconds).year) ? (seconds, microseconds) : nil
-    }
-
-    /// Microseconds since 1970 of a time that names its zone. Without one, a user's local time would be taken for UTC.
-    package static func instant(_ text: String) throws -> Int64 {
-        // Only a text without a zone can be given one.
-        guard let time = parse(text), parse(text + "Z") == nil else {
-            throw Fault.invalid(
-                "The time must be in ISO 8601 with a zone, as in 2030-01-31T14:05:00Z or 2030-01-31T15:05:00+01:00.")
-        }
-        return time.seconds * 1_000_000 + Int64(time.microseconds)
     }
 
     /// Formats a UTC time without a zone, as Keystone does for expiry times: `2026-12-24T10:00:00.000000`.

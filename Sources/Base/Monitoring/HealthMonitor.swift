@@ -69,7 +69,7 @@ package final class HealthMonitor: Sendable {
     /// Turns load balancers away while the APIs still work. It is no finding.
     package func announceStop() { stopping.store(true, ordering: .relaxed) }
 
-    var isStopping: Bool { stopping.load(ordering: .relaxed) }
+    package var isStopping: Bool { stopping.load(ordering: .relaxed) }
 
     package func setCloud(_ stage: Stage) {
         state.withLock { $0.board.cloud = stage }

@@ -1,3 +1,6 @@
+import Faults
+import JSON
+
 /// Something that an operator should know about a store or its cloud, and what to do about it.
 package struct Finding: StoredValue, Equatable {
     package enum Severity: String, StoredValue {

@@ -6,7 +6,7 @@ package enum UUIDText {
     package static func make() -> String { make(high: .random(in: .min ... .max), low: .random(in: .min ... .max)) }
 
     /// The one of version 4 with these random bits.
-    static func make(high: UInt64, low: UInt64) -> String {
+    package static func make(high: UInt64, low: UInt64) -> String {
         let high = high & ~0xF000 | 0x4000
         let low = low & ~(3 << 62) | 1 << 63
         var digits = [high, low].map { half in

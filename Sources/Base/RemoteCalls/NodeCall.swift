@@ -1,5 +1,7 @@
 package import Cryptography
+import Faults
 package import JSON
+import Monitoring
 import SQL
 
 /// A request that one node of a cluster makes of another, or a command of a node.

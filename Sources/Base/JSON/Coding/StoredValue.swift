@@ -1,5 +1,3 @@
-package import JSON
-
 /// A `Codable` value that is kept in a column or in an operation's input, or is part of a response.
 package protocol StoredValue: Codable, Sendable {
     /// What `ValueEncoder` makes of it. Simple types take a shorter way.

@@ -1,8 +1,9 @@
+package import Faults
 import SQL
 
 extension Fault {
     /// The response to an error of a database that has no room; `nil` for any other.
-    static func fullDatabase(_ error: any Error) -> Fault? {
+    package static func fullDatabase(_ error: any Error) -> Fault? {
         guard let message = (error as? SQLFailure)?.message else { return nil }
         if message.contains("database or disk is full") || message.contains("No space left on device") {
             return Fault(507, "The database's disk is full. Free some space on it, and try again.", detail: message)

@@ -1,5 +1,4 @@
 import Encoding
-package import JSON
 
 /// Encodes `Encodable` types as `JSONValue`, in the order of their properties and with names in snake case.
 package enum ValueEncoder {
@@ -23,7 +22,7 @@ private protocol EncodableDictionary {
     func encoded(omittingNil: Bool) -> JSONValue
 }
 
-extension Dictionary: EncodableDictionary where Key: RecordID, Value: Encodable {
+extension Dictionary: EncodableDictionary where Key: TextKey, Value: Encodable {
     fileprivate func encoded(omittingNil: Bool) -> JSONValue {
         let pairs = map { (key: $0.key.description, value: $0.value) }.sorted { $0.key < $1.key }
         return .object(pairs.map { JSONMember($0.key, ValueEncoder.encode($0.value, omittingNil: omittingNil)) })

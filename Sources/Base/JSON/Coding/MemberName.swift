@@ -1,10 +1,17 @@
 /// Coding keys that are spelled as in JSON. All others are converted to snake case.
 package protocol ExactKey: CodingKey {}
 
+/// A string, or an id that is one. It can be the key of a dictionary, and its text is never taken for nested JSON.
+package protocol TextKey: Hashable, Sendable, CustomStringConvertible {
+    init(_ text: String)
+}
+
+extension String: TextKey {}
+
 /// How a property is named in JSON and in SQL.
-enum MemberName {
+package enum MemberName {
     /// `volumeID` becomes `volume_id`.
-    static func snakeCase(_ name: String) -> String {
+    package static func snakeCase(_ name: String) -> String {
         var name = name
         // Every column of every row comes this way, and a plain loop is fast in unoptimized builds too.
         return name.withUTF8 { bytes in
