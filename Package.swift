@@ -111,7 +111,7 @@ let package = Package(
         target("Tar", "Base/Tar", [nioCore]),
         target("XML", "Base/XML", ["CExpat"]),
         target("TLS", "Base/TLS", ["CSSL"]),
-        target("Daemon", "Base/Daemon", ["Encoding", "CKernel", logging]),
+        target("Daemon", "Base/Daemon", ["Encoding", "JSON", "CKernel", logging]),
         target("AMQP", "Base/AMQP", ["Daemon", "CRabbitMQ", "CSSL"]),
 
         // Floor 1
@@ -122,7 +122,7 @@ let package = Package(
         target("HTTPServer", "HTTPServer", ["Encoding", nioCore, nioPosix, logging]),
         target("HTTPClient", "Base/HTTPClient", ["Access", "Daemon", "S3Protocol", "CCurl"]),
         target("Mail", "Base/Mail", ["Daemon", "Encoding", "CCurl"]),
-        target("S3Protocol", "S3Protocol", ["Access", "CCrypto", "CDigest", "CISAL", "XML", "CZlib", nioCore]),
+        target("S3Protocol", "S3Protocol", ["Access", "JSON", "CCrypto", "CDigest", "CISAL", "XML", "CZlib", nioCore]),
 
         target("ErasureCoding", "ErasureCoding", ["Ring", "StorageWire", "CISAL", nioCore]),
         target("SQL", "Base/SQL", ["JSON", "Daemon", "CSQLite", "CPostgreSQL"]),
@@ -421,7 +421,7 @@ let package = Package(
         tests("SimulationTests", ["Simulation", "Proxy", "ProxyRouter"]),
         tests("RingTests", ["Ring"]),
         tests("ErasureCodingTests", ["ErasureCoding", "Ring", "StorageWire", nioCore]),
-        tests("AccessTests", ["Access", "CCrypto", "Daemon"]),
+        tests("AccessTests", ["Access", "JSON", "CCrypto", "Daemon"]),
         tests(
             "NetworkingTests",
             [

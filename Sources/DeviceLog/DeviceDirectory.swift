@@ -122,17 +122,7 @@ struct DeviceDirectory {
 
     /// Keys in this order, so that files can be compared as bytes.
     static func encode(_ identity: DeviceIdentity, format: Int = formatVersion) -> [UInt8] {
-        var escaped = ""
-        for scalar in identity.clusterID.unicodeScalars {
-            switch scalar {
-            case "\"", "\\": escaped += "\\\(scalar)"
-            case "\0"..." ":
-                let digits = String(scalar.value, radix: 16)
-                escaped += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-            default: escaped.unicodeScalars.append(scalar)
-            }
-        }
-        let text = #"{"format": \#(format), "cluster": "\#(escaped)", "device": \#(identity.deviceID)}"#
-        return Array((text + "\n").utf8)
+        let cluster = JSONValue.string(identity.clusterID).text
+        return Array("{\"format\": \(format), \"cluster\": \(cluster), \"device\": \(identity.deviceID)}\n".utf8)
     }
 }

@@ -1,3 +1,4 @@
+import JSON
 import Testing
 
 @testable import Access
@@ -54,16 +55,15 @@ import Testing
         "\"a", "\"\\u12\"", "\"\\ud800x\"", "{\"a\":1,}", "[1 2]", "tru", "01x", "", "{\"a\" 1}", "\"\u{1}\"",
     ])
     func jsonRefuses(_ text: String) {
-        #expect(JSONDocument(parsing: Array(text.utf8)) == nil)
+        #expect((try? JSONValue(document: Array(text.utf8))) == nil)
     }
 
-    @Test func jsonReads() {
-        let parsed = JSONDocument(parsing: Array(#"[null,true,false,-1.5e3,"\b\f\n\r\t\/",{"a":2}]"#.utf8))
-        #expect(
-            parsed
-                == .array([
-                    .null, .bool(true), .bool(false), .number(Array("-1.5e3".utf8)), .string([8, 12, 10, 13, 9, 47]),
-                    .object([(key: Array("a".utf8), value: .number(Array("2".utf8)))]),
-                ]))
+    @Test func jsonReads() throws {
+        let parsed = try JSONValue(document: Array(#"[null,true,false,-1.5,"\b\f\n\r\t\/",{"a":2}]"#.utf8))
+        let expected: [JSONValue] = [
+            .null, .bool(true), .bool(false), .number(-1.5), .string("\u{8}\u{C}\n\r\t/"),
+            .object([JSONMember("a", .integer(2))]),
+        ]
+        #expect(parsed == .array(expected))
     }
 }

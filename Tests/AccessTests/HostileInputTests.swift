@@ -1,3 +1,4 @@
+import JSON
 import Testing
 
 @testable import Access
@@ -33,7 +34,7 @@ import Testing
             if let acl = try? AccountACL(parsing: text) {
                 #expect((try? AccountACL(parsing: acl.text))?.text == acl.text, "seed \(seed)")
             }
-            _ = JSONDocument(parsing: text)
+            _ = try? JSONValue(document: text)
             _ = try? UserFile(parsing: text, clusterKey: clusterKey)
             var users = UserFile(clusterKey: clusterKey)
             _ = try? users.merge(text)

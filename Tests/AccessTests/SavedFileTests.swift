@@ -1,3 +1,4 @@
+import JSON
 import Testing
 
 @testable import Access
@@ -5,7 +6,7 @@ import Testing
 /// JSON, PEM and ACLs as people save and type them.
 @Suite struct SavedFileTests {
     private func jsonProblem(_ text: String) -> String? {
-        do { _ = try JSONDocument(reading: Array(text.utf8)) } catch { return error.description }
+        do { _ = try JSONValue(document: Array(text.utf8)) } catch { return error.description }
         return nil
     }
 
@@ -23,7 +24,7 @@ import Testing
         for file in [Array(text.utf8), Array(("\u{FEFF}" + text).utf8), littleEndian, bigEndian] {
             #expect(SavedText.utf8(file) == Array(text.utf8))
         }
-        #expect(JSONDocument(parsing: Array(littleEndian.dropLast())) == nil)
+        #expect((try? JSONValue(document: Array(littleEndian.dropLast()))) == nil)
     }
 
     @Test(arguments: [
@@ -41,9 +42,10 @@ import Testing
         #expect(jsonProblem(text) == problem)
     }
 
-    @Test(arguments: ["012345678901", "1.10", "+1", ".5", "1.", "1e999"])
-    func numbersKeepTheirText(_ text: String) {
-        #expect(JSONDocument(parsing: Array(text.utf8)) == .number(Array(text.utf8)))
+    @Test(arguments: ["012345678901", "1.10", "+1", ".5", "1.", "1e999", "-0", "12", "1.5"])
+    func numbersKeepTheirText(_ text: String) throws {
+        let value = try JSONValue(document: Array(text.utf8))
+        #expect(value.string ?? value.text == text)
     }
 
     @Test func valuesNestEightDeep() {
@@ -53,7 +55,7 @@ import Testing
 
     @Test func compactingKeepsStrings() {
         let text = #"{ "a b" : [ "c \" d\\" , 1 ] }"# + "\r\n"
-        #expect(JSONDocument.compacted(Array(text.utf8)) == Array(#"{"a b":["c \" d\\",1]}"#.utf8))
+        #expect(JSONValue.compacted(Array(text.utf8)) == Array(#"{"a b":["c \" d\\",1]}"#.utf8))
     }
 
     @Test func pemIsNormalized() {

@@ -1,4 +1,5 @@
 import Access
+import JSON
 import Testing
 
 @testable import S3Protocol
@@ -35,7 +36,7 @@ import Testing
         let text = #"{"Statement":{"Effect":"\#(isDenial ? "Deny" : "Allow")","Action":"s3:*","Resource":"*"}}"#
         let policies = CallerPolicies([], limits: [], denials: [try UserPolicy(Array(text.utf8))])
         #expect(policies?.judge(question()) == (isDenial ? .denied : .silent))
-        let arn = JSONDocument.string(Array("arn:aws:iam::AUTH_lab:user/bea".utf8))
+        let arn = JSONValue.string("arn:aws:iam::AUTH_lab:user/bea")
         #expect(try PolicyPrincipals(arn, not: nil, isDenial: isDenial).match(question().caller) == isDenial)
     }
 }

@@ -1,3 +1,5 @@
+import JSON
+
 /// Access to a whole account (`X-Account-Access-Control`): JSON with the lists `admin`, `read-write` and `read-only`.
 package struct AccountACL: Sendable, Equatable {
     /// The strongest right that a list gives.
@@ -27,15 +29,15 @@ package struct AccountACL: Sendable, Equatable {
         let bytes = Array(value)
         if bytes.isEmpty { return }
         guard bytes.count <= Self.maximumLength,
-            case .object(let members)? = try? JSONDocument(reading: bytes, allowsRepeatedKeys: true)
+            case .object(let members)? = try? JSONValue(document: bytes, allowsRepeatedKeys: true)
         else {
             throw Self.invalid("Syntax error in input ('\(String(decoding: bytes, as: UTF8.self))')", bytes)
         }
-        for (key, _) in members where ![Self.admin, Self.readWrite, Self.readOnly].contains(key) {
+        for key in members.map(\.key) where ![Self.admin, Self.readWrite, Self.readOnly].contains(key) {
             throw Self.invalid("Key \(Self.json(key)) not recognized", bytes)
         }
         var keys = Set<[UInt8]>()
-        for (key, value) in members {
+        for (key, value) in members.map({ ($0.key, $0.value) }) {
             guard keys.insert(key).inserted else { throw Self.invalid("Key \(Self.json(key)) is repeated", bytes) }
             let names = try Self.names(value, key: key, input: bytes)
             switch key {
@@ -71,7 +73,7 @@ package struct AccountACL: Sendable, Equatable {
         return holds(readers) ? .readOnly : nil
     }
 
-    private static func names(_ value: JSONDocument, key: [UInt8], input: [UInt8]) throws(ParseError) -> [[UInt8]] {
+    private static func names(_ value: JSONValue, key: [UInt8], input: [UInt8]) throws(ParseError) -> [[UInt8]] {
         guard case .array(let elements) = value else {
             throw invalid("Value for key \(json(key)) must be a list", input)
         }
@@ -80,7 +82,7 @@ package struct AccountACL: Sendable, Equatable {
             guard case .string(let name) = element else {
                 throw invalid("Elements of \(json(key)) list must be strings", input)
             }
-            names.append(name)
+            names.append(Array(name.utf8))
         }
         return names
     }
@@ -92,20 +94,6 @@ package struct AccountACL: Sendable, Equatable {
 
     /// A JSON string in ASCII.
     private static func json(_ bytes: [UInt8]) -> String {
-        var text = "\""
-        for unit in String(decoding: bytes, as: UTF8.self).utf16 {
-            switch unit {
-            case 0x22: text += "\\\""
-            case 0x5C: text += "\\\\"
-            case 0x0A: text += "\\n"
-            case 0x0D: text += "\\r"
-            case 0x09: text += "\\t"
-            case 0x20...0x7E: text.unicodeScalars.append(Unicode.Scalar(UInt8(unit)))
-            default:
-                let digits = String(unit, radix: 16)
-                text += "\\u" + String(repeating: "0", count: 4 - digits.utf8.count) + digits
-            }
-        }
-        return text + "\""
+        String(decoding: JSONValue.string(String(decoding: bytes, as: UTF8.self)).bytes(in: .compactASCII), as: UTF8.self)
     }
 }

@@ -1,3 +1,5 @@
+import JSON
+
 /// Buckets' rules outlive their authors, so a removed user's line says whether a `Deny` was removed with them.
 extension UserFile {
     /// Whether the policies of this `account:name` had a `Deny` when the user or role was removed or renamed.
@@ -11,18 +13,17 @@ extension UserFile {
 extension NamedPolicy {
     /// A policy that cannot be read may deny anything.
     fileprivate var mayDeny: Bool {
-        (try? JSONDocument(reading: document, allowsRepeatedKeys: true)).map(Self.hasDenial) ?? true
+        (try? JSONValue(document: document, allowsRepeatedKeys: true)).map(Self.hasDenial) ?? true
     }
 
-    private static func hasDenial(in document: JSONDocument) -> Bool {
+    private static func hasDenial(in document: JSONValue) -> Bool {
         switch document {
         case .array(let elements): elements.contains(where: hasDenial)
         case .object(let members):
             members.contains { member in
-                member.key.elementsEqual("Effect".utf8)
-                    ? member.value != .string(Array("Allow".utf8)) : hasDenial(in: member.value)
+                member.name == "Effect" ? member.value != .string("Allow") : hasDenial(in: member.value)
             }
-        case .null, .bool, .number, .string: false
+        case .null, .bool, .integer, .number, .string: false
         }
     }
 }

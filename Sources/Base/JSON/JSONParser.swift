@@ -6,14 +6,14 @@ extension JSONValue {
 
     /// Reads one JSON text (RFC 8259). The caller bounds its length; depth and number of values are bounded here.
     package init(parsing bytes: some Collection<UInt8>, depthLimit: Int = Self.depthLimit) throws(JSONError) {
-        var parser = JSONParser<ValueBuilder>(bytes: Array(bytes), depthLimit: depthLimit)
+        var parser = JSONParser(bytes: Array(bytes), depthLimit: depthLimit)
         self = try parser.document()
     }
 }
 
 /// Reads a JSON array one element after the other, so that only one of them is in memory as values.
 package struct JSONElements: Sendable {
-    private var parser: JSONParser<ValueBuilder>
+    private var parser: JSONParser
     private var isFirst = true
     private var isOver = false
 
@@ -40,15 +40,16 @@ package struct JSONElements: Sendable {
     }
 }
 
-/// Reads a JSON text (RFC 8259) into the values that `Builder` makes.
-package struct JSONParser<Builder: JSONBuilder>: Sendable {
+/// Reads a JSON text (RFC 8259).
+package struct JSONParser: Sendable {
     let bytes: [UInt8]
     let depthLimit: Int
     var offset = 0
     var values = 0
     /// Whether an object may have the same name twice.
     package var allowsRepeatedNames = true
-    /// Whether numbers may also have the forms `+1`, `.5` and `1.`.
+    /// Whether numbers may also have the forms `+1`, `.5` and `1.`. A number that would be written differently,
+    /// such as `1.10` or `007`, is then read as a string, because a policy's conditions compare its spelling.
     package var allowsLooseNumbers = false
 
     package init(bytes: [UInt8], depthLimit: Int = JSONValue.depthLimit) {
@@ -59,7 +60,7 @@ package struct JSONParser<Builder: JSONBuilder>: Sendable {
     }
 
     /// Reads the whole text as one value.
-    package mutating func document() throws(JSONError) -> Builder.Value {
+    package mutating func document() throws(JSONError) -> JSONValue {
         let result = try value(depth: 0)
         try expectEnd()
         return result
@@ -89,7 +90,7 @@ package struct JSONParser<Builder: JSONBuilder>: Sendable {
         return true
     }
 
-    mutating func value(depth: Int) throws(JSONError) -> Builder.Value {
+    mutating func value(depth: Int) throws(JSONError) -> JSONValue {
         values += 1
         guard depth <= depthLimit else { throw error(.nestedTooDeeply) }
         guard values <= JSONValue.valueLimit else { throw error(.tooManyValues) }
@@ -98,27 +99,27 @@ package struct JSONParser<Builder: JSONBuilder>: Sendable {
         switch bytes[offset] {
         case UInt8(ascii: "{"): return try object(depth: depth)
         case UInt8(ascii: "["): return try array(depth: depth)
-        case UInt8(ascii: "\""): return Builder.string(try string())
-        case UInt8(ascii: "t"): return try word("true", Builder.bool(true))
-        case UInt8(ascii: "f"): return try word("false", Builder.bool(false))
-        case UInt8(ascii: "n"): return try word("null", Builder.null)
+        case UInt8(ascii: "\""): return .string(try string())
+        case UInt8(ascii: "t"): return try word("true", .bool(true))
+        case UInt8(ascii: "f"): return try word("false", .bool(false))
+        case UInt8(ascii: "n"): return try word("null", .null)
         default: return try number()
         }
     }
 
-    private mutating func word(_ word: StaticString, _ value: Builder.Value) throws(JSONError) -> Builder.Value {
+    private mutating func word(_ word: StaticString, _ value: JSONValue) throws(JSONError) -> JSONValue {
         let matches = word.withUTF8Buffer { bytes[offset...].starts(with: $0) }
         guard matches else { throw error(.notAValue) }
         offset += word.utf8CodeUnitCount
         return value
     }
 
-    private mutating func object(depth: Int) throws(JSONError) -> Builder.Value {
+    private mutating func object(depth: Int) throws(JSONError) -> JSONValue {
         offset += 1
-        var members = [Builder.Member]()
+        var members = [JSONMember]()
         var names = Set<[UInt8]>()
         skipSpace()
-        if take(UInt8(ascii: "}")) { return Builder.object(members) }
+        if take(UInt8(ascii: "}")) { return .object(members) }
         while true {
             skipSpace()
             guard offset < bytes.count, bytes[offset] == UInt8(ascii: "\"") else { throw error(.expectedName) }
@@ -129,22 +130,22 @@ package struct JSONParser<Builder: JSONBuilder>: Sendable {
             }
             skipSpace()
             guard take(UInt8(ascii: ":")) else { throw error(.expectedColon) }
-            members.append(Builder.member(name, try value(depth: depth + 1)))
+            members.append(JSONMember(name, try value(depth: depth + 1)))
             skipSpace()
-            if take(UInt8(ascii: "}")) { return Builder.object(members) }
+            if take(UInt8(ascii: "}")) { return .object(members) }
             guard take(UInt8(ascii: ",")) else { throw error(.expectedObjectEnd) }
         }
     }
 
-    private mutating func array(depth: Int) throws(JSONError) -> Builder.Value {
+    private mutating func array(depth: Int) throws(JSONError) -> JSONValue {
         offset += 1
-        var elements = [Builder.Value]()
+        var elements = [JSONValue]()
         skipSpace()
-        if take(UInt8(ascii: "]")) { return Builder.array(elements) }
+        if take(UInt8(ascii: "]")) { return .array(elements) }
         while true {
             elements.append(try value(depth: depth + 1))
             skipSpace()
-            if take(UInt8(ascii: "]")) { return Builder.array(elements) }
+            if take(UInt8(ascii: "]")) { return .array(elements) }
             guard take(UInt8(ascii: ",")) else { throw error(.expectedArrayEnd) }
         }
     }
@@ -223,12 +224,13 @@ package struct JSONParser<Builder: JSONBuilder>: Sendable {
         guard offset > start else { throw error(.notAValue) }
     }
 
-    private mutating func number() throws(JSONError) -> Builder.Value {
+    private mutating func number() throws(JSONError) -> JSONValue {
         let start = offset
         if allowsLooseNumbers { try skipLooseNumber() } else { try skipNumber() }
-        guard let number = Builder.number(String(decoding: bytes[start..<offset], as: UTF8.self)) else {
-            throw error(.numberOutOfRange)
-        }
+        let text = String(decoding: bytes[start..<offset], as: UTF8.self)
+        let number = Int(text).map(JSONValue.integer) ?? Double(text).flatMap { $0.isFinite ? .number($0) : .none }
+        if allowsLooseNumbers, number?.text != text { return .string(text) }
+        guard let number else { throw error(.numberOutOfRange) }
         return number
     }
 

@@ -1,4 +1,5 @@
 internal import Access
+internal import JSON
 
 /// What somebody lets others upload by a form, and until when.
 ///
@@ -37,16 +38,16 @@ package struct PostPolicy: Equatable, Sendable {
     /// - Throws: `InvalidPolicyDocument`
     package init(base64 text: [UInt8]) throws(S3Error) {
         guard text.count <= PostForm.limit, let bytes = ByteText.bytes(base64: text),
-            case .object(let members) = JSONDocument(parsing: bytes)
+            let document = try? JSONValue(document: bytes), case .object = document
         else { throw Self.invalid("Invalid JSON.") }
-        guard case .string(let date) = members.first(where: { $0.key.elementsEqual("expiration") })?.value else {
+        guard let date = document["expiration"]?.string.map({ Array($0.utf8) }) else {
             throw Self.invalid("Policy missing expiration.")
         }
         guard date.count > 10, let seconds = Moment.seconds(date) else {
             throw Self.invalid("Invalid 'expiration' value.")
         }
         expiration = seconds
-        guard case .array(let conditions) = members.first(where: { $0.key.elementsEqual("conditions") })?.value else {
+        guard let conditions = document["conditions"]?.array else {
             throw Self.invalid("Policy missing conditions.")
         }
         for condition in conditions { try append(condition) }
@@ -91,23 +92,23 @@ package struct PostPolicy: Equatable, Sendable {
 }
 
 extension PostPolicy {
-    private mutating func append(_ condition: JSONDocument) throws(S3Error) {
+    private mutating func append(_ condition: JSONValue) throws(S3Error) {
         switch condition {
         case .object(let members):
             guard members.count == 1, case .string(let value) = members[0].value else {
                 throw Self.invalid("Invalid Simple-Condition: each has one name and one text.")
             }
-            append(members[0].key, value, isPrefix: false)
+            append(members[0].key, Array(value.utf8), isPrefix: false)
         case .array(let elements):
             guard elements.count == 3, case .string(let name) = elements[0] else {
                 throw Self.invalid("Invalid Condition: each has an operator and two arguments.")
             }
-            try append(name.lowercased, elements[1], elements[2])
-        case .null, .bool, .number, .string: throw Self.invalid("Invalid Condition.")
+            try append(Array(name.utf8).lowercased, elements[1], elements[2])
+        case .null, .bool, .integer, .number, .string: throw Self.invalid("Invalid Condition.")
         }
     }
 
-    private mutating func append(_ name: [UInt8], _ first: JSONDocument, _ second: JSONDocument) throws(S3Error) {
+    private mutating func append(_ name: [UInt8], _ first: JSONValue, _ second: JSONValue) throws(S3Error) {
         if name.elementsEqual("content-length-range") {
             guard let least = Self.length(first), let most = Self.length(second) else {
                 throw Self.invalid("Invalid content-length-range.")
@@ -117,9 +118,9 @@ extension PostPolicy {
         }
         let isPrefix = name.elementsEqual("starts-with")
         guard isPrefix || name.elementsEqual("eq"), case .string(let field) = first, case .string(let value) = second,
-            field.first == UInt8(ascii: "$")
+            field.utf8.first == UInt8(ascii: "$")
         else { throw Self.invalid("Invalid Condition.") }
-        append(Array(field.dropFirst()), value, isPrefix: isPrefix)
+        append(Array(field.utf8.dropFirst()), Array(value.utf8), isPrefix: isPrefix)
     }
 
     private mutating func append(_ field: [UInt8], _ value: [UInt8], isPrefix: Bool) {
@@ -128,10 +129,7 @@ extension PostPolicy {
     }
 
     /// A number, or the digits of one.
-    private static func length(_ value: JSONDocument) -> UInt64? {
-        switch value {
-        case .number(let text), .string(let text): UInt64(String(decoding: text, as: UTF8.self))
-        case .null, .bool, .array, .object: nil
-        }
+    private static func length(_ value: JSONValue) -> UInt64? {
+        UInt64(value.string ?? value.text)
     }
 }

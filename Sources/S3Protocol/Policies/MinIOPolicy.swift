@@ -1,4 +1,5 @@
 internal import Access
+internal import JSON
 
 /// Rewrites a policy that was written for MinIO, so that it means the same under Amazon's rules, which apply here.
 ///
@@ -6,14 +7,14 @@ internal import Access
 /// nothing. What is too long or no policy comes back as it is, for `UserPolicy` or `BucketPolicy` to refuse.
 package enum MinIOPolicy {
     /// The `Id` of a user's translated policy. Unlike a new action, it leaves the policy readable for `mc`.
-    static var mark: JSONDocument { .string(Array("from-MinIO".utf8)) }
+    static var mark: JSONValue { .string("from-MinIO") }
 
     /// For a user, a group, an access key or a managed policy.
     package static func translate(userPolicy text: [UInt8]) -> [UInt8] {
         var names: Set<[UInt8]> = []
         return translate(text, id: mark) { statement in
             statement["Principal"] = nil
-            if case .string(let name)? = statement["Sid"], !name.isEmpty, !names.insert(name).inserted {
+            if case .string(let name)? = statement["Sid"], !name.isEmpty, !names.insert(Array(name.utf8)).inserted {
                 statement["Sid"] = nil
             }
             statement.addImpliedActions()
@@ -60,17 +61,17 @@ package enum MinIOPolicy {
         ("DeleteObjectTagging", "DeleteObjectVersionTagging"),
     ]
 
-    private static func translate(_ text: [UInt8], id: JSONDocument?, _ change: (inout MinIOFields) -> Void) -> [UInt8]
+    private static func translate(_ text: [UInt8], id: JSONValue?, _ change: (inout MinIOFields) -> Void) -> [UInt8]
     {
-        guard JSONDocument.compacted(text).count <= BucketPolicy.limit, let json = JSONDocument(parsing: text),
+        guard JSONValue.compacted(text).count <= BucketPolicy.limit, let json = try? JSONValue(document: text),
             var document = MinIOFields(json)
         else { return text }
-        if document["Version"] == .string([]) { document["Version"] = nil }
+        if document["Version"] == .string("") { document["Version"] = nil }
         if let id {
             document["ID"] = nil
             document["Id"] = id
         }
-        func translated(_ element: JSONDocument) -> JSONDocument {
+        func translated(_ element: JSONValue) -> JSONValue {
             guard var statement = MinIOFields(element) else { return element }
             change(&statement)
             return .object(statement.members)
@@ -80,43 +81,40 @@ package enum MinIOPolicy {
         } else if let element = document["Statement"] {
             document["Statement"] = translated(element)
         }
-        let result = JSONDocument.object(document.members)
-        return result == json ? text : result.encoded
+        let result = JSONValue.object(document.members)
+        return result == json ? text : result.bytes(in: .compact)
     }
 }
 
 /// A policy or one of its statements, while it is translated.
 private struct MinIOFields {
-    typealias Member = (key: [UInt8], value: JSONDocument)
-
-    private static let names: [[UInt8]] = [
+    private static let names = [
         "Version", "Statement", "Sid", "Effect", "Principal", "Action", "NotAction", "Resource", "NotResource",
         "Condition",
-    ].map { (name: String) in Array(name.utf8) }
+    ]
 
-    private(set) var members: [Member] = []
+    private(set) var members: [JSONMember] = []
 
     /// MinIO reads names in any case, and takes `null` and an empty list for no value.
-    init?(_ json: JSONDocument) {
+    init?(_ json: JSONValue) {
         guard case .object(let given) = json else { return nil }
-        for (key, value) in given where value != .null && value != .array([]) {
-            let name = Self.names.first { $0.lowercased == key.lowercased } ?? key
-            guard !members.contains(where: { $0.key == name }) else { return nil }
-            members.append((name, value))
+        for member in given where member.value != .null && member.value != .array([]) {
+            let name = Self.names.first { Array($0.utf8).lowercased == member.key.lowercased } ?? member.name
+            guard self[name] == nil else { return nil }
+            members.append(JSONMember(name, member.value))
         }
     }
 
-    subscript(_ name: String) -> JSONDocument? {
-        get { members.first { $0.key == Array(name.utf8) }?.value }
+    subscript(_ name: String) -> JSONValue? {
+        get { members.first { $0.name.utf8.elementsEqual(name.utf8) }?.value }
         set {
-            let key = Array(name.utf8)
-            let index = members.firstIndex { $0.key == key }
+            let index = members.firstIndex { $0.name == name }
             if let index { members.remove(at: index) }
-            if let newValue { members.insert((key, newValue), at: index ?? members.count) }
+            if let newValue { members.insert(JSONMember(name, newValue), at: index ?? members.count) }
         }
     }
 
-    private var isDenial: Bool { self["Effect"] == .string(Array("Deny".utf8)) }
+    private var isDenial: Bool { self["Effect"] == .string("Deny") }
 
     /// Whether a longer list of actions or resources makes the policy allow less.
     func restricts(_ field: String) -> Bool { isDenial == (self[field] != nil) }
@@ -126,7 +124,7 @@ private struct MinIOFields {
         let name = self[field] == nil ? "Not" + field : field
         guard let old = self[name]?.strings else { return }
         let new = change(old)
-        if new != old { self[name] = JSONDocument(strings: new) }
+        if new != old { self[name] = JSONValue(strings: new) }
     }
 
     // MARK: Actions and resources
@@ -177,10 +175,10 @@ private struct MinIOFields {
         let services = Set(actions.map { (action: String) in String(action.prefix { $0 != ":" }) })
         if services == ["admin"] {
             self["NotResource"] = nil
-            self["Resource"] = JSONDocument(strings: ["arn:aws:s3:::*"])
+            self["Resource"] = JSONValue(strings: ["arn:aws:s3:::*"])
         } else if services.isSubset(of: ["admin", "kms", "sts"]), self["Resource"] == nil, self["NotResource"] == nil {
             // `sts:*` on everything would let the user assume roles.
-            self["Resource"] = JSONDocument(strings: [isDenial ? "*" : "arn:minio:::*"])
+            self["Resource"] = JSONValue(strings: [isDenial ? "*" : "arn:minio:::*"])
         }
     }
 
@@ -203,7 +201,7 @@ private struct MinIOFields {
     /// MinIO applies a bucket's policy only to anonymous requests, so it grants a named user nothing. Such a name
     /// becomes that of a service, which nobody is. A denial binds the account's user of that name.
     mutating func translatePrincipals(account: [UInt8]) {
-        guard case .object(let kinds)? = self["Principal"], kinds.count == 1, kinds[0].key.elementsEqual("AWS"),
+        guard case .object(let kinds)? = self["Principal"], kinds.count == 1, kinds[0].name == "AWS",
             let names = kinds[0].value.strings
         else { return }
         let (withoutAccount, ownAccount) = ("arn:aws:iam:::user/", String(decoding: account, as: UTF8.self))
@@ -221,9 +219,9 @@ private struct MinIOFields {
             }
             foreign = []
         }
-        var principals: [Member] = []
-        if !own.isEmpty { principals.append((Array("AWS".utf8), JSONDocument(strings: own))) }
-        if !foreign.isEmpty { principals.append((Array("Service".utf8), JSONDocument(strings: foreign))) }
+        var principals: [JSONMember] = []
+        if !own.isEmpty { principals.append(JSONMember("AWS", JSONValue(strings: own))) }
+        if !foreign.isEmpty { principals.append(JSONMember("Service", JSONValue(strings: foreign))) }
         self["Principal"] = .object(principals)
     }
 
@@ -232,7 +230,7 @@ private struct MinIOFields {
             var keys = MinIOFields(operators["StringEquals"] ?? .object([])),
             !keys.members.contains(where: { $0.key.lowercased.elementsEqual("aws:principaltype") })
         else { return }
-        keys["aws:PrincipalType"] = JSONDocument(strings: ["Anonymous"])
+        keys["aws:PrincipalType"] = JSONValue(strings: ["Anonymous"])
         operators["StringEquals"] = .object(keys.members)
         self["Condition"] = .object(operators.members)
     }
@@ -306,21 +304,20 @@ private struct MinIOFields {
             }
         }
         guard case .object(let operators)? = self["Condition"] else { return unavailable }
-        var conditions: [(name: [UInt8], keys: [Member])] = []
-        func add(_ name: [UInt8], _ key: String, _ values: JSONDocument) {
-            let member: Member = (Array(key.utf8), values)
+        var conditions: [(name: String, keys: [JSONMember])] = []
+        func add(_ name: String, _ key: String, _ values: JSONValue) {
+            let member = JSONMember(key, values)
             guard let index = conditions.firstIndex(where: { $0.name == name }) else {
                 return conditions.append((name, [member]))
             }
-            if !conditions[index].keys.contains(where: { $0.key == member.key && $0.value == values }) {
+            if !conditions[index].keys.contains(where: { $0.key == member.key && $0.value.encoded == values.encoded }) {
                 conditions[index].keys.append(member)
             }
         }
-        for (name, keys) in operators {
+        for (name, keys) in operators.map({ ($0.name, $0.value) }) {
             guard case .object(let keys) = keys else { return unavailable }
-            for (bytes, given) in keys {
-                let key = String(decoding: bytes, as: UTF8.self)
-                var isAvailable = !Self.isUnavailable(key, ofUser: ofUser) && !name.elementsEqual("BinaryEquals")
+            for (key, given) in keys.map({ ($0.name, $0.value) }) {
+                var isAvailable = !Self.isUnavailable(key, ofUser: ofUser) && name != "BinaryEquals"
                 var values = given
                 if let old = given.strings {
                     let new = old.map { value in
@@ -329,48 +326,23 @@ private struct MinIOFields {
                             return "${\(Self.renamed(variable, ofUser: ofUser))}"
                         }
                     }
-                    if new != old { values = JSONDocument(strings: new) }
+                    if new != old { values = JSONValue(strings: new) }
                 }
                 if !isAvailable { unavailable.append("the condition on " + key) }
                 if isAvailable {
                     add(name, Self.renamed(key, ofUser: ofUser), values)
                 } else if !isDenial {
-                    add(Array("Null".utf8), Self.absent + key, JSONDocument(strings: ["false"]))
+                    add("Null", Self.absent + key, JSONValue(strings: ["false"]))
                 }
             }
         }
-        self["Condition"] = .object(conditions.map { condition -> Member in (condition.name, .object(condition.keys)) })
+        self["Condition"] = .object(conditions.map { JSONMember($0.name, .object($0.keys)) })
         return unavailable
     }
 }
 
-extension JSONDocument {
-    fileprivate init(strings: [String]) { self = .array(strings.map { JSONDocument.string(Array($0.utf8)) }) }
+extension JSONValue {
+    fileprivate init(strings: [String]) { self = .array(strings.map { JSONValue.string($0) }) }
 
     fileprivate var strings: [String]? { texts?.map { String(decoding: $0, as: UTF8.self) } }
-
-    /// Without white space.
-    fileprivate var encoded: [UInt8] {
-        func list(_ parts: [[UInt8]], _ open: String, _ close: String) -> [UInt8] {
-            let joined = Array(parts.joined(separator: ",".utf8))
-            return Array(open.utf8) + joined + Array(close.utf8)
-        }
-        switch self {
-        case .null: return Array("null".utf8)
-        case .bool(let value): return Array("\(value)".utf8)
-        case .number(let text): return text
-        case .string(let text):
-            let escaped = text.flatMap { (byte: UInt8) -> [UInt8] in
-                if byte < 32 { return Array(((byte < 16 ? "\\u000" : "\\u00") + String(byte, radix: 16)).utf8) }
-                return "\"\\".utf8.contains(byte) ? [UInt8(ascii: "\\"), byte] : [byte]
-            }
-            return list([escaped], "\"", "\"")
-        case .array(let elements): return list(elements.map(\.encoded), "[", "]")
-        case .object(let members):
-            let pairs = members.map { member -> [UInt8] in
-                JSONDocument.string(member.key).encoded + [UInt8(ascii: ":")] + member.value.encoded
-            }
-            return list(pairs, "{", "}")
-        }
-    }
 }

@@ -1,4 +1,5 @@
 internal import Access
+internal import JSON
 
 /// What has to be true of a request for a statement to count.
 ///
@@ -64,25 +65,24 @@ struct PolicyCondition: Sendable {
     private static let stepsPerByte = 8
 
     /// - Throws: `MalformedPolicy`
-    static func all(_ document: JSONDocument?, allowsClaims: Bool = false) throws(S3Error) -> [PolicyCondition] {
+    static func all(_ document: JSONValue?, allowsClaims: Bool = false) throws(S3Error) -> [PolicyCondition] {
         guard let document else { return [] }
         guard case .object(let operators) = document else {
             throw BucketPolicy.malformed("Invalid condition: Condition must be an object")
         }
         var conditions: [PolicyCondition] = []
-        for (name, keys) in operators {
-            guard case .object(let keys) = keys else {
-                throw BucketPolicy.malformed("Invalid condition: \(SavedText.quoted(name)) must be an object")
+        for group in operators {
+            guard case .object(let keys) = group.value else {
+                throw BucketPolicy.malformed("Invalid condition: \(SavedText.quoted(group.key)) must be an object")
             }
-            for (key, values) in keys {
-                let name = String(decoding: name, as: UTF8.self)
-                conditions.append(try PolicyCondition(name, key, values, allowsClaims: allowsClaims))
+            for member in keys {
+                conditions.append(try PolicyCondition(group.name, member.key, member.value, allowsClaims: allowsClaims))
             }
         }
         return conditions
     }
 
-    private init(_ name: String, _ key: [UInt8], _ values: JSONDocument, allowsClaims: Bool) throws(S3Error) {
+    private init(_ name: String, _ key: [UInt8], _ values: JSONValue, allowsClaims: Bool) throws(S3Error) {
         var name = name[...]
         func take(prefix: String) -> Bool {
             guard name.hasPrefix(prefix) else { return false }
@@ -287,12 +287,12 @@ struct PolicyCondition: Sendable {
     }
 }
 
-extension JSONDocument {
+extension JSONValue {
     /// Texts, numbers and truth values, as texts.
     fileprivate var scalars: [[UInt8]]? {
         switch self {
-        case .string(let text), .number(let text): return [text]
-        case .bool(let value): return [Array("\(value)".utf8)]
+        case .string(let text): return [Array(text.utf8)]
+        case .bool, .integer, .number: return [encoded]
         case .array(let elements):
             let scalars = elements.compactMap { element -> [UInt8]? in
                 if case .array = element { return nil }

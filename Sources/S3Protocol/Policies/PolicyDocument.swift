@@ -1,4 +1,5 @@
 internal import Access
+internal import JSON
 
 /// The statements of a bucket, user or trust policy.
 ///
@@ -28,15 +29,15 @@ struct PolicyDocument: Sendable {
     init(
         _ text: [UInt8], hasNames: Bool = false, parse: (PolicyStatement.Members) throws(S3Error) -> PolicyStatement
     ) throws(S3Error) {
-        let json: JSONDocument
-        do { json = try JSONDocument(reading: text, allowsRepeatedKeys: true) } catch {
+        let json: JSONValue
+        do { json = try JSONValue(document: text, allowsRepeatedKeys: true) } catch {
             throw BucketPolicy.malformed("Policies must be valid JSON: \(error)")
         }
         guard case .object(let members) = json else { throw BucketPolicy.malformed("A policy must be a JSON object") }
         let repeats = json.maxKeyOccurrences - 1
         statements = try Self.statements(repeats > 0 ? json.keeping(occurrence: repeats) : json, hasNames, parse)
         if repeats > 0 {
-            do { _ = try JSONDocument(reading: text) } catch { problem = "Invalid policy: \(error)" }
+            do { _ = try JSONValue(document: text) } catch { problem = "Invalid policy: \(error)" }
             for index in 0..<min(repeats, Self.maxOtherReadings) {
                 otherReadings.append((try? Self.statements(json.keeping(occurrence: index), hasNames, parse)) ?? [])
             }
@@ -50,22 +51,22 @@ struct PolicyDocument: Sendable {
     }
 
     /// Whether an unknown field could be a misplaced condition or denial, and not just a comment.
-    private static func mayRestrict(_ key: [UInt8], _ value: JSONDocument) -> Bool {
+    private static func mayRestrict(_ key: [UInt8], _ value: JSONValue) -> Bool {
         value.texts == nil || statementFields.contains(key.lowercased)
     }
 
     private static func statements(
-        _ json: JSONDocument, _ hasNames: Bool, _ parse: (PolicyStatement.Members) throws(S3Error) -> PolicyStatement
+        _ json: JSONValue, _ hasNames: Bool, _ parse: (PolicyStatement.Members) throws(S3Error) -> PolicyStatement
     ) throws(S3Error) -> [PolicyStatement] {
         guard case .object(let members) = json else { return [] }
         let document = PolicyStatement.Members(members: members)
         if let version = document["Version"] {
-            let known = ["2012-10-17", "2008-10-17"].map { JSONDocument.string(Array($0.utf8)) }
+            let known = ["2012-10-17", "2008-10-17"].map { JSONValue.string($0) }
             guard known.contains(version) else {
                 throw BucketPolicy.malformed("The policy must contain a valid version string: 2012-10-17 or 2008-10-17")
             }
         }
-        let elements: [JSONDocument] =
+        let elements: [JSONValue] =
             switch document["Statement"] {
             case .array(let elements): elements
             case .object(let members): [.object(members)]
@@ -80,7 +81,7 @@ struct PolicyDocument: Sendable {
         for element in elements {
             guard case .object(let members) = element else { throw BucketPolicy.malformed("A statement is an object") }
             let statement = PolicyStatement.Members(members: members)
-            if hasNames, case .string(let name) = statement["Sid"], !name.isEmpty, !names.insert(name).inserted {
+            if hasNames, case .string(let name) = statement["Sid"], !name.isEmpty, !names.insert(Array(name.utf8)).inserted {
                 throw BucketPolicy.malformed("Statement IDs (SID) in a single policy must be unique")
             }
             statements.append(try parse(statement))
@@ -91,7 +92,7 @@ struct PolicyDocument: Sendable {
     /// Returns the text in UTF-8 without a byte order mark, and without white space if it is too long otherwise.
     static func fitted(_ text: [UInt8], into limit: Int) -> [UInt8] {
         let text = SavedText.utf8(text)
-        return text.count <= limit ? text : JSONDocument.compacted(text)
+        return text.count <= limit ? text : JSONValue.compacted(text)
     }
 
     func judge(_ question: PolicyQuestion) -> PolicyVerdict {

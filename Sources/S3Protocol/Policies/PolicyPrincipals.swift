@@ -1,4 +1,5 @@
 package import Access
+internal import JSON
 
 /// Who asks, as policies name him.
 package struct PolicyCaller: Sendable {
@@ -125,7 +126,7 @@ struct PolicyPrincipals: Sendable {
 
     /// - Parameter allowsFederated: only trust policies can name OpenID Connect providers.
     init(
-        _ plain: JSONDocument?, not inverse: JSONDocument?, isDenial: Bool, allowsFederated: Bool = false
+        _ plain: JSONValue?, not inverse: JSONValue?, isDenial: Bool, allowsFederated: Bool = false
     ) throws(S3Error) {
         guard let document = plain ?? inverse, (plain == nil) != (inverse == nil) else {
             throw BucketPolicy.malformed("Missing required field Principal")
@@ -138,11 +139,11 @@ struct PolicyPrincipals: Sendable {
         self.isDenial = isDenial
         var principals: [Principal] = []
         switch document {
-        case .string(let text): principals.append(try Self.principal(text))
+        case .string(let text): principals.append(try Self.principal(Array(text.utf8)))
         case .object(let members):
-            for (kind, value) in members {
-                guard let texts = value.texts else { throw BucketPolicy.malformed("Invalid principal in policy") }
-                switch String(decoding: kind, as: UTF8.self) {
+            for kind in members {
+                guard let texts = kind.value.texts else { throw BucketPolicy.malformed("Invalid principal in policy") }
+                switch kind.name {
                 case "AWS", "CanonicalUser": for text in texts { principals.append(try Self.principal(text)) }
                 case "Service": principals += texts.map { .service($0) }
                 case "Federated" where allowsFederated:
@@ -154,7 +155,7 @@ struct PolicyPrincipals: Sendable {
                         }
                         principals.append(.federated(provider))
                     }
-                default: throw BucketPolicy.malformed("Invalid principal in policy: \(SavedText.quoted(kind))")
+                default: throw BucketPolicy.malformed("Invalid principal in policy: \(SavedText.quoted(kind.key))")
                 }
             }
         default: throw BucketPolicy.malformed("Invalid principal in policy")

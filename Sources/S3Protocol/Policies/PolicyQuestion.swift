@@ -1,4 +1,5 @@
 internal import Access
+internal import JSON
 
 /// What a policy says of a request.
 package enum PolicyVerdict: Sendable {
@@ -91,9 +92,9 @@ package struct PolicyQuestion {
 struct PolicyStatement: Sendable {
     /// The fields of a JSON object.
     struct Members {
-        let members: [(key: [UInt8], value: JSONDocument)]
+        let members: [JSONMember]
 
-        subscript(_ name: String) -> JSONDocument? { members.first { $0.key == Array(name.utf8) }?.value }
+        subscript(_ name: String) -> JSONValue? { members.first { $0.name == name }?.value }
     }
 
     /// Texts with `*` and `?`, of which one has to match, or none may.
@@ -140,7 +141,7 @@ struct PolicyStatement: Sendable {
     ) throws(S3Error) {
         let known = (Self.fields + others + (hasResources ? ["Resource", "NotResource"] : [])).map { Array($0.utf8) }
         if let unknown = members.members.first(where: { !known.contains($0.key) }) {
-            throw BucketPolicy.malformed("Unknown field \(String(decoding: unknown.key, as: UTF8.self))")
+            throw BucketPolicy.malformed("Unknown field \(unknown.name)")
         }
         func patterns(_ name: String, _ spellings: ([UInt8]) -> [[UInt8]]) throws(S3Error) -> Patterns {
             let (plain, inverse) = (members[name], members["Not" + name])
@@ -154,8 +155,8 @@ struct PolicyStatement: Sendable {
             return Patterns(texts.flatMap(spellings), isInverse: plain == nil, allowsClaims: allowsClaims && name == "Resource")
         }
         switch members["Effect"] {
-        case .string(let text) where text.elementsEqual("Allow"): isDenial = false
-        case .string(let text) where text.elementsEqual("Deny"): isDenial = true
+        case .string("Allow"): isDenial = false
+        case .string("Deny"): isDenial = true
         default: throw BucketPolicy.malformed("Invalid effect: Effect must be \"Allow\" or \"Deny\"")
         }
         actions = try patterns("Action") { [$0.lowercased] }

@@ -1,16 +1,13 @@
 internal import Access
 private import Glibc
+internal import JSON
 
-extension JSONDocument {
+extension JSONValue {
     /// A text, or a list of texts; `nil` for anything else.
     var texts: [[UInt8]]? {
-        switch self {
-        case .string(let text): return [text]
-        case .array(let elements):
-            let texts = elements.compactMap { if case .string(let text) = $0 { text } else { nil } }
-            return texts.count == elements.count ? texts : nil
-        case .null, .bool, .number, .object: return nil
-        }
+        let elements = array ?? [self]
+        let texts = elements.compactMap { $0.string.map { Array($0.utf8) } }
+        return texts.count == elements.count ? texts : nil
     }
 }
 

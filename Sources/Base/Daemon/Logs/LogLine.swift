@@ -1,4 +1,5 @@
 import Encoding
+import JSON
 import Logging
 
 /// How a line looks.
@@ -110,27 +111,13 @@ struct LogLine {
 
     /// A JSON string (RFC 8259 7), which logfmt readers take too.
     private mutating func appendQuoted(_ text: String) {
-        bytes.append(UInt8(ascii: "\""))
+        guard text.utf8.count > Self.valueLimit else { return JSONStyle.compact.quote(text, to: &bytes) }
         var budget = Self.valueLimit
-        for scalar in text.unicodeScalars {
+        let start = text.unicodeScalars.prefix { scalar in
             budget -= UTF8.width(scalar)
-            if budget < 0 {
-                bytes += "...".utf8
-                break
-            }
-            switch scalar {
-            case "\"": bytes += "\\\"".utf8
-            case "\\": bytes += "\\\\".utf8
-            case "\n": bytes += "\\n".utf8
-            case "\r": bytes += "\\r".utf8
-            case "\t": bytes += "\\t".utf8
-            case _ where scalar.value < 0x20 || (0x7F...0x9F).contains(scalar.value):
-                let hex = String(scalar.value, radix: 16)
-                bytes += "\\u\(String(repeating: "0", count: 4 - hex.count))\(hex)".utf8
-            default: bytes += String(scalar).utf8
-            }
+            return budget >= 0
         }
-        bytes.append(UInt8(ascii: "\""))
+        JSONStyle.compact.quote(String(start) + "...", to: &bytes)
     }
 
     /// RFC 3339 in UTC with the clock's five decimals.

@@ -1,4 +1,6 @@
-extension JSONDocument {
+package import JSON
+
+extension JSONValue {
     /// Removes the white space between the tokens of a JSON text. AWS does not count it toward the size of a policy.
     package static func compacted(_ text: [UInt8]) -> [UInt8] {
         var (isInString, isEscaped) = (false, false)
@@ -19,7 +21,7 @@ extension JSONDocument {
     /// The highest number of times that one key occurs in one object; 1 if no key is repeated.
     package var maxKeyOccurrences: Int {
         switch self {
-        case .null, .bool, .number, .string: return 1
+        case .null, .bool, .integer, .number, .string: return 1
         case .array(let elements): return elements.reduce(1) { max($0, $1.maxKeyOccurrences) }
         case .object(let members):
             var counts: [[UInt8]: Int] = [:]
@@ -29,19 +31,24 @@ extension JSONDocument {
     }
 
     /// Returns the document with one value for each repeated key: the one at `index`, or the last if there are fewer.
-    package func keeping(occurrence index: Int) -> JSONDocument {
+    package func keeping(occurrence index: Int) -> JSONValue {
         switch self {
-        case .null, .bool, .number, .string: return self
+        case .null, .bool, .integer, .number, .string: return self
         case .array(let elements): return .array(elements.map { $0.keeping(occurrence: index) })
         case .object(let members):
-            var values: [[UInt8]: [JSONDocument]] = [:]
+            var values: [[UInt8]: [JSONValue]] = [:]
             for member in members { values[member.key, default: []].append(member.value) }
-            var kept: [(key: [UInt8], value: JSONDocument)] = []
+            var kept: [JSONMember] = []
             for member in members {
                 guard let all = values.removeValue(forKey: member.key) else { continue }
-                kept.append((member.key, all[min(index, all.count - 1)].keeping(occurrence: index)))
+                kept.append(JSONMember(member.name, all[min(index, all.count - 1)].keeping(occurrence: index)))
             }
             return .object(kept)
         }
     }
+}
+
+extension JSONMember {
+    /// The name's bytes. Unlike strings, they differ between Unicode's normal forms.
+    package var key: [UInt8] { Array(name.utf8) }
 }
