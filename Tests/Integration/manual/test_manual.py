@@ -28,7 +28,7 @@ NOT_RUN = {
     "install.md": "It needs systemd. test_systemd.py runs the same commands in containers.",
     "three-machines.md": "It needs three machines. test_systemd_machines.py runs the same commands in containers.",
     "control-nodes.md": "It needs three nodes. test_control_nodes.py runs the same commands.",
-    "backup-targets.md": "It needs a second store with object lock. test_backup_targets.py sets such a lock.",
+    "backup-targets.md": "It needs a second store. test_backup_targets.py adds targets at one.",
     "recovery.md": "It needs a second store and a second cloud. test_cloud_recover.py runs the same commands.",
     "quick-start.md": "It installs the clients from PyPI. The rest of the page is run.",
     "databases.md": "It builds the images from Debian's mirrors. The page is run from there on, on the tests' images.",

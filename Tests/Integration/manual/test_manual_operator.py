@@ -25,9 +25,9 @@ class OperatorPageTests(PageTestCase):
         type_block = self.type_block
 
         def fill_the_project_first(block):
-            if "shop --purge --dry-run" in block:
+            if "lab --purge --dry-run" in block:
                 self.shell("""(
-                    export OS_USERNAME=ann OS_PASSWORD='choose one' OS_PROJECT_NAME=shop
+                    export OS_USERNAME=bea OS_PASSWORD='choose one' OS_PROJECT_NAME=lab
                     ringfort launch debian-13
                     openstack volume create --size 1 data
                     openstack container create photos
@@ -38,7 +38,7 @@ class OperatorPageTests(PageTestCase):
         self.type_block = fill_the_project_first
         self.assertIn("Health: ok", self.follow("operations.md"))
         self.assertIn("Deleted project lab", self.follow("projects.md"))
-        self.assertNotIn("shop", str(self.openstack("project list")))
+        self.assertNotIn("lab", [project["Name"] for project in self.openstack("project list")])
         for kind in ("server list --all-projects", "router list", "floating ip list"):
             eventually(lambda kind=kind: self.openstack(kind) == [], f"{kind} is empty", 60)
         for kind, name in (
