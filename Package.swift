@@ -30,7 +30,7 @@ func systemLibrary(_ name: String, _ pkgConfig: String?, _ debian: String) -> Ta
 
 let proxyDependencies: [Target.Dependency] = [
     "JSON", "Ring", "Access", "Daemon", "AMQP", "StorageWire", "HTTPServer", "S3Protocol", "CCrypto", "CDigest",
-    "CISAL", "CZlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", "ErasureCoding", "Tar", nioCore, nioPosix,
+    "CISAL", "Zlib", "CBzip2", "CKernel", "HTTPClient", "Patterns", "ErasureCoding", "Tar", nioCore, nioPosix,
     "Throttling", logging,
 ]
 
@@ -102,13 +102,14 @@ let package = Package(
         target("Cryptography", "Base/Cryptography", ["Encoding", "CArgon2", "CCrypto", "CDigest"]),
         // Optimized in debug builds too: without that, a first start spends ten seconds on building its rings.
         .target(
-            name: "Ring", dependencies: ["JSON", "CCrypto", "CZlib"], path: "Sources/Ring",
+            name: "Ring", dependencies: ["JSON", "CCrypto", "Zlib"], path: "Sources/Ring",
             swiftSettings: settings + [.unsafeFlags(["-O"], .when(configuration: .debug))]),
         target("Access", "Base/Access", ["JSON", "Encoding", "Cryptography", "Daemon", "CCrypto", "CDigest"]),
         target("Addressing", "Base/Addressing", []),
         target("Throttling", "Base/Throttling", []),
         target("Patterns", "Base/Patterns", ["CPCRE2"]),
         target("Tar", "Base/Tar", [nioCore]),
+        target("Zlib", "Base/Zlib", ["CZlib"]),
         target("XML", "Base/XML", ["CExpat"]),
         target("TLS", "Base/TLS", ["CSSL"]),
         target("Daemon", "Base/Daemon", ["Encoding", "JSON", "CKernel", logging]),
@@ -122,7 +123,7 @@ let package = Package(
         target("HTTPServer", "HTTPServer", ["Encoding", nioCore, nioPosix, logging]),
         target("HTTPClient", "Base/HTTPClient", ["Access", "Daemon", "S3Protocol", "CCurl"]),
         target("Mail", "Base/Mail", ["Daemon", "Encoding", "CCurl"]),
-        target("S3Protocol", "S3Protocol", ["Access", "JSON", "CCrypto", "CDigest", "CISAL", "XML", "CZlib", nioCore]),
+        target("S3Protocol", "S3Protocol", ["Access", "JSON", "CCrypto", "CDigest", "CISAL", "XML", nioCore]),
 
         target("ErasureCoding", "ErasureCoding", ["Ring", "StorageWire", "CISAL", nioCore]),
         target("SQL", "Base/SQL", ["JSON", "Daemon", "CSQLite", "CPostgreSQL"]),
@@ -171,7 +172,7 @@ let package = Package(
             name: "Proxy", dependencies: proxyDependencies, path: "Sources/Proxy",
             exclude: ["S3API", "SwiftAPI", "IAM", "Router"] + omittedProxyLayers, swiftSettings: settings),
         proxyAPI("S3API", ["JSON", "Ring"]),
-        proxyAPI("SwiftAPI", ["JSON", "Ring", "Tar", "CZlib", "CBzip2", "Throttling"]),
+        proxyAPI("SwiftAPI", ["JSON", "Ring", "Tar", "Zlib", "CBzip2", "Throttling"]),
         proxyAPI("IAM", ["JSON"]),
         target(
             "ProxyRouter", "Proxy/Router",
@@ -292,7 +293,7 @@ let package = Package(
 
         target("OpenAPI", "Platform/Libraries/OpenAPI", ["JSON", "HTTPServer", "PlatformKit", nioCore]),
 
-        target("Setup", "Operator/Setup", ["Addressing", "Daemon"]),
+        target("Setup", "Operator/Setup", ["Addressing", "Daemon", "Encoding"]),
 
         target(
             "LocalNode", "Operator/LocalNode",
@@ -301,7 +302,7 @@ let package = Package(
         // Floor 4
         target(
             "ObjectClient", "Operator/ObjectClient",
-            ["LocalNode", "Throttling", "JSON", "Encoding", "Cryptography", "Daemon", "HTTPClient", "S3Protocol", "CKernel", "CZlib", nioCore]),
+            ["LocalNode", "Throttling", "JSON", "Encoding", "Cryptography", "Daemon", "HTTPClient", "S3Protocol", "CKernel", "Zlib", nioCore]),
         target(
             "OperatorTools", "Operator/Tools",
             [
@@ -444,7 +445,7 @@ let package = Package(
             ["CloudBackups", "PlatformKit", "SQL", "VirtualDisk", "VolumeBackups", "JSON", "Daemon", "TestDatabases", nioCore]),
         tests("ThrottlingTests", ["Throttling"]),
         tests("PatternsTests", ["Patterns"]),
-        tests("FormatTests", ["Encoding", "Tar", "XML", nioCore]),
+        tests("FormatTests", ["Encoding", "Tar", "XML", "Zlib", nioCore]),
         tests("TLSTests", ["TLS", "CSSL"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),

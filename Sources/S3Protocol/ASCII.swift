@@ -1,3 +1,4 @@
+import Access
 private import Glibc
 
 /// Tests and conversions of ASCII text in bytes.
@@ -21,12 +22,7 @@ extension Collection<UInt8> {
 
 extension BidirectionalCollection<UInt8> {
     /// Without blanks and tabs at both ends.
-    var trimmed: SubSequence {
-        guard let first = firstIndex(where: { $0 != 32 && $0 != 9 }),
-            let last = lastIndex(where: { $0 != 32 && $0 != 9 })
-        else { return self[endIndex...] }
-        return self[first...last]
-    }
+    var trimmed: SubSequence { trimming { $0 == 32 || $0 == 9 } }
 }
 
 extension ArraySlice<UInt8> {

@@ -107,11 +107,7 @@ extension AccessControlList {
 
     /// Without white space and quotes around it.
     private static func trimmed(_ text: ArraySlice<UInt8>) -> [UInt8] {
-        let isOutside = { (byte: UInt8) in byte == 32 || byte == 9 || byte == UInt8(ascii: "\"") }
-        guard let first = text.firstIndex(where: { !isOutside($0) }),
-            let last = text.lastIndex(where: { !isOutside($0) })
-        else { return [] }
-        return Array(text[first...last])
+        Array(text.trimming { $0 == 32 || $0 == 9 || $0 == UInt8(ascii: "\"") })
     }
 
     private static func grantee(_ kind: String, _ value: [UInt8], _ emails: [[UInt8]: [UInt8]]) throws(S3Error)

@@ -70,18 +70,7 @@ package struct TagSet: Equatable, Sendable {
     }
 
     private static func decoded(_ text: ArraySlice<UInt8>) -> [UInt8]? {
-        var bytes: [UInt8] = []
-        var rest = text
-        while let byte = rest.popFirst() {
-            if byte == UInt8(ascii: "%") {
-                guard rest.count >= 2, let code = ByteText.bytes(hex: rest.prefix(2)) else { return nil }
-                rest = rest.dropFirst(2)
-                bytes += code
-            } else {
-                bytes.append(byte == UInt8(ascii: "+") ? 32 : byte)
-            }
-        }
-        return String(validating: bytes, as: UTF8.self) == nil ? nil : bytes
+        PercentEncoding.strictlyDecoded(query: text).flatMap { String(validating: $0, as: UTF8.self) == nil ? nil : $0 }
     }
 
     /// As a query string, which is also how it is stored.

@@ -150,7 +150,7 @@ package struct ContainerACL: Sendable, Equatable {
         }
         if entry == Self.listingDesignator { allowsReferrerListings = true }
         // Same as swift.common.middleware.acl: names in an ACL may be percent-encoded.
-        let group = entry.percentDecoded
+        let group = PercentEncoding.decoded(entry)
         var membership: Identity.Membership?
         if let colon = group.firstIndex(of: UInt8(ascii: ":")) {
             membership = .init(project: Array(group[..<colon]), user: Array(group[(colon + 1)...]))
@@ -204,36 +204,11 @@ extension ContainerACL.ParseError {
 
 extension BidirectionalCollection<UInt8> {
     /// Without blanks at both ends.
-    fileprivate var trimmed: SubSequence {
-        func isBlank(_ byte: UInt8) -> Bool { byte == 32 || (9...13).contains(byte) }
-        guard let first = firstIndex(where: { !isBlank($0) }), let last = lastIndex(where: { !isBlank($0) }) else {
-            return self[endIndex...]
-        }
-        return self[first...last]
-    }
+    fileprivate var trimmed: SubSequence { trimming { $0 == 32 || (9...13).contains($0) } }
 }
 
 extension [UInt8] {
     fileprivate func hasSuffix(_ suffix: [UInt8]) -> Bool {
         self.suffix(suffix.count).elementsEqual(suffix)
-    }
-
-    /// Percent-decoded once; a `%` without two digits stands for itself.
-    fileprivate var percentDecoded: [UInt8] {
-        guard contains(UInt8(ascii: "%")) else { return self }
-        var decoded = [UInt8]()
-        var index = 0
-        while index < count {
-            if self[index] == UInt8(ascii: "%"), index + 2 < count, let high = ByteText.hexValue(self[index + 1]),
-                let low = ByteText.hexValue(self[index + 2])
-            {
-                decoded.append(high << 4 | low)
-                index += 3
-            } else {
-                decoded.append(self[index])
-                index += 1
-            }
-        }
-        return decoded
     }
 }

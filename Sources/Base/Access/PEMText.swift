@@ -55,7 +55,6 @@ package enum PEMText {
 
     /// A file that was joined with `cat` can have a byte order mark at the start of any line.
     private static func trimmed(_ line: Substring) -> Substring {
-        let start = line.drop { $0.isWhitespace || $0 == "\u{FEFF}" }
-        return start.lastIndex { !$0.isWhitespace }.map { start[...$0] } ?? ""
+        line.trimming { $0.isWhitespace || $0 == "\u{FEFF}" }
     }
 }

@@ -1,3 +1,4 @@
+import Access
 import Daemon
 import S3Protocol
 
@@ -17,13 +18,8 @@ extension HTTPClientRequest.AWSSigning {
             accessKey: Array(accessKey.utf8), secretKey: Array(secretKey.utf8), region: region, service: service)
         let signed = signer.sign(
             method: request.method, target: Array(target.utf8),
-            headers: fields.map { ($0.name, Self.trimmed($0.value)) }, now: WallClock.system.seconds, payloadHash: hash)
+            headers: fields.map { ($0.name, Array($0.value.trimming { $0 == 32 || $0 == 9 })) },
+            now: WallClock.system.seconds, payloadHash: hash)
         return signed.map { HTTPField(name: $0.name, value: $0.value) }
-    }
-
-    private static func trimmed(_ value: [UInt8]) -> [UInt8] {
-        var rest = value.drop { $0 == 32 || $0 == 9 }
-        while rest.last == 32 || rest.last == 9 { rest.removeLast() }
-        return Array(rest)
     }
 }

@@ -1,3 +1,5 @@
+import Access
+
 /// A response with any status.
 package struct HTTPClientResponse: Sendable {
     package var status: Int
@@ -87,9 +89,6 @@ struct ResponseHeadParser {
     }
 
     private static func trimmed(_ bytes: some Collection<UInt8>) -> [UInt8] {
-        func isSpace(_ byte: UInt8) -> Bool { byte == 32 || byte == 9 || byte == 13 || byte == 10 }
-        var result = Array(bytes.drop(while: isSpace))
-        while let last = result.last, isSpace(last) { result.removeLast() }
-        return result
+        Array(Array(bytes).trimming { $0 == 32 || $0 == 9 || $0 == 13 || $0 == 10 })
     }
 }

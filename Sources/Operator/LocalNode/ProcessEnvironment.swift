@@ -55,7 +55,5 @@ package enum ProcessEnvironment {
 
 extension Substring {
     /// Without white space at either end.
-    package var withoutSpaces: String {
-        String(drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
-    }
+    package var withoutSpaces: String { String(trimmed) }
 }

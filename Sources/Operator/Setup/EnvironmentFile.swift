@@ -1,4 +1,5 @@
 import Daemon
+import Encoding
 
 /// The service's variables, in the syntax of systemd's `EnvironmentFile=`. A change keeps all other lines as they are.
 package struct EnvironmentFile: Equatable {
@@ -64,9 +65,9 @@ package struct EnvironmentFile: Equatable {
 
     private static func assignment(_ line: String) -> (String, String)? {
         guard let sign = line.firstIndex(of: "=") else { return nil }
-        let name = trimmed(line[..<sign])
+        let name = line[..<sign].trimmed
         guard !name.isEmpty, name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }),
-            let value = unquoted(trimmed(line[sign...].dropFirst()))
+            let value = unquoted(line[sign...].dropFirst().trimmed)
         else { return nil }
         return (String(name), value)
     }
@@ -86,12 +87,6 @@ package struct EnvironmentFile: Equatable {
             value += quote == nil || escapedInQuotes.contains(next) ? "\(next)" : "\\\(next)"
         }
         return quote == nil ? value : nil
-    }
-
-    private static func trimmed(_ text: Substring) -> Substring {
-        var text = text.drop(while: \.isWhitespace)
-        while text.last?.isWhitespace == true { text.removeLast() }
-        return text
     }
 }
 

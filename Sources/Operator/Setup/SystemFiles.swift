@@ -1,4 +1,5 @@
 import Daemon
+import Encoding
 import Glibc
 
 /// The files of `/sys`, `/proc` and `/dev`, and the programs that describe disks: the machine's, or a test's.
@@ -37,9 +38,8 @@ package struct SystemFiles: Sendable {
     }
 
     private static func text(at path: String) -> String? {
-        guard var bytes = try? AtomicFile.read(path, limit: maxBytes) else { return nil }
-        while let last = bytes.last, last <= 32 { bytes.removeLast() }
-        return String(decoding: bytes.drop { $0 <= 32 }, as: UTF8.self)
+        guard let bytes = try? AtomicFile.read(path, limit: maxBytes) else { return nil }
+        return String(decoding: bytes.trimming { $0 <= 32 }, as: UTF8.self)
     }
 
     private static func output(of arguments: [String]) -> String? {

@@ -377,25 +377,11 @@ package struct RequestTarget: Sendable {
 
     /// Everything but unreserved characters is encoded.
     package static func encoded(_ text: String) -> String {
-        text.utf8.map { byte in
-            let isPlain = (byte | 32) &- 97 < 26 || byte &- 48 < 10 || "-._~".utf8.contains(byte)
-            let digits = String(byte, radix: 16, uppercase: true)
-            return isPlain ? String(UnicodeScalar(byte)) : "%\(digits.utf8.count == 1 ? "0" : "")\(digits)"
-        }.joined()
+        String(decoding: PercentEncoding.encoded(text.utf8, keepsSlashes: false), as: UTF8.self)
     }
 
     /// - Parameter plusIsBlank: as in forms.
     package static func decoded(_ text: Substring, plusIsBlank: Bool) -> String {
-        var bytes: [UInt8] = []
-        var rest = text.utf8[...]
-        while let byte = rest.popFirst() {
-            if byte == UInt8(ascii: "%"), rest.count >= 2, let value = UInt8(String(rest.prefix(2)) ?? "", radix: 16) {
-                bytes.append(value)
-                rest.removeFirst(2)
-            } else {
-                bytes.append(plusIsBlank && byte == UInt8(ascii: "+") ? 32 : byte)
-            }
-        }
-        return String(decoding: bytes, as: UTF8.self)
+        String(decoding: PercentEncoding.decoded(text.utf8, plusIsBlank: plusIsBlank), as: UTF8.self)
     }
 }

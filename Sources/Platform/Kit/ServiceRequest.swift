@@ -1,4 +1,5 @@
 import Daemon
+import Encoding
 import HTTPServer
 import JSON
 import NIOCore
@@ -44,7 +45,7 @@ struct Response: Sendable {
     }
 
     private static func page(_ title: String, _ message: String) -> String {
-        let text = message.replacing("&", with: "&amp;").replacing("<", with: "&lt;").replacing(">", with: "&gt;")
+        let text = Markup.escaped(message)
         return """
             <html>
              <head>

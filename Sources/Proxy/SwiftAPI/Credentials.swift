@@ -1,3 +1,4 @@
+import Access
 package import Proxy
 
 /// What v1 authentication (`GET /auth/v1.0`) and its failures say in headers.

@@ -1,3 +1,4 @@
+import Access
 package import Proxy
 
 /// The part of a PUT, POST or COPY header that becomes metadata of an object.

@@ -1,3 +1,4 @@
+import Access
 package import Proxy
 
 /// The other end of a server-side copy, named by a header.

@@ -49,16 +49,16 @@ struct SiteListing {
     ///   - query: percent-encoded, with its question mark: what makes the links temporary URLs too.
     init(_ site: Site, account: [UInt8], container: [UInt8], prefix: [UInt8], hasParent: Bool, query: [UInt8] = []) {
         self.prefix = prefix
-        self.query = Self.escaped(query)
+        self.query = Markup.escaped(query)
         let slash = [UInt8(ascii: "/")]
         let label = site.label ?? Array("/v1/".utf8) + account + slash + container
-        let title = Self.escaped(Array("Listing of ".utf8) + label + slash + prefix)
+        let title = Markup.escaped(Array("Listing of ".utf8) + label + slash + prefix)
         add("<!DOCTYPE html>\n<html>\n<head>\n<meta charset=\"utf-8\" />\n<title>", title, "</title>\n")
         if let sheet = site.stylesheet {
             let isElsewhere = ["/", "http://", "https://"].contains { sheet.starts(with: Array($0.utf8)) }
             let up = [UInt8](repeating: 0, count: isElsewhere ? 0 : prefix.count { $0 == slash[0] })
                 .flatMap { _ in Array("../".utf8) }
-            let link = up + (isElsewhere ? Self.escaped(sheet) : PercentEncoding.encoded(sheet))
+            let link = up + (isElsewhere ? Markup.escaped(sheet) : PercentEncoding.encoded(sheet))
             add("<link rel=\"stylesheet\" type=\"text/css\" href=\"", link, "\" />\n")
         } else {
             add("<style>body { font-family: sans-serif } td, th { text-align: left; padding: 0 1em }</style>\n")
@@ -86,28 +86,12 @@ struct SiteListing {
     private func cell(_ name: [UInt8]) -> [UInt8] {
         let own = name.dropFirst(prefix.count)
         return Array("<td><a href=\"./".utf8) + PercentEncoding.encoded(own) + query
-            + Array("\">".utf8) + Self.escaped(own) + Array("</a></td>".utf8)
+            + Array("\">".utf8) + Markup.escaped(Array(own)) + Array("</a></td>".utf8)
     }
 
     private mutating func add(_ before: String, _ text: [UInt8] = [], _ after: String = "") {
         page += before.utf8
         page += text
         page += after.utf8
-    }
-
-    /// For text and for attributes in quotes.
-    private static func escaped(_ text: some Collection<UInt8>) -> [UInt8] {
-        var result: [UInt8] = []
-        result.reserveCapacity(text.count + 16)
-        for byte in text {
-            switch byte {
-            case UInt8(ascii: "&"): result += "&amp;".utf8
-            case UInt8(ascii: "<"): result += "&lt;".utf8
-            case UInt8(ascii: ">"): result += "&gt;".utf8
-            case UInt8(ascii: "\""): result += "&quot;".utf8
-            default: result.append(byte)
-            }
-        }
-        return result
     }
 }

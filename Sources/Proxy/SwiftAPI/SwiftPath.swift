@@ -1,3 +1,4 @@
+import Access
 package import Proxy
 
 /// Takes a raw request target apart.

@@ -1,3 +1,5 @@
+import Access
+
 /// A request in the one form that signature version 4 is made of.
 struct CanonicalRequest {
     /// With path and query decoded once and encoded again, as the S3 API has it.
@@ -51,13 +53,13 @@ struct CanonicalRequest {
             return true
         }
         let start = text.count
-        PercentText.append(normalized: path, isPath: true, to: &text)
+        PercentEncoding.append(normalized: path, isPath: true, to: &text)
         var isAsReceived = text[start...] == path
         text.append(10)
         guard !query.fields.isEmpty else { return isAsReceived }
         let pieces = query.fields.map { field in
             let value = field.value ?? []
-            let piece = (name: PercentText.normalized(field.name), value: PercentText.normalized(value))
+            let piece = (name: PercentEncoding.normalized(field.name), value: PercentEncoding.normalized(value))
             isAsReceived = isAsReceived && piece.name == field.name && piece.value == value
             return piece
         }

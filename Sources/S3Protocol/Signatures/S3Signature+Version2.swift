@@ -1,3 +1,5 @@
+import Access
+
 extension S3Signature {
     /// Parameters that are part of what is signed; others are not.
     private static let signedParameters = Set(
@@ -72,7 +74,7 @@ extension S3Signature {
         }
         let path = request.bytes[request.path]
         var normalized = [UInt8]()
-        PercentText.append(normalized: path, isPath: true, to: &normalized)
+        PercentEncoding.append(normalized: path, isPath: true, to: &normalized)
         // A bucket has a slash at its end there, even if it has none in the path.
         if bucketOfHost == nil, path.count > 1, !path.dropFirst().contains(UInt8(ascii: "/")) {
             normalized.append(UInt8(ascii: "/"))
@@ -95,9 +97,9 @@ extension S3Signature {
         }
         for field in query?.fields ?? [] {
             // However it is spelled: as it is understood later.
-            let name = PercentText.decoded(field.name).lowercased[...]
+            let name = PercentEncoding.decoded(field.name).lowercased[...]
             guard name.starts(with: "x-amz-") else { continue }
-            let value = PercentText.decoded(field.value ?? [])
+            let value = PercentEncoding.decoded(field.value ?? [])
             // With a line end in it one parameter would pass for several headers.
             lines.append(
                 (
@@ -122,7 +124,7 @@ extension S3Signature {
 
     /// `?acl&versionId=1`: what counts of the query, in order and decoded.
     private static func parameters(_ query: QueryFields, omitsEmptyValues: Bool = false) -> [UInt8] {
-        let fields = query.fields.map { (name: PercentText.decoded($0.name)[...], value: $0.value) }
+        let fields = query.fields.map { (name: PercentEncoding.decoded($0.name)[...], value: $0.value) }
             .filter { signedParameters.contains($0.name) }
             .sorted { $0.name.lexicographicallyPrecedes($1.name) }
         var text = [UInt8]()
@@ -131,7 +133,7 @@ extension S3Signature {
             text.append(contentsOf: field.name)
             guard let value = field.value, !(omitsEmptyValues && value.isEmpty) else { continue }
             text.append(UInt8(ascii: "="))
-            text.append(contentsOf: PercentText.decoded(value))
+            text.append(contentsOf: PercentEncoding.decoded(value))
         }
         return text
     }

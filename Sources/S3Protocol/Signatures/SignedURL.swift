@@ -1,3 +1,4 @@
+import Access
 private import Glibc
 
 /// The query of a presigned URL, with the places of the two values that differ between the URLs of one signer.
@@ -136,7 +137,7 @@ package final class SignedURL {
         if SignedLine.isPlain(path: given.path) {
             request.append(contentsOf: given.path)
         } else {
-            PercentText.append(normalized: Array(given.path)[...], isPath: true, to: &request)
+            PercentEncoding.append(normalized: Array(given.path)[...], isPath: true, to: &request)
         }
         let dateOffset = request.count + middleDate.lowerBound
         request.append(contentsOf: middle)

@@ -21,7 +21,7 @@ struct ProfileFile {
     }
 
     private mutating func read(_ line: Substring) throws {
-        let content = Self.trimmed(Self.withoutComment(line))
+        let content = Self.withoutComment(line).trimmed
         if content.isEmpty { return }
         if content.first == "[", content.last == "]" {
             let words = content.dropFirst().dropLast().split { $0.isWhitespace || $0 == "\"" || $0 == "'" }
@@ -35,8 +35,8 @@ struct ProfileFile {
             throw CommandError("expected [SECTION] or NAME = VALUE")
         }
         guard let section else { throw CommandError("expected a section, such as [default], before this setting") }
-        var name = Self.trimmed(content[..<separator]).lowercased()
-        let value = Self.unquoted(Self.trimmed(content[separator...].dropFirst()))
+        var name = content[..<separator].trimmed.lowercased()
+        let value = Self.unquoted(content[separator...].dropFirst().trimmed)
         let indentation = line.prefix(while: \.isWhitespace).count
         if let parent, indentation > parent.indentation {
             name = parent.name + "." + name
@@ -53,12 +53,6 @@ struct ProfileFile {
     private static func withoutComment(_ line: Substring) -> Substring {
         let start = line.indices.first { "#;".contains(line[$0]) && line[..<$0].last?.isWhitespace != false }
         return line[..<(start ?? line.endIndex)]
-    }
-
-    private static func trimmed(_ text: Substring) -> Substring {
-        var rest = text.drop(while: \.isWhitespace)
-        while rest.last?.isWhitespace == true { rest.removeLast() }
-        return rest
     }
 
     private static func unquoted(_ text: Substring) -> String {

@@ -1,5 +1,5 @@
-internal import CZlib
 import LocalNode
+import Zlib
 
 /// Reads the files of a small zip archive in memory. Source: PKWARE's APPNOTE.TXT, section 4.3.
 struct ZipArchive {
@@ -33,34 +33,10 @@ struct ZipArchive {
         guard size <= Self.maxFileBytes else { throw CommandError("\(name) is too large") }
         let header = try number(at: entry + 42, 4)
         let start = try header + 30 + number(at: header + 26, 2) + number(at: header + 28, 2)
-        let stored = try Array(slice(at: start, number(at: entry + 20, 4)))
-        let content = try number(at: entry + 10, 2) == 0 ? stored : Self.inflated(stored, size: size)
-        guard try Int(crc32(0, content, uInt(content.count))) == number(at: entry + 16, 4) else { throw Self.damaged }
+        let stored = try slice(at: start, number(at: entry + 20, 4))
+        let content = try number(at: entry + 10, 2) == 0 ? Array(stored) : Inflater.decompress(stored, .raw, size: size)
+        guard let content, try ZlibFormat.crc32(content) == number(at: entry + 16, 4) else { throw Self.damaged }
         return content
-    }
-
-    private static func inflated(_ input: [UInt8], size: Int) throws -> [UInt8] {
-        // On the heap, because zlib keeps its address.
-        let stream = UnsafeMutablePointer<z_stream>.allocate(capacity: 1)
-        stream.initialize(to: z_stream())
-        defer { stream.deallocate() }
-        guard inflateInit2_(stream, -15, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size)) == Z_OK else {
-            throw damaged
-        }
-        defer { inflateEnd(stream) }
-        var output = [UInt8](repeating: 0, count: size + 1)
-        let status = input.withUnsafeBufferPointer { source in
-            output.withUnsafeMutableBufferPointer { target in
-                stream.pointee.next_in = UnsafeMutablePointer(mutating: source.baseAddress)
-                stream.pointee.avail_in = uInt(source.count)
-                stream.pointee.next_out = target.baseAddress
-                stream.pointee.avail_out = uInt(target.count)
-                return inflate(stream, Z_FINISH)
-            }
-        }
-        guard status == Z_STREAM_END, stream.pointee.avail_out == 1 else { throw damaged }
-        output.removeLast()
-        return output
     }
 
     private func slice(at offset: Int, _ length: Int) throws -> ArraySlice<UInt8> {

@@ -1,3 +1,4 @@
+import Encoding
 package import JSON
 
 /// A check of what a client has sent, which may also put it into its canonical form.
@@ -67,11 +68,7 @@ extension FieldOption {
     package static let lowercased = convert(String.self) { $0.lowercased() }
 
     /// Removes white space from both ends.
-    package static let trimmed = convert(String.self) { given in
-        var text = given.drop(while: \.isWhitespace)
-        while text.last?.isWhitespace == true { text.removeLast() }
-        return String(text)
-    }
+    package static let trimmed = convert(String.self) { String($0.trimmed) }
 
     /// A number is read as its digits.
     package static let textOrNumber = limit { json, _ in json.double == nil ? json : .string(json.text) }

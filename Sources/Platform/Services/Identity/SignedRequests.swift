@@ -172,7 +172,7 @@ struct SignedQuery {
             return nil
         }
         let lines = names.split(separator: ";").sorted().compactMap { name in
-            headers[String(name)].map { "\(name):\($0.trimmingBlanks)\n" }
+            headers[String(name)].map { "\(name):\($0.trimming { $0 == " " })\n" }
         }
         // A POST has its parameters in its body.
         let query = verb == "POST" ? "" : query(without: "X-Amz-Signature")
@@ -194,12 +194,5 @@ struct SignedQuery {
     private func query(without signature: String) -> String {
         parameters.filter { $0.key != signature }.sorted { Array($0.key.utf8).lexicographicallyPrecedes($1.key.utf8) }
             .map { "\(RequestTarget.encoded($0.key))=\(RequestTarget.encoded($0.value))" }.joined(separator: "&")
-    }
-}
-
-extension String {
-    fileprivate var trimmingBlanks: Substring {
-        let start = drop { $0 == " " }
-        return start.lastIndex { $0 != " " }.map { start[...$0] } ?? ""
     }
 }

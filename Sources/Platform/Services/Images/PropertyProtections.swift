@@ -1,3 +1,4 @@
+import Encoding
 import JSON
 import Patterns
 import PlatformKit
@@ -119,11 +120,6 @@ extension Substring {
         guard count >= 2, let quote = first, "\"'".contains(quote), last == quote else { return self }
         let inner = dropFirst().dropLast()
         return inner.contains(quote) ? self : inner
-    }
-
-    fileprivate var trimmed: Substring {
-        let start = drop(while: \.isWhitespace)
-        return start.lastIndex { !$0.isWhitespace }.map { start[...$0] } ?? ""
     }
 }
 

@@ -1,3 +1,4 @@
+import Encoding
 import JSON
 import PlatformKit
 
@@ -52,8 +53,7 @@ enum GivenTime: FieldValue {
 
     private static func parse(_ given: String) -> Self? {
         guard given.utf8.count <= 100 else { return nil }
-        var text = String(given.drop(while: \.isWhitespace))
-        while text.last?.isWhitespace == true { text.removeLast() }
+        let text = String(given.trimmed)
         // 2026, 202601 and 20260131 are meant as dates, not as seconds in 1970. Only the last is a whole one.
         let isDateLike = [4, 6, 8].contains(text.utf8.count) && Int(text.prefix(4)).map((1970...2255).contains) == true
         if !isDateLike, let seconds = Double(text) { return since1970(seconds) }

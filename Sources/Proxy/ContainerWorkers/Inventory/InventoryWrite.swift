@@ -3,12 +3,13 @@ import Ring
 import NIOCore
 import S3Protocol
 import StorageWire
+import Zlib
 
 /// Writes the packed file that lists a range of a bucket's keys. Keeps itself until it is done. Bound to its event loop.
 final class InventoryWrite {
     private let inventory: InventoryList
     private let keys: KeyRange
-    private let packer = GzipWriter()
+    private let packer = Deflater(.gzip)
     private var completion: ((Result<InventoryTable.File, InventoryProblem>) -> Void)?
     private var upload: ObjectUpload?
     private var isPaused = false
@@ -117,7 +118,8 @@ final class InventoryWrite {
         let (table, packer, cluster) = (table, packer, loop.cluster)
         let now = Timestamp(ticks: loop.timestamps.wallTicks())
         loop.workers.run(on: loop.eventLoop) {
-            packer.pack(items.flatMap { table.line($0, in: cluster, now: now) }, isLast: isLast)
+            let lines = items.flatMap { table.line($0, in: cluster, now: now) }
+            return ByteBuffer(bytes: packer.compress(lines, flush: isLast ? .finish : .none))
         }.assumeIsolated().whenComplete { [self] result in
             guard case .success(let packed) = result, let upload else { return end("the list can't be packed") }
             upload.write(packed)

@@ -1,3 +1,4 @@
+import Access
 package import StorageWire
 
 /// Extends a bucket's default encryption to the segments of its Swift large objects.

@@ -1,5 +1,5 @@
-import CZlib
 import StorageWire
+import Zlib
 
 /// The stored form of a bucket configuration that is too long for one metadata item, such as 1,000 lifecycle rules.
 ///
@@ -18,11 +18,10 @@ package enum CompressedItem {
     package static func stored(_ value: [UInt8]) -> [UInt8]? {
         guard value.count > maxStoredLength else { return value }
         guard value.count <= maxLength else { return nil }
-        var output = [UInt8](repeating: 0, count: maxStoredLength - headerLength)
-        var length = uLongf(output.count)
-        guard compress2(&output, &length, value, uLong(value.count), Z_DEFAULT_COMPRESSION) == Z_OK else { return nil }
+        let compressed = Deflater(.zlib).compress(value, flush: .finish)
+        guard headerLength + compressed.count <= maxStoredLength else { return nil }
         let size = withUnsafeBytes(of: UInt32(value.count).bigEndian) { Array($0) }
-        return marker + size + output.prefix(Int(length))
+        return marker + size + compressed
     }
 
     /// Returns the value that was stored; `nil` if it is damaged or of a later version.
@@ -31,10 +30,7 @@ package enum CompressedItem {
         guard stored.starts(with: marker), stored.count > headerLength else { return nil }
         let size = stored[marker.count..<headerLength].reduce(0) { $0 << 8 | Int($1) }
         guard 1...maxLength ~= size else { return nil }
-        let input = Array(stored[headerLength...])
-        var output = [UInt8](repeating: 0, count: size)
-        var length = uLongf(size)
-        return uncompress(&output, &length, input, uLong(input.count)) == Z_OK && length == size ? output : nil
+        return Inflater.decompress(stored[headerLength...], .zlib, size: size)
     }
 }
 

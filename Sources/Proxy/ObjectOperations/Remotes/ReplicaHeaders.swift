@@ -1,3 +1,4 @@
+import Access
 import S3Protocol
 import StorageWire
 

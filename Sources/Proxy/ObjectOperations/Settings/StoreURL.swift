@@ -1,3 +1,4 @@
+import Access
 import HTTPClient
 
 /// Where another store is reached, or a container in it: `https://storage.example.com:8080/v1/AUTH_photos/cats`.

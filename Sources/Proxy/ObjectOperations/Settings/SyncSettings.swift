@@ -1,3 +1,5 @@
+import Access
+
 /// With which other clusters containers may be synced.
 ///
 /// Clusters of a realm share a key, and users name them as `//realm/cluster/account/container`; other stores they may name by URL when their host is allowed.

@@ -1,3 +1,4 @@
+import Access
 package import StorageWire
 
 /// What names one version of an object: the time at which it came into being.

@@ -91,7 +91,7 @@ enum S3WebsiteRead {
     /// For an error that the website has no page for.
     static func plainPage(for error: S3Error, _ request: ProxyRequest) -> ProxyResponse {
         let title = "\(error.status) \(error.code.rawValue)"
-        let message = error.message.replacing("&", with: "&amp;").replacing("<", with: "&lt;")
+        let message = Markup.escaped(error.message)
         let page = """
             <!DOCTYPE html>
             <html>

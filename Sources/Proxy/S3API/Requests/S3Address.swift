@@ -1,3 +1,4 @@
+import Access
 import Proxy
 import S3Protocol
 

@@ -1,8 +1,8 @@
 import CBzip2
-import CZlib
 import NIOCore
 import Proxy
 import Tar
+import Zlib
 
 /// How an archive is packed, besides being one.
 enum ArchiveFormat: String {
@@ -44,7 +44,7 @@ final class Decompressor: @unchecked Sendable {
     init?(_ format: ArchiveFormat) {
         switch format {
         case .tar: return nil
-        case .gzip: stream = GzipStream()
+        case .gzip: stream = Inflater(.gzip)
         case .bzip2: stream = Bzip2Stream()
         }
     }
@@ -74,13 +74,13 @@ final class Decompressor: @unchecked Sendable {
                     written += step.written
                     isDamaged = step.state == .failed
                     isBetweenStreams = step.state == .ended
-                    isFull = step.state == .goesOn && written == Self.piece
+                    isFull = step.state == .unfinished && written == Self.piece
                     if step.written > 0 { isVerified = false }
                     if isBetweenStreams, !isVerified {
                         (isVerified, hasEndedStream) = (true, true)
                         break
                     }
-                    if step.state == .goesOn, step.taken == 0, step.written == 0 { break }
+                    if step.state == .unfinished, step.taken == 0, step.written == 0 { break }
                 }
                 return taken
             }
@@ -91,63 +91,15 @@ final class Decompressor: @unchecked Sendable {
     }
 }
 
-/// What became of an attempt to unpack.
-private struct Decompressed {
-    enum State {
-        case goesOn
-        case ended
-        case failed
-    }
-
-    var state: State
-    /// Bytes of the source.
-    var taken: Int
-    /// Bytes in the target.
-    var written: Int
-}
-
 /// One of the libraries that unpack.
 private protocol CompressedStream: AnyObject {
     /// Begins with another stream.
     func restart()
     /// Goes on until there is nothing more to read, or no more room.
-    func decompress(_ source: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer) -> Decompressed
+    func decompress(_ source: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer) -> DecompressionStep
 }
 
-private final class GzipStream: CompressedStream {
-    /// On the heap: zlib keeps its address.
-    private let stream = UnsafeMutablePointer<z_stream>.allocate(capacity: 1)
-
-    init() {
-        stream.initialize(to: z_stream())
-        // The largest window, with a gzip wrapper.
-        let opened = inflateInit2_(stream, 31, ZLIB_VERSION, Int32(MemoryLayout<z_stream>.size))
-        precondition(opened == Z_OK, "zlib has no memory for a decompressor")
-    }
-
-    deinit {
-        inflateEnd(stream)
-        stream.deallocate()
-    }
-
-    func restart() { inflateReset(stream) }
-
-    func decompress(_ source: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer) -> Decompressed {
-        let length = UInt32(clamping: source.count)
-        stream.pointee.next_in = UnsafeMutablePointer(
-            mutating: source.baseAddress?.assumingMemoryBound(to: UInt8.self))
-        stream.pointee.avail_in = length
-        stream.pointee.next_out = target.baseAddress?.assumingMemoryBound(to: UInt8.self)
-        stream.pointee.avail_out = UInt32(target.count)
-        let result = inflate(stream, Z_NO_FLUSH)
-        // Without progress more has to come, which is no error.
-        let state: Decompressed.State =
-            result == Z_STREAM_END ? .ended : result == Z_OK || result == Z_BUF_ERROR ? .goesOn : .failed
-        return Decompressed(
-            state: state, taken: Int(length - stream.pointee.avail_in),
-            written: target.count - Int(stream.pointee.avail_out))
-    }
-}
+extension Inflater: CompressedStream {}
 
 private final class Bzip2Stream: CompressedStream {
     /// On the heap: the library keeps its address.
@@ -173,15 +125,15 @@ private final class Bzip2Stream: CompressedStream {
         open()
     }
 
-    func decompress(_ source: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer) -> Decompressed {
+    func decompress(_ source: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer) -> DecompressionStep {
         let length = UInt32(clamping: source.count)
         stream.pointee.next_in = UnsafeMutablePointer(mutating: source.baseAddress?.assumingMemoryBound(to: CChar.self))
         stream.pointee.avail_in = length
         stream.pointee.next_out = target.baseAddress?.assumingMemoryBound(to: CChar.self)
         stream.pointee.avail_out = UInt32(target.count)
         let result = BZ2_bzDecompress(stream)
-        return Decompressed(
-            state: result == BZ_STREAM_END ? .ended : result == BZ_OK ? .goesOn : .failed,
+        return DecompressionStep(
+            state: result == BZ_STREAM_END ? .ended : result == BZ_OK ? .unfinished : .failed,
             taken: Int(length - stream.pointee.avail_in), written: target.count - Int(stream.pointee.avail_out))
     }
 }

@@ -112,11 +112,5 @@ final class BulkDeletion {
 
 extension [UInt8] {
     /// Without the slashes at both ends.
-    fileprivate var trimmingSlashes: ArraySlice<UInt8> {
-        let slash = UInt8(ascii: "/")
-        guard let first = firstIndex(where: { $0 != slash }), let last = lastIndex(where: { $0 != slash }) else {
-            return []
-        }
-        return self[first...last]
-    }
+    fileprivate var trimmingSlashes: ArraySlice<UInt8> { trimming { $0 == UInt8(ascii: "/") } }
 }

@@ -1,3 +1,4 @@
+import Access
 import Proxy
 
 /// What `/endpoints/...` asks for: `/endpoints/[v1/|v2/]ACCOUNT[/CONTAINER[/OBJECT]]`.

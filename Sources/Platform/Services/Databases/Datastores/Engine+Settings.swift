@@ -1,3 +1,4 @@
+import Encoding
 import JSON
 import PlatformKit
 import ServiceAPI
@@ -118,8 +119,7 @@ extension Engine.Parameter {
 
     /// In lower case, and without the blanks and quotes that it may have around it in a configuration file.
     private static func word(_ text: String) -> String {
-        var word = text.lowercased().drop { $0.isWhitespace }
-        while word.last?.isWhitespace == true { word.removeLast() }
+        let word = text.lowercased().trimmed
         let isQuoted = word.count > 1 && word.first == word.last && (word.first == "'" || word.first == "\"")
         return String(isQuoted ? word.dropFirst().dropLast() : word)
     }

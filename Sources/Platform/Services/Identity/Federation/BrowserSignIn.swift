@@ -203,19 +203,14 @@ struct BrowserSignIn: Sendable {
         <html>
         <head><title>Signing in</title></head>
         <body onload="document.forms[0].submit()">
-        <form method="post" action="\(escaped(origin))">
-        <input type="hidden" name="token" value="\(escaped(token))">
+        <form method="post" action="\(Markup.escaped(origin))">
+        <input type="hidden" name="token" value="\(Markup.escaped(token))">
         <noscript><button type="submit">Continue</button></noscript>
         </form>
         </body>
         </html>
 
         """
-    }
-
-    private static func escaped(_ text: String) -> String {
-        let names: [Character: String] = ["&": "&amp;", "<": "&lt;", ">": "&gt;", "\"": "&quot;", "'": "&#39;"]
-        return text.map { names[$0] ?? String($0) }.joined()
     }
 
     private static func page(_ text: String, _ cookie: String) -> Reply {

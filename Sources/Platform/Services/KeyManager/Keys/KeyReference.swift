@@ -19,8 +19,7 @@ struct KeyReference: Equatable {
     private static let maxNames = 8
 
     init(_ text: String) {
-        var rest = text.drop(while: \.isWhitespace)
-        while rest.last?.isWhitespace == true { rest.removeLast() }
+        var rest = text.trimmed
         var spellings = [rest, Self.withoutTrailingSlashes(rest)]
         while let inner = Self.withoutPrefix(rest) {
             rest = inner

@@ -22,7 +22,7 @@ enum CertificateText {
             guard line.contains("-----END "), let next = line.firstRange(of: "-----BEGIN ") else { return [line] }
             return [line[..<next.lowerBound], line[next.lowerBound...]]
         }
-        .map { String($0.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed()) }
+        .map { String($0.trimmed) }
         // Only the headers of an encrypted key end with an empty line.
         let kept = lines.indices.filter { !lines[$0].isEmpty || $0 > 0 && lines[$0 - 1].hasPrefix("DEK-Info:") }
         return kept.map { lines[$0] + "\n" }.joined()

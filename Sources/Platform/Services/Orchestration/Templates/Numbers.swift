@@ -1,3 +1,4 @@
+import Encoding
 import JSON
 
 /// Reads numbers as Heat does.
@@ -53,10 +54,7 @@ enum NumberText {
 
     /// Without white space at either end, no-break spaces included.
     static func trimmed(_ text: String) -> String {
-        var scalars = text.unicodeScalars[...]
-        while scalars.first?.properties.isWhitespace == true { scalars.removeFirst() }
-        while scalars.last?.properties.isWhitespace == true { scalars.removeLast() }
-        return String(scalars)
+        String(text.unicodeScalars.trimming(where: \.properties.isWhitespace))
     }
 
     private static let point = UInt8(ascii: ".")
