@@ -19,23 +19,19 @@ package struct JoinRequest {
         proof = token.proof(of: Self.proven(node, nonce))
     }
 
-    init?(body: [UInt8]) {
-        guard let json = try? JSONValue(parsing: body), json["version"]?.integer == 1,
-            let id = json.bytes("id"), id.count == 16, let role = json["role"]?.integer, (0...255).contains(role),
-            let expiry = json["expiry"]?.integer, expiry >= 0, let node = json["node"]?.string, node.utf8.count == 32,
-            let nonce = json.bytes("nonce"), nonce.count == JoinToken.nonceLength, let proof = json.bytes("proof")
-        else { return nil }
-        claim = JoinToken.Claim(id: id, role: UInt8(role), expiry: UInt64(expiry))
-        self.node = node
-        self.nonce = nonce
-        self.proof = proof
+    init(body: [UInt8]) throws {
+        let object: JSONObject = try JSONValue(parsing: body).read()
+        guard try object["version"] as Int == 1 else { throw object.invalid("version") }
+        claim = try JoinToken.Claim(id: object.hex("id", count: 16), role: object["role"], expiry: object["expiry"])
+        node = try object["node", where: { $0.utf8.count == 32 }]
+        nonce = try object.hex("nonce", count: JoinToken.nonceLength)
+        proof = try object.hex("proof")
     }
 
     package var body: [UInt8] {
-        JSONValue.object([
-            JSONMember("version", .integer(1)), .hex("id", claim.id), JSONMember("role", .integer(Int(claim.role))),
-            JSONMember("expiry", .integer(Int(claim.expiry))), JSONMember("node", .string(node)),
-            .hex("nonce", nonce), .hex("proof", proof),
+        JSONValue(fields: [
+            "version": 1, "id": hex(claim.id), "role": claim.role, "expiry": claim.expiry, "node": node,
+            "nonce": hex(nonce), "proof": hex(proof),
         ]).encoded
     }
 
@@ -47,7 +43,7 @@ package struct JoinRequest {
 
 /// What a new node is told: the secrets of the cluster, and where its members are. Sealed for the holder of the token.
 package struct JoinAnswer {
-    struct Member {
+    struct Member: Codable {
         var host: String
         var port: Int
     }
@@ -71,46 +67,26 @@ package struct JoinAnswer {
     }
 
     func sealed(for request: JoinRequest, token: JoinToken, nonce: [UInt8]) throws -> [UInt8] {
-        let secret = JSONValue.object([
-            JSONMember("identity", identity), .hex("users", users), .hex("first_key", firstKey ?? []),
-            JSONMember(
-                "members",
-                .array(
-                    members.map {
-                        .object([JSONMember("host", .string($0.host)), JSONMember("port", .integer($0.port))])
-                    })),
+        let secret = JSONValue(fields: [
+            "identity": identity, "users": hex(users), "first_key": hex(firstKey ?? []), "members": members,
         ])
         let sealed = try token.seal(secret.encoded, nonces: request.nonce + nonce)
-        return JSONValue.object([JSONMember("version", .integer(1)), .hex("nonce", nonce), .hex("sealed", sealed)])
-            .encoded
+        return JSONValue(fields: ["version": 1, "nonce": hex(nonce), "sealed": hex(sealed)]).encoded
     }
 
     /// - Throws: `MembershipError` when the answer is not from a holder of the cluster's key.
     package init(body: [UInt8], request: JoinRequest, token: JoinToken) throws {
-        guard let json = try? JSONValue(parsing: body), json["version"]?.integer == 1,
-            let nonce = json.bytes("nonce"), nonce.count == JoinToken.nonceLength, let sealed = json.bytes("sealed"),
-            let text = try? token.open(sealed, nonces: request.nonce + nonce),
-            let secret = try? JSONValue(parsing: text),
-            let identity = secret["identity"], let users = secret.bytes("users")
+        guard let outer: JSONObject = try? JSONValue(parsing: body).read(), (try? outer["version"] as Int) == 1,
+            let nonce = try? outer.hex("nonce", count: JoinToken.nonceLength),
+            let text = try? token.open(outer.hex("sealed"), nonces: request.nonce + nonce)
         else { throw MembershipError.foreignJoinAnswer }
-        self.identity = identity
-        self.users = users
-        firstKey = secret.bytes("first_key").flatMap { $0.isEmpty ? nil : $0 }
-        members = (secret["members"]?.array ?? []).compactMap { member in
-            guard let host = member["host"]?.string, let port = member["port"]?.integer, (1...65_535).contains(port)
-            else { return nil }
-            return Member(host: host, port: port)
-        }
+        let secret: JSONObject = try JSONValue(parsing: text).read()
+        let key = try secret.hex("first_key")
+        identity = try secret["identity"]
+        users = try secret.hex("users")
+        firstKey = key.isEmpty ? nil : key
+        members = try (secret["members"] as [Member]).filter { (1...65_535).contains($0.port) }
     }
 }
 
-extension JSONMember {
-    static func hex(_ name: String, _ bytes: [UInt8]) -> JSONMember {
-        JSONMember(name, .string(String(decoding: ByteText.hex(bytes), as: UTF8.self)))
-    }
-}
-
-extension JSONValue {
-    /// The bytes that a member spells as hexadecimal digits.
-    func bytes(_ name: String) -> [UInt8]? { self[name]?.string.flatMap { ByteText.bytes(hex: $0.utf8) } }
-}
+private func hex(_ bytes: [UInt8]) -> String { String(decoding: ByteText.hex(bytes), as: UTF8.self) }

@@ -75,7 +75,7 @@ package final class JoinService: Sendable {
         _ body: [UInt8], from address: String, on eventLoop: any EventLoop,
         respond: @escaping @Sendable (Response) -> Void
     ) {
-        guard let request = JoinRequest(body: body) else {
+        guard let request = try? JoinRequest(body: body) else {
             return respond(.refused(status: 400, "this is not a join request in a supported version"))
         }
         let keys = [secrets.clusterKey, secrets.peerKey].compactMap { $0 }

@@ -221,7 +221,7 @@ struct MigrationTests {
         let host = try EndpointSettings(host: "https://key:se@cret@minio.test:9000")
         #expect(host.url == "https://minio.test:9000" && host.accessKey == "key" && host.secretKey == "se@cret")
         #expect(throws: (any Error).self) { try EndpointSettings(host: "https://minio.test") }
-        let unset = JSONValue.fields(["url": .string("http://a"), "accessKey": .string(""), "secretKey": .string("")])
+        let unset = EndpointSettings.Alias(url: "http://a", accessKey: "", secretKey: "")
         #expect(EndpointSettings(alias: unset) == nil)
     }
 

@@ -92,7 +92,7 @@ final class StateRestoreTests {
     private func copy(_ directory: ClusterDirectory, to paths: [String]? = nil) throws {
         var state = NodeState(directory, identity: try directory.open(), node: node)
         _ = try state.refresh(now: .now)
-        let record = StateRecord(sequence: StateRecord(directory).sequence + 1)
+        let record = try StateRecord(sequence: StateRecord(directory).sequence + 1)
         try record.write(to: directory)
         let manifest = try StateManifest.encode(state, sequence: record.sequence)
         for path in paths ?? disks { try StateDisk(path)?.write(state, manifest: manifest, verifies: true) }
@@ -195,7 +195,7 @@ final class StateRestoreTests {
         #expect(try text(old.file("cloud/fernet-keys/1")) == nil)
         let aside = try #require(restore.previousFiles)
         #expect(try text(aside + "/cloud/fernet-keys/1") == "hunter2")
-        #expect(StateRecord(old) == StateRecord(directory))
+        #expect(try StateRecord(old) == StateRecord(directory))
     }
 
     /// A full disk has no room for the directory, as if its name were taken.
@@ -233,7 +233,7 @@ final class StateRestoreTests {
         #expect(try StateRestore(new, devices: disks).restoreWithoutKey())
         let interim = try new.open()
         #expect(interim.key != identity.key && interim.hashSuffix == identity.hashSuffix)
-        #expect(StateRecord(new).needsAdministrator)
+        #expect(try StateRecord(new).needsAdministrator)
         #expect(try new.storedMap()?.settings == ["read-only": "yes"])
         try add("admin", in: new)
         for name in ["0", "1"] { try Self.write("new \(name)", to: new.file("cloud/credential-keys"), name) }
@@ -311,10 +311,10 @@ final class StateRestoreTests {
         try add("intruder", in: other)
         try changeMap(in: other) { $0.settings["read-only"] = "no" }
         try copy(other, to: [disks[0]])
-        let (restore, before) = (StateRestore(directory, devices: []), StateRecord(directory))
+        let (restore, before) = (StateRestore(directory, devices: []), try StateRecord(directory))
         #expect(throws: CommandError.self) { try restore.catchUp() }
         #expect(try directory.storedMap()?.settings["read-only"] == "yes")
-        #expect(StateRecord(directory) == before)
+        #expect(try StateRecord(directory) == before)
         try restore.catchUp(trustsUnverified: true)
         #expect(try directory.storedMap()?.settings == ["read-only": "no", "cloud.broker": Self.broker])
         #expect(try users(in: directory) == ["ann"])

@@ -27,7 +27,7 @@ struct HealthTests {
         let report = board.report(now: start + .seconds(6))
         #expect(report.hypervisor?.reason == "libvirt does not work: It is gone.")
         #expect(report.hypervisor?.state == .failed && report.cloud?.state == .ready)
-        #expect(try HealthReport(json: report.json) == report)
+        #expect(try report.json.read(as: HealthReport.self) == report)
         board.end("libvirt", with: HealthCheck.Outcome(), now: start + .seconds(7))
         #expect(board.report(now: start + .seconds(7)).hypervisor?.ready == true)
     }

@@ -1,7 +1,7 @@
 package import JSON
 
 /// What a node knows about its part of the cloud at one moment.
-package struct HealthReport: Sendable, Equatable {
+package struct HealthReport: Decodable, Sendable, Equatable {
     /// Whether a part works, and if not, why.
     package struct Readiness: StoredValue, Equatable {
         package enum State: String, StoredValue {
@@ -53,19 +53,13 @@ package struct HealthReport: Sendable, Equatable {
     /// The report of a node that only stores.
     package init() {}
 
-    package init(json: JSONValue) throws {
-        func decode<Value: StoredValue>(_ value: JSONValue) throws -> Value {
-            try ValueDecoder.decode(Value.self, from: value, named: "health", source: .lenientRequest)
-        }
-        func readiness(_ name: String) throws -> Readiness? {
-            guard let value = json[name], value != .null else { return nil }
-            let readiness: Readiness = try decode(value)
-            return readiness
-        }
-        cloud = try readiness("cloud")
-        hypervisor = try readiness("hypervisor")
-        for fact in Fact.allCases { facts[fact] = json["cloud_facts"]?[fact.rawValue]?.string }
-        findings = try (json["findings"]?.array ?? []).map { try decode($0) }
+    package init(from decoder: any Decoder) throws {
+        let object = try JSONObject(from: decoder)
+        cloud = try object["cloud"]
+        hypervisor = try object["hypervisor"]
+        findings = try object["findings", default: []]
+        let known: [String: String] = try object["cloud_facts", default: [:]]
+        for fact in Fact.allCases { facts[fact] = known[fact.rawValue] }
     }
 
     /// The members `cloud`, `hypervisor` and `cloud_facts` of `status --json` and `doctor --json`.

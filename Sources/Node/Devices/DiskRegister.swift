@@ -31,28 +31,31 @@ struct DiskRegister: Equatable, Sendable {
         fileprivate var essentials: Entry { Entry(generation: generation, wasAway: wasAway, isAwaited: isAwaited) }
     }
 
+    /// An entry as the file has it.
+    private struct Disk: Codable {
+        let device: UInt16
+        let generation: Int
+        let wasAway: Bool
+        let mount, path, foundAt, formerPath: String?
+        let awaited: Bool?
+    }
+
+    private struct Contents: Codable { let disks: [Disk] }
+
     private static let maximumFile = 1 << 20
     private static let version = 1
 
-    private let path: String
+    private let file: JSONFile
     var entries: [UInt16: Entry] = [:]
     private var written: [UInt16: Entry] = [:]
 
     init(_ directory: ClusterDirectory) throws {
-        path = directory.file("disks.json")
-        guard let bytes = try AtomicFile.read(path, limit: Self.maximumFile) else { return }
-        let damaged = CommandError("\(path) is damaged; if you remove it, the node accepts whichever disks it finds")
-        guard let json = try? JSONValue(parsing: bytes) else { throw damaged }
-        try json.requireVersion(Self.version, of: path)
-        guard let disks = json["disks"]?.array else { throw damaged }
-        for disk in disks {
-            guard let id = disk["device"]?.integer.flatMap({ UInt16(exactly: $0) }),
-                let generation = disk["generation"]?.integer, case .bool(let wasAway)? = disk["was_away"]
-            else { throw damaged }
-            entries[id] = Entry(
-                generation: generation, wasAway: wasAway, mount: disk["mount"]?.string, path: disk["path"]?.string,
-                foundAt: disk["found_at"]?.string, formerPath: disk["former_path"]?.string,
-                isAwaited: disk["awaited"] == .bool(true))
+        let advice = "If you remove it, the node accepts whichever disks it finds"
+        file = JSONFile(directory.file("disks.json"), version: Self.version, advice: advice)
+        for disk in try file.read(Contents.self, limit: Self.maximumFile)?.disks ?? [] {
+            entries[disk.device] = Entry(
+                generation: disk.generation, wasAway: disk.wasAway, mount: disk.mount, path: disk.path,
+                foundAt: disk.foundAt, formerPath: disk.formerPath, isAwaited: disk.awaited ?? false)
         }
         written = entries
     }
@@ -126,24 +129,16 @@ struct DiskRegister: Equatable, Sendable {
 
     mutating func writeIfChanged() throws {
         guard entries != written else { return }
-        let disks = entries.sorted { $0.key < $1.key }.map { id, entry -> JSONValue in
-            let paths: [(String, String?)] = [
-                ("mount", entry.mount), ("path", entry.path), ("found_at", entry.foundAt),
-                ("former_path", entry.formerPath),
-            ]
-            var optional = paths.compactMap { name, path in path.map { JSONMember(name, .string($0)) } }
-            if entry.isAwaited { optional.append(JSONMember("awaited", .bool(true))) }
-            return JSONValue.object(
-                [
-                    JSONMember("device", .integer(Int(id))), JSONMember("generation", .integer(entry.generation)),
-                    JSONMember("was_away", .bool(entry.wasAway)),
-                ] + optional)
+        let disks = entries.sorted { $0.key < $1.key }.map { id, entry in
+            Disk(
+                device: id, generation: entry.generation, wasAway: entry.wasAway, mount: entry.mount, path: entry.path,
+                foundAt: entry.foundAt, formerPath: entry.formerPath, awaited: entry.isAwaited.ifSet)
         }
-        let json = JSONValue.object([JSONMember("version", .integer(Self.version)), JSONMember("disks", .array(disks))])
-        do throws(Daemon.FileError) { try AtomicFile.write(json.encoded, to: path, usesReserve: true) } catch {
+        let bytes = file.encode(Contents(disks: disks))
+        do throws(Daemon.FileError) { try AtomicFile.write(bytes, to: file.path, usesReserve: true) } catch {
             guard error.isLackOfSpace else { throw error }
             if entries.mapValues(\.essentials) == written.mapValues(\.essentials) { return }
-            guard AtomicFile.overwrite(json: json.encoded, at: path) else { throw error }
+            guard AtomicFile.overwrite(json: bytes, at: file.path) else { throw error }
         }
         written = entries
     }

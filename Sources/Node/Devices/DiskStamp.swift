@@ -41,36 +41,39 @@ struct DiskStamp: Equatable, Sendable {
     }
 }
 
-extension DiskStamp.Table {
-    var json: JSONValue {
-        let disks = sorted { $0.key < $1.key }.map { id, stamp -> JSONValue in
-            let gaps = stamp.gaps.map { JSONValue.array([.integer($0.lowerBound), .integer($0.upperBound)]) }
-            let members = [
-                JSONMember("device", .integer(Int(id))), JSONMember("generation", .integer(stamp.generation)),
-                JSONMember("time", .integer(stamp.time)), JSONMember("oldest", .integer(stamp.oldest)),
-            ]
-            return .object(members + (gaps.isEmpty ? [] : [JSONMember("gaps", .array(gaps))]))
-        }
-        return .array(disks)
-    }
+extension DiskStamp {
+    /// A table as files and messages have it.
+    struct List: StoredValue {
+        var table: Table
 
-    /// `nil` if it is damaged.
-    init?(json: JSONValue?) {
-        guard let disks = json?.array else { return nil }
-        self.init()
-        let valid = StateRecord.sequences
-        for disk in disks {
-            guard let id = disk["device"]?.integer.flatMap({ UInt16(exactly: $0) }),
-                let generation = disk["generation"]?.integer, let time = disk["time"]?.integer,
-                let oldest = disk["oldest"]?.integer, valid.contains(generation), valid.contains(time), oldest <= time
-            else { return nil }
-            var stamp = DiskStamp(generation: generation, time: time, oldest: oldest)
-            for gap in disk["gaps"]?.array ?? [] {
-                guard let ends = gap.array?.compactMap({ $0.integer }), ends.count == 2, 0 <= ends[0], ends[0] < ends[1]
-                else { return nil }
-                stamp.add(gap: ends[0]..<ends[1])
+        init(_ table: Table) { self.table = table }
+
+        init(from decoder: any Decoder) throws {
+            table = [:]
+            let isValid = { (number: Int) in StateRecord.sequences.contains(number) }
+            for disk in try decoder.singleValueContainer().decode([JSONObject].self) {
+                let time = try disk["time", where: isValid]
+                var stamp = try DiskStamp(
+                    generation: disk["generation", where: isValid], time: time,
+                    oldest: disk["oldest", where: { $0 <= time }])
+                for ends in try disk["gaps", default: [[Int]]()] {
+                    guard ends.count == 2, 0 <= ends[0], ends[0] < ends[1] else { throw disk.invalid("gaps") }
+                    stamp.add(gap: ends[0]..<ends[1])
+                }
+                table[try disk["device"]] = stamp
             }
-            self[id] = stamp
+        }
+
+        func encode(to encoder: any Encoder) throws {
+            let disks = table.sorted { $0.key < $1.key }.map { id, stamp -> JSONValue in
+                let gaps = stamp.gaps.isEmpty ? nil : stamp.gaps.map { [$0.lowerBound, $0.upperBound] }
+                return JSONValue(
+                    fields: [
+                        "device": id, "generation": stamp.generation, "time": stamp.time, "oldest": stamp.oldest,
+                        "gaps": gaps,
+                    ], omittingNil: true)
+            }
+            try disks.encode(to: encoder)
         }
     }
 }

@@ -226,9 +226,8 @@ final class DiskStamps: Sendable {
     }
 
     private static func write(_ own: Table, neighbors: Table, in directory: String) throws {
-        let json = JSONValue.object([
-            JSONMember("version", .integer(version)), JSONMember("disks", own.json),
-            JSONMember("neighbors", neighbors.json),
+        let json = JSONValue(fields: [
+            "version": version, "disks": DiskStamp.List(own), "neighbors": DiskStamp.List(neighbors),
         ])
         try AtomicFile.write(json.encoded, to: "\(directory)/\(fileName)")
     }
@@ -237,9 +236,8 @@ final class DiskStamps: Sendable {
     private static func read(in directory: String) -> (own: Table?, neighbors: Table) {
         let path = "\(directory)/\(fileName)"
         if access(path, F_OK) != 0, errno == ENOENT { return ([:], [:]) }
-        guard let bytes = try? AtomicFile.read(path, limit: maxBytes), let json = try? JSONValue(parsing: bytes),
-            json["version"]?.integer == version
-        else { return (nil, [:]) }
-        return (Table(json: json["disks"]), Table(json: json["neighbors"]) ?? [:])
+        struct Contents: Decodable { let disks, neighbors: DiskStamp.List? }
+        let contents = try? JSONFile(path, version: version).read(Contents.self, limit: maxBytes)
+        return (contents?.disks?.table, contents?.neighbors?.table ?? [:])
     }
 }

@@ -16,9 +16,9 @@ package final class StampExchange: Sendable {
     private struct Message: StoredValue {
         let node: String
         /// Of the sender's disks.
-        let stamps: JSONValue
+        let stamps: DiskStamp.List
         /// What the sender remembers of the receiver's disks.
-        let report: JSONValue
+        let report: DiskStamp.List
     }
 
     private static let call = NodeCall<Message, Message>("node.disk-stamps", timeout: .seconds(2))
@@ -87,12 +87,12 @@ package final class StampExchange: Sendable {
     }
 
     private func message(for node: String, stamps: DiskStamp.Table) -> Message {
-        Message(node: member.map.nodeID, stamps: stamps.json, report: devices.stamps.remembered(of: ids(of: node)).json)
+        let report = devices.stamps.remembered(of: ids(of: node))
+        return Message(node: member.map.nodeID, stamps: DiskStamp.List(stamps), report: DiskStamp.List(report))
     }
 
     private func receive(_ message: Message) {
-        guard let stamps = DiskStamp.Table(json: message.stamps), let report = DiskStamp.Table(json: message.report)
-        else { return }
+        let (stamps, report) = (message.stamps.table, message.report.table)
         let theirs = ids(of: message.node)
         devices.reopen(
             old: devices.stamps.receive(stamps.filter { theirs.contains($0.key) }, report: report, from: message.node))

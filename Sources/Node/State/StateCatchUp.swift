@@ -29,7 +29,7 @@ struct StateCatchUp {
                 "this node has got its original key back since \(directory.path) was in use. Start it on a new data "
                     + "directory, with its disks and \(command.recoveryKey)")
         }
-        let record = StateRecord(directory)
+        let record = try StateRecord(directory)
         let readable = copies.filter { $0.manifest.open(with: key) != nil }
         if let own = readable.newest {
             try adopt(own, record)

@@ -50,7 +50,7 @@ struct StateCopier {
         self.directory = directory
         self.ended = ended
         self.logger = logger
-        base = StateRecord(directory).sequence
+        base = (try? StateRecord(directory))?.sequence ?? 0
         state = NodeState(directory, identity: identity, node: node)
     }
 

@@ -1,6 +1,5 @@
 import Daemon
 import Glibc
-import JSON
 import LocalNode
 
 /// A copy of a node's state: `DEVICE/state`, or `DEVICE/state.KEY.SEQUENCE` for one that a former key opens.
@@ -46,11 +45,11 @@ struct StateDisk: Sendable {
     /// `nil` for a directory that holds no device.
     init?(_ path: String) {
         guard access(path + "/device.json", F_OK) == 0 else { return nil }
-        let json = (try? AtomicFile.read(path + "/device.json", limit: 1 << 16)).flatMap { try? JSONValue(parsing: $0) }
-        let clusterID = json?["cluster"]?.string
+        let label = DeviceLabel.read(in: path)
+        let clusterID = label?.cluster
         self.path = path
         self.clusterID = clusterID
-        deviceID = json?["device"]?.integer
+        deviceID = label?.device
         let names = ClusterDirectory.entries(of: path).filter { $0.split(separator: ".").first == Self.folderName[...] }
         copies = names.compactMap { name -> StateCopy? in
             guard let manifest = StateManifest(in: "\(path)/\(name)"), manifest.clusterID == clusterID else {

@@ -5,29 +5,21 @@ import JSON
 import LocalNode
 
 /// How a manifest names the bytes of a file: pieces, which are files of their own, and a short rest.
-struct StateContent: Hashable, Sendable {
+struct StateContent: Codable, Hashable, Sendable {
     var pieces: [String] = []
     var tail: [UInt8] = []
 
     static let pieceLength = 1 << 20
     static let maxTailLength = 8 << 10
-
-    var json: JSONValue {
-        .object([
-            JSONMember("pieces", .array(pieces.map { JSONValue.string($0) })),
-            JSONMember("tail", .string(String(decoding: ByteText.base64(tail), as: UTF8.self))),
-        ])
-    }
 }
 
 extension StateContent {
-    init?(json: JSONValue) {
-        guard let pieces = json["pieces"]?.array?.compactMap({ $0.string }),
-            pieces.count <= DataFile.maxLength / Self.pieceLength + 1,
-            pieces.allSatisfy({ ByteText.bytes(hex: $0.utf8) != nil }),
-            let tail = json["tail"]?.string.flatMap({ ByteText.bytes(base64: $0.utf8) })
-        else { return nil }
-        self.init(pieces: pieces, tail: tail)
+    init(from decoder: any Decoder) throws {
+        let object = try JSONObject(from: decoder)
+        try self.init(pieces: object["pieces"], tail: object["tail"])
+        guard pieces.count <= DataFile.maxLength / Self.pieceLength + 1,
+            pieces.allSatisfy({ ByteText.bytes(hex: $0.utf8) != nil })
+        else { throw object.invalid("pieces") }
     }
 }
 

@@ -31,48 +31,45 @@ struct StateManifest: Sendable {
         guard let bytes = try? AtomicFile.read("\(folder)/\(Self.name)", limit: Self.maxLength) else { return nil }
         let lines = bytes.split(separator: Self.newline).map { Array($0) }
         guard lines.count == 3, lines[2] == Self.checksum(lines[0], lines[1]),
-            let json = try? JSONValue(parsing: lines[0]), json["version"]?.integer == Self.version,
-            let clusterID = json["cluster_id"]?.string, let node = json["node"]?.string,
-            let hashPrefix = json["hash_prefix"]?.string, let hashSuffix = json["hash_suffix"]?.string,
-            let sequence = json["sequence"]?.integer, StateRecord.sequences.contains(sequence),
-            let mapVersion = json["map_version"]?.integer, mapVersion >= 0,
-            let keyID = json["key_id"]?.string, ByteText.bytes(hex: keyID.utf8) != nil,
-            let clear = Self.files(in: json["files"]), let sealed = ByteText.bytes(base64: lines[1])
+            let sealed = ByteText.bytes(base64: lines[1])
         else { return nil }
-        self.clusterID = clusterID
-        self.hashPrefix = hashPrefix
-        self.hashSuffix = hashSuffix
-        self.node = node
-        dataDirectory = json["data_directory"]?.string
-        self.sequence = sequence
-        self.mapVersion = UInt64(mapVersion)
-        self.keyID = keyID
-        self.clear = clear
+        try? self.init(head: lines[0], sealed: sealed)
+    }
+
+    private init(head: [UInt8], sealed: [UInt8]) throws {
+        let object = try JSONFile(Self.name, version: Self.version).decode(JSONObject.self, from: head)
+        clusterID = try object["cluster_id"]
+        hashPrefix = try object["hash_prefix"]
+        hashSuffix = try object["hash_suffix"]
+        node = try object["node"]
+        dataDirectory = try object["data_directory"]
+        sequence = try object["sequence", where: { StateRecord.sequences.contains($0) }]
+        mapVersion = try object["map_version"]
+        keyID = try object["key_id", where: { ByteText.bytes(hex: $0.utf8) != nil }]
+        formerKeyIDs = try object["former_key_ids", default: []]
+        clear = Self.files(in: try object["files"])
+        self.head = head
         self.sealed = sealed
-        formerKeyIDs = json["former_key_ids"]?.array?.compactMap { $0.string } ?? []
-        head = lines[0]
     }
 
     /// The encrypted files; `nil` for another key, or if any part of the manifest has been altered.
     func open(with key: RecoveryKey) -> [String: StateContent]? {
         guard key.id == keyID, let plain = try? Self.box(key).open(sealed, context: head) else { return nil }
-        return Self.files(in: try? JSONValue(parsing: plain))
+        return try? Self.files(in: JSONValue(parsing: plain).read())
     }
 
     static func encode(_ state: NodeState, sequence: Int) throws -> [UInt8] {
         let identity = state.identity
-        let head = JSONValue.object([
-            JSONMember("version", .integer(version)), JSONMember("cluster_id", .string(identity.clusterID)),
-            JSONMember("hash_prefix", .string(String(decoding: identity.hashPrefix, as: UTF8.self))),
-            JSONMember("hash_suffix", .string(String(decoding: identity.hashSuffix, as: UTF8.self))),
-            JSONMember("node", .string(state.node)), JSONMember("sequence", .integer(sequence)),
-            JSONMember("data_directory", .string(state.dataDirectory)),
-            JSONMember("map_version", .integer(Int(state.mapVersion))),
-            JSONMember("key_id", .string(identity.recoveryKey.id)),
-            JSONMember("former_key_ids", .array(identity.recoveryKeyIDs.dropFirst().map { JSONValue.string($0) })),
-            JSONMember("files", json(state.clear)),
+        let head = JSONValue(fields: [
+            "version": version, "cluster_id": identity.clusterID,
+            "hash_prefix": String(decoding: identity.hashPrefix, as: UTF8.self),
+            "hash_suffix": String(decoding: identity.hashSuffix, as: UTF8.self), "node": state.node,
+            "sequence": sequence, "data_directory": state.dataDirectory, "map_version": state.mapVersion,
+            "key_id": identity.recoveryKey.id, "former_key_ids": Array(identity.recoveryKeyIDs.dropFirst()),
+            "files": state.clear.mapValues(\.content),
         ]).encoded
-        let sealed = ByteText.base64(try box(identity.recoveryKey).seal(json(state.sealed).encoded, context: head))
+        let files = ValueEncoder.encode(state.sealed.mapValues(\.content)).encoded
+        let sealed = ByteText.base64(try box(identity.recoveryKey).seal(files, context: head))
         return [head, sealed, checksum(head, sealed)].flatMap { $0 + [newline] }
     }
 
@@ -84,19 +81,9 @@ struct StateManifest: Sendable {
         return Array(digest.hex.utf8)
     }
 
-    private static func json(_ files: [String: StateFile]) -> JSONValue {
-        .object(files.sorted { $0.key < $1.key }.map { JSONMember($0.key, $0.value.content.json) })
-    }
-
     /// Leaves out what is no state of a node, so that a disk cannot name files outside the data directory.
-    private static func files(in json: JSONValue?) -> [String: StateContent]? {
-        guard case .object(let members)? = json else { return nil }
-        var files: [String: StateContent] = [:]
-        for member in members where DataFile.wayBack(of: member.name) == .disks {
-            guard let content = StateContent(json: member.value) else { return nil }
-            files[member.name] = content
-        }
-        return files
+    private static func files(in named: [String: StateContent]) -> [String: StateContent] {
+        named.filter { DataFile.wayBack(of: $0.key) == .disks }
     }
 }
 

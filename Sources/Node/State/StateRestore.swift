@@ -142,14 +142,14 @@ package struct StateRestore {
         guard let map = try directory.storedMap(), let old = try source.read("cluster.map", of: copy) else {
             throw CommandError("\(directory.file("cluster.map")) is missing")
         }
-        let options = try JSONValue(parsing: try source.read("member.json", of: copy) ?? [])
+        let options = try JSONValue(parsing: try source.read("member.json", of: copy) ?? []).read(as: JSONObject.self)
         try source.install(map, withSecretsOf: try ClusterMap(decoding: try MapFile.decode(old).value))
         for file in files where !file.name.hasPrefix(Self.credentialKeys) {
             try replacement.put(file.bytes, as: file.name)
         }
         try addCredentialKeys(among: files)
         // Services that have run on files meanwhile stay there, because PostgreSQL lacks what they have written.
-        if let database = options["cloud_database"]?.string, try MemberFile.open(directory)?.cloudDatabase == nil,
+        if let database = try options["cloud_database"] as String?, try MemberFile.open(directory)?.cloudDatabase == nil,
             !ClusterDirectory.isRegularFile(directory.file("cloud/identity.db"))
         {
             try replacement.keep("member.json")
@@ -286,7 +286,7 @@ package struct StateRestore {
         guard let content = copy.manifest.clear["member.json"],
             try JSONValue(parsing: try copies.read(content, of: copy, .clear))["cloud_port"] != nil
         else { return }
-        let mark = JSONValue.object([JSONMember("version", .integer(1)), JSONMember("with_key", .bool(hasKey))])
+        let mark = JSONValue(fields: ["version": 1, "with_key": hasKey])
         try replacement.write(mark.encoded, as: Self.cloudMark)
     }
 }

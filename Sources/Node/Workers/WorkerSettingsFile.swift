@@ -1,15 +1,24 @@
 package import Daemon
 package import LocalNode
-import Ring
 
 /// What operators changed about the background workers: `DIR/workers.json`.
 package struct WorkerSettingsFile {
+    private struct Worker: Codable {
+        let name: String
+        let paused: Bool
+        let pace: UInt64?
+    }
+
+    private struct Contents: Codable { let workers: [Worker] }
+
     private static let maximumFile = 1 << 16
     private static let version = 1
 
-    private let path: String
+    private let file: JSONFile
 
-    package init(_ directory: ClusterDirectory) { path = directory.file("workers.json") }
+    package init(_ directory: ClusterDirectory) {
+        file = JSONFile(directory.file("workers.json"), version: Self.version, advice: "Remove it to use the defaults")
+    }
 
     /// The workers of a process, which has none yet, and their settings of the last time.
     package func registry() throws -> WorkerRegistry {
@@ -17,36 +26,18 @@ package struct WorkerSettingsFile {
     }
 
     private func read() throws -> [String: KeptWorkerSettings] {
-        guard let bytes = try AtomicFile.read(path, limit: Self.maximumFile) else { return [:] }
-        let json: JSONValue
-        do { json = try JSONValue(parsing: bytes) } catch { throw CommandError("\(path): \(error)") }
-        try json.requireVersion(Self.version, of: path)
-        guard let list = json["workers"]?.array else {
-            throw CommandError("\(path) is not a valid worker settings file; remove it to use the defaults")
-        }
         var settings: [String: KeptWorkerSettings] = [:]
-        for worker in list {
-            let pace = worker["pace"]?.integer
-            guard let name = worker["name"]?.string, pace ?? 0 >= 0, pace != nil || worker["pace"] == nil,
-                case .bool(let isPaused)? = worker["paused"]
-            else {
-                throw CommandError("\(path) has an invalid worker entry; remove the file to use the defaults")
-            }
-            settings[name] = KeptWorkerSettings(isPaused: isPaused, pace: pace.map { Int64($0) })
+        for worker in try file.read(Contents.self, limit: Self.maximumFile)?.workers ?? [] {
+            settings[worker.name] = KeptWorkerSettings(isPaused: worker.paused, pace: worker.pace.map { Int64($0) })
         }
         return settings
     }
 
     private func write(_ settings: [String: KeptWorkerSettings]) throws {
-        let workers = settings.sorted { $0.key < $1.key }.map { name, settings -> JSONValue in
-            var members = [JSONMember("name", .string(name)), JSONMember("paused", .bool(settings.isPaused))]
-            if let pace = settings.pace { members.append(JSONMember("pace", .integer(Int(pace)))) }
-            return JSONValue.object(members)
+        let workers = settings.sorted { $0.key < $1.key }.map { name, settings in
+            Worker(name: name, paused: settings.isPaused, pace: settings.pace.map { UInt64(clamping: $0) })
         }
-        let json = JSONValue.object([
-            JSONMember("version", .integer(Self.version)), JSONMember("workers", .array(workers)),
-        ])
-        try AtomicFile.write(json.encoded, to: path)
+        try AtomicFile.write(file.encode(Contents(workers: workers)), to: file.path)
     }
 }
 

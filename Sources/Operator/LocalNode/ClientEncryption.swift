@@ -1,7 +1,7 @@
 import JSON
 
 /// Whether clients speak TLS with a proxy, and what they are shown.
-package enum ClientEncryption: Equatable, Sendable {
+package enum ClientEncryption: Decodable, Equatable, Sendable {
     /// HTTP in the clear, for whatever ends TLS before the proxy.
     case none
     /// With a certificate of the cluster's own authority.
@@ -11,20 +11,17 @@ package enum ClientEncryption: Equatable, Sendable {
 
     package var scheme: String { self == .none ? "http" : "https" }
 
-    init(json: JSONValue?) {
-        if let certificate = json?["certificate"]?.string, let key = json?["key"]?.string {
-            self = .files(certificate: certificate, key: key)
-        } else {
-            self = json == nil ? .none : .own
-        }
+    package init(from decoder: any Decoder) throws {
+        let object = try JSONObject(from: decoder)
+        let hasFiles = object.has("certificate") || object.has("key")
+        self = try hasFiles ? .files(certificate: object["certificate"], key: object["key"]) : .own
     }
 
     var json: JSONValue? {
         switch self {
         case .none: nil
         case .own: .object([])
-        case .files(let certificate, let key):
-            .object([JSONMember("certificate", .string(certificate)), JSONMember("key", .string(key))])
+        case .files(let certificate, let key): JSONValue(fields: ["certificate": certificate, "key": key])
         }
     }
 }

@@ -3,7 +3,17 @@ import JSON
 
 /// `DIR/clock.json`: the time that the node last believed, by which it notices a jump across a restart.
 package struct ClockFile: Sendable {
-    private let path: String
+    private struct Contents: Decodable {
+        let status: NodeClock.Status
+
+        init(from decoder: any Decoder) throws {
+            let object = try JSONObject(from: decoder)
+            func seconds(_ name: String) throws -> Int64 { try object[name, where: { $0.magnitude <= maxSeconds }] }
+            status = try NodeClock.Status(believed: seconds("believed"), jump: seconds("jump"), held: seconds("held"))
+        }
+    }
+
+    private let file: JSONFile
 
     /// A running node writes it this often.
     package static let intervalSeconds: Int64 = 60
@@ -12,27 +22,18 @@ package struct ClockFile: Sendable {
     /// About 3,000 years. Larger numbers would overflow as ticks.
     private static let maxSeconds = 100_000_000_000
 
-    package init(_ directory: ClusterDirectory) { path = directory.file("clock.json") }
+    package init(_ directory: ClusterDirectory) {
+        let advice = "Check this machine's clock, and remove the file"
+        file = JSONFile(directory.file("clock.json"), version: Self.version, advice: advice)
+    }
 
     package func write(_ status: NodeClock.Status) throws {
-        let numbers = [("believed", status.believed), ("jump", status.jump), ("held", status.held)]
-        let members = [JSONMember("version", .integer(Self.version))]
-        try AtomicFile.write(
-            JSONValue.object(members + numbers.map { JSONMember($0, .integer(Int($1))) }).encoded, to: path)
+        let contents = JSONValue(fields: ["believed": status.believed, "jump": status.jump, "held": status.held])
+        try AtomicFile.write(file.encode(contents), to: file.path)
     }
 
     /// `nil` if there is none yet.
-    package func read() throws -> NodeClock.Status? {
-        guard let bytes = try AtomicFile.read(path, limit: Self.maxBytes) else { return nil }
-        let damaged = CommandError("\(path) is damaged. Check this machine's clock, and remove the file")
-        guard let json = try? JSONValue(parsing: bytes) else { throw damaged }
-        try json.requireVersion(Self.version, of: path)
-        func seconds(_ name: String) throws -> Int64 {
-            guard let value = json[name]?.integer, value.magnitude <= Self.maxSeconds else { throw damaged }
-            return Int64(value)
-        }
-        return try NodeClock.Status(believed: seconds("believed"), jump: seconds("jump"), held: seconds("held"))
-    }
+    package func read() throws -> NodeClock.Status? { try file.read(Contents.self, limit: Self.maxBytes)?.status }
 
     /// For a process beside the node: the machine's clock, trusted only as far as the node has trusted it.
     /// Its `earliestTicks` and `latestTicks` read the file.

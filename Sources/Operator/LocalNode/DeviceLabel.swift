@@ -3,7 +3,7 @@ import Glibc
 import JSON
 
 /// What a directory says about the device in it: its files `device.json` and `generation`.
-package struct DeviceLabel: Equatable, Sendable {
+package struct DeviceLabel: Decodable, Equatable, Sendable {
     package var cluster: String
     package var device: Int
     /// Rises when another disk or path takes the device's place, so a disk with a lower number is out of date.
@@ -22,12 +22,11 @@ package struct DeviceLabel: Equatable, Sendable {
     /// `nil` if the directory has no readable `device.json`. Blocks.
     package static func read(in directory: String) -> DeviceLabel? {
         guard let bytes = try? AtomicFile.read(directory + "/device.json", limit: maxBytes),
-            let json = try? JSONValue(parsing: bytes), let cluster = json["cluster"]?.string,
-            let device = json["device"]?.integer
+            var label = try? JSONValue(parsing: bytes).read(as: DeviceLabel.self)
         else { return nil }
         let number = try? AtomicFile.read(directory + "/generation", limit: 32)
-        return DeviceLabel(
-            cluster: cluster, device: device, generation: number.flatMap { Int(String(decoding: $0, as: UTF8.self)) })
+        label.generation = number.flatMap { Int(String(decoding: $0, as: UTF8.self)) }
+        return label
     }
 
     /// Which device it is, for an operator of the cluster with this id.
@@ -68,8 +67,10 @@ package struct PathRequests: Sendable {
 extension ClusterDirectory {
     /// The generation of the disk that a device had last, according to `disks.json`; 0 if it has had none.
     package func generation(ofDevice device: Int) throws -> Int {
-        let json = try AtomicFile.read(file("disks.json"), limit: 1 << 20).map { try JSONValue(parsing: $0) }
-        return json?["disks"]?.array?.first { $0["device"]?.integer == device }?["generation"]?.integer ?? 0
+        struct Disk: Decodable { let device, generation: Int }
+        struct Register: Decodable { let disks: [Disk] }
+        let register = try JSONFile(file("disks.json"), version: 1).read(Register.self, limit: 1 << 20)
+        return register?.disks.first { $0.device == device }?.generation ?? 0
     }
 
     /// Whether an absolute path holds one of these devices of this directory's cluster. Blocks.

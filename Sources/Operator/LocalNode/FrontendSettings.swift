@@ -2,7 +2,7 @@ import Access
 import JSON
 
 /// What a node may have open, for `doctor`.
-package enum NodeOpening: String, Sendable {
+package enum NodeOpening: String, Decodable, Sendable {
     /// Every client can read `/metrics`.
     case metrics
     /// Every client's `X-Forwarded-Proto` counts.
@@ -32,15 +32,15 @@ package struct FrontendSettings: Equatable, Sendable {
     /// - Parameters:
     ///   - isExposed: whether other machines can reach the node.
     ///   - hasTLS: whether it serves HTTPS itself.
-    init(json: JSONValue, isExposed: Bool, hasTLS: Bool) {
-        publicURL = json["public_url"]?.string
-        cloudPublicURL = json["cloud_public_url"]?.string
-        trustedProxies = json["trusted_proxies"]?.array?.compactMap(\.string) ?? []
-        accessLog = json["access_log"]?.string
-        metricsTokenDigest = json["metrics_token_digest"]?.string
-        hasPublicMetrics = json["public_metrics"] == .bool(true)
-        if let names = json["left_open"]?.array {
-            leftOpen = Set(names.compactMap { $0.string.flatMap(NodeOpening.init) })
+    init(_ object: JSONObject, isExposed: Bool, hasTLS: Bool) throws {
+        publicURL = try object["public_url"]
+        cloudPublicURL = try object["cloud_public_url"]
+        trustedProxies = try object["trusted_proxies", default: []]
+        accessLog = try object["access_log"]
+        metricsTokenDigest = try object["metrics_token_digest"]
+        hasPublicMetrics = try object["public_metrics", default: false]
+        if object.has("left_open") {
+            leftOpen = try object["left_open"]
         } else if isExposed {
             if metricsTokenDigest == nil { leftOpen.insert(.metrics) }
             if trustedProxies.isEmpty, !hasTLS { leftOpen.insert(.forwardedScheme) }
@@ -48,15 +48,13 @@ package struct FrontendSettings: Equatable, Sendable {
     }
 
     var members: [JSONMember] {
-        let strings = [
-            ("public_url", publicURL), ("cloud_public_url", cloudPublicURL), ("access_log", accessLog),
-            ("metrics_token_digest", metricsTokenDigest),
+        let fields: KeyValuePairs<String, any Encodable> = [
+            "public_url": publicURL, "cloud_public_url": cloudPublicURL, "access_log": accessLog,
+            "metrics_token_digest": metricsTokenDigest,
+            "trusted_proxies": trustedProxies.isEmpty ? nil : trustedProxies,
+            "left_open": leftOpen.map(\.rawValue).sorted(), "public_metrics": hasPublicMetrics.ifSet,
         ]
-        let proxies = JSONMember("trusted_proxies", .array(trustedProxies.map { .string($0) }))
-        let open = JSONMember("left_open", .array(leftOpen.map(\.rawValue).sorted().map { .string($0) }))
-        let lists = (trustedProxies.isEmpty ? [] : [proxies]) + [open]
-        return strings.compactMap { name, value in value.map { JSONMember(name, .string($0)) } } + lists
-            + (hasPublicMetrics ? [JSONMember("public_metrics", .bool(true))] : [])
+        return JSONValue(fields: fields, omittingNil: true).members ?? []
     }
 
     /// The public origin of the OpenStack services.

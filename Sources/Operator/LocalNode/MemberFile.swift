@@ -30,23 +30,7 @@ package struct MemberFile: Equatable, Sendable {
 
     /// Reads the file of a directory; makes a new id where there is none.
     package static func openOrCreate(_ directory: ClusterDirectory) throws -> MemberFile {
-        let path = directory.file("member.json")
-        if let bytes = try AtomicFile.read(path, limit: maximumFile) {
-            guard let json = try? JSONValue(parsing: bytes) else { throw CommandError("\(path) is damaged") }
-            try json.requireVersion(version, of: path)
-            guard let node = json["node"]?.string, node.utf8.count == 32 else {
-                throw CommandError("\(path) is damaged")
-            }
-            var file = MemberFile(
-                node: node, listen: json["listen"]?.string, advertise: json["advertise"]?.string,
-                port: json["port"]?.integer, storagePort: json["storage_port"]?.integer,
-                cloudPort: json["cloud_port"]?.integer, cloudDatabase: json["cloud_database"]?.string,
-                encryption: ClientEncryption(json: json["tls"]))
-            let isExposed = file.listen.map { !AddressRange.isLoopback($0) } ?? false
-            file.frontend = FrontendSettings(json: json, isExposed: isExposed, hasTLS: file.encryption != .none)
-            file.usesControlPlane = json["control_plane"] == .bool(true)
-            return file
-        }
+        if let found = try jsonFile(in: directory).read(Self.self, limit: maximumFile) { return found }
         let file = MemberFile(node: String(decoding: ByteText.hex(try RandomBytes.make(16)), as: UTF8.self))
         try file.write(to: directory)
         return file
@@ -87,16 +71,31 @@ package struct MemberFile: Equatable, Sendable {
     }
 
     package func write(to directory: ClusterDirectory) throws {
-        var members = [JSONMember("version", .integer(Self.version)), JSONMember("node", .string(node))]
-        if let listen { members.append(JSONMember("listen", .string(listen))) }
-        if let advertise { members.append(JSONMember("advertise", .string(advertise))) }
-        if let port { members.append(JSONMember("port", .integer(port))) }
-        if let storagePort { members.append(JSONMember("storage_port", .integer(storagePort))) }
-        if let cloudPort { members.append(JSONMember("cloud_port", .integer(cloudPort))) }
-        if let cloudDatabase { members.append(JSONMember("cloud_database", .string(cloudDatabase))) }
-        if usesControlPlane { members.append(JSONMember("control_plane", .bool(true))) }
-        if let encryption = encryption.json { members.append(JSONMember("tls", encryption)) }
-        members += frontend.members
-        try AtomicFile.update(JSONValue.object(members).encoded, at: directory.file("member.json"), mode: 0o600)
+        let file = Self.jsonFile(in: directory)
+        let json = JSONValue(
+            fields: [
+                "node": node, "listen": listen, "advertise": advertise, "port": port, "storage_port": storagePort,
+                "cloud_port": cloudPort, "cloud_database": cloudDatabase, "control_plane": usesControlPlane.ifSet,
+                "tls": encryption.json,
+            ], omittingNil: true)
+        try AtomicFile.update(file.encode(json.with(frontend.members)), at: file.path, mode: 0o600)
+    }
+
+    private static func jsonFile(in directory: ClusterDirectory) -> JSONFile {
+        JSONFile(directory.file("member.json"), version: version)
+    }
+}
+
+extension MemberFile: Decodable {
+    package init(from decoder: any Decoder) throws {
+        let object = try JSONObject(from: decoder)
+        try self.init(
+            node: object["node", where: { $0.utf8.count == 32 }], listen: object["listen"],
+            advertise: object["advertise"], port: object["port"], storagePort: object["storage_port"],
+            cloudPort: object["cloud_port"], cloudDatabase: object["cloud_database"],
+            encryption: object["tls", default: .none])
+        usesControlPlane = try object["control_plane", default: false]
+        let isExposed = listen.map { !AddressRange.isLoopback($0) } ?? false
+        frontend = try FrontendSettings(object, isExposed: isExposed, hasTLS: encryption != .none)
     }
 }

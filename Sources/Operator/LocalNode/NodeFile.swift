@@ -3,11 +3,10 @@ import Glibc
 import Logging
 package import NIOCore
 import NIOPosix
-import Ring
 package import StorageWire
 
 /// Where a running store can be asked by commands on the same machine: `DIR/node.json`.
-package struct NodeFile: Sendable {
+package struct NodeFile: Codable, Sendable {
     package var process: Int
     package var host: String
     package var storagePort: Int
@@ -21,25 +20,19 @@ package struct NodeFile: Sendable {
     }
 
     package func write(to directory: ClusterDirectory) throws {
-        let json = JSONValue.object([
-            JSONMember("version", .integer(Self.version)), JSONMember("process", .integer(process)),
-            JSONMember("host", .string(host)), JSONMember("storage_port", .integer(storagePort)),
-        ])
-        try AtomicFile.update(json.encoded, at: directory.file("node.json"), mode: 0o600)
+        let file = JSONFile(directory.file("node.json"), version: Self.version)
+        try AtomicFile.update(file.encode(self), at: file.path, mode: 0o600)
     }
 
     package static func read(from directory: ClusterDirectory) throws -> NodeFile {
-        let json = try AtomicFile.read(directory.file("node.json"), limit: 4096).flatMap { try? JSONValue(parsing: $0) }
-        try json?.requireVersion(version, of: directory.file("node.json"))
-        if json == nil, let node = unrecorded(in: directory) { return node }
-        guard let json, let process = json["process"]?.integer,
-            let host = json["host"]?.string, let port = json["storage_port"]?.integer,
-            DirectoryLock.holder(of: directory.path) != nil
-        else {
+        let file = JSONFile(directory.file("node.json"), version: version)
+        let bytes = try AtomicFile.read(file.path, limit: 4096)
+        if let bytes, DirectoryLock.holder(of: directory.path) != nil { return try file.decode(Self.self, from: bytes) }
+        guard let node = unrecorded(in: directory) else {
             throw CommandError(
                 "no store is running on \(directory.path): start it with `ringfort up --data \(directory.path)`")
         }
-        return NodeFile(process: process, host: host, storagePort: port)
+        return node
     }
 
     /// A running node that has had no room for the file, at the address that it remembers.

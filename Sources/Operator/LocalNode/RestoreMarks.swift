@@ -5,7 +5,7 @@ import Ring
 /// What a restore of the data directory tells the next start of the OpenStack services, in files of `DIR/cloud`.
 package struct RestoreMarks: Sendable {
     /// The databases come from a file of `ringfort backup create`.
-    package struct FromFile: Equatable, Sendable {
+    package struct FromFile: Decodable, Equatable, Sendable {
         /// When the file was made and when it was restored, in seconds since 1970.
         package let created, restored: Int64
         /// Whether the operator wants these rows although there are newer ones.
@@ -21,38 +21,41 @@ package struct RestoreMarks: Sendable {
             self.restored = restored
         }
 
+        package init(from decoder: any Decoder) throws {
+            let object = try JSONObject(from: decoder)
+            try self.init(created: object["created"], restored: object["restored"])
+            isRollback = try object["rollback", default: false]
+            liftsRevocations = try object["lift_revocations", default: false]
+            isOnServer = try object["on_server", default: false]
+            replaced = try object["replaced"]
+        }
+
         package func write(to directory: ClusterDirectory) throws {
-            let json = JSONValue.object([
-                JSONMember("version", .integer(RestoreMarks.version)), JSONMember("created", .integer(Int(created))),
-                JSONMember("restored", .integer(Int(restored))), JSONMember("rollback", .bool(isRollback)),
-                JSONMember("lift_revocations", .bool(liftsRevocations)), JSONMember("on_server", .bool(isOnServer)),
-                JSONMember("replaced", replaced.map { .string($0) } ?? .null),
+            let json = JSONValue(fields: [
+                "version": RestoreMarks.version, "created": created, "restored": restored, "rollback": isRollback,
+                "lift_revocations": liftsRevocations, "on_server": isOnServer, "replaced": replaced,
             ])
             try AtomicFile.write(json.encoded, to: directory.file(RestoreMarks.fileMark), mode: 0o600)
         }
     }
 
+    private struct FromDisks: Decodable { let withKey: Bool }
+
     private static let (fileMark, disksMark) = ("cloud/restored-from-file", "cloud/restored-from-disks")
     private static let version = 1
+    private static let maxBytes = 1 << 16
 
-    package private(set) var fromFile: FromFile?
+    package let fromFile: FromFile?
     /// Whether the directory was rebuilt from the data disks, and whether the cluster got a new key then.
     package let isFromDisks, hasNewKey: Bool
     private let paths: [String]
 
     package init(_ directory: ClusterDirectory) throws {
         paths = [directory.file(Self.fileMark), directory.file(Self.disksMark)]
-        let disks = try Self.read(directory.file(Self.disksMark))
+        let disks = try JSONFile(paths[1], version: Self.version).read(FromDisks.self, limit: Self.maxBytes)
         isFromDisks = disks != nil
-        hasNewKey = disks?["with_key"] == .bool(false)
-        guard let json = try Self.read(directory.file(Self.fileMark)) else { return }
-        var mark = FromFile(
-            created: Int64(json["created"]?.integer ?? 0), restored: Int64(json["restored"]?.integer ?? 0))
-        mark.isRollback = json["rollback"] == .bool(true)
-        mark.liftsRevocations = json["lift_revocations"] == .bool(true)
-        mark.isOnServer = json["on_server"] == .bool(true)
-        mark.replaced = json["replaced"]?.string
-        fromFile = mark
+        hasNewKey = disks?.withKey == false
+        fromFile = try JSONFile(paths[0], version: Self.version).read(FromFile.self, limit: Self.maxBytes)
     }
 
     package var isEmpty: Bool { fromFile == nil && !isFromDisks }
@@ -63,12 +66,5 @@ package struct RestoreMarks: Sendable {
             guard unlink(path) == 0 else { throw FileError(operation: "remove", path: path, code: errno) }
             try AtomicFile.syncDirectory(String(path[...(path.lastIndex(of: "/") ?? path.startIndex)]))
         }
-    }
-
-    private static func read(_ path: String) throws -> JSONValue? {
-        guard let bytes = try AtomicFile.read(path, limit: 1 << 16) else { return nil }
-        guard let json = try? JSONValue(parsing: bytes) else { throw CommandError("\(path) is damaged") }
-        try json.requireVersion(version, of: path)
-        return json
     }
 }

@@ -1,9 +1,9 @@
 import Encoding
 import Faults
 
-/// Decodes `Decodable` types from request bodies and table rows. Property `volumeID` is read from `volume_id`.
+/// Decodes `Decodable` types from requests, rows and files. Property `volumeID` is read from `volume_id`.
 ///
-/// As in OpenStack's services, an integer or a boolean may be sent as a string (`"10"`, `"True"`).
+/// As in OpenStack's services, a request may have an integer or a boolean as a string (`"10"`, `"True"`).
 package enum ValueDecoder {
     /// Where a value comes from, which decides how strictly it is read.
     package enum Source: Sendable {
@@ -13,13 +13,22 @@ package enum ValueDecoder {
         case lenientRequest
         /// A missing column is an error, even for an optional. Nested values are JSON text.
         case row
+        /// A file, or a message from another node. Types must be exact, and unknown members are ignored.
+        case stored
     }
 
-    /// - Throws: a 400 `Fault` that names the field.
+    /// - Throws: a 400 `Fault` that names the field, or `InvalidValue` for the source `stored`.
     package static func decode<Value: Decodable>(
         _ type: Value.Type, from value: JSONValue, named name: String, source: Source = .request
     ) throws -> Value {
         try Node(value: value, path: name, source: source).decode(type)
+    }
+
+    /// The object that `decoder` is at, and its path.
+    static func object(in decoder: any Decoder) throws -> (JSONValue, String) {
+        let (value, path) = (try JSONValue(from: decoder), (decoder as? Node)?.path ?? "")
+        guard value.members != nil else { throw InvalidValue(at: path, "is not of type 'object'") }
+        return (value, path)
     }
 
     /// The boolean that OpenStack's services read from a string.
@@ -64,11 +73,15 @@ private final class Node: Decoder, SingleValueDecodingContainer {
         .invalid("Invalid input for field/attribute \(path.prefix(100)). \(reason)")
     }
 
+    /// Errors in requests name only the innermost field, as in OpenStack's services.
+    func path(of name: String) -> String { source == .stored && !path.isEmpty ? "\(path).\(name)" : name }
+
     func child(_ value: JSONValue, _ name: String) -> Node {
-        Node(value: value, path: name, source: source == .row ? .lenientRequest : source)
+        Node(value: value, path: path(of: name), source: source == .row ? .lenientRequest : source)
     }
 
     func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
+        if source == .stored { _ = try required(value.members, "object") }
         guard value.members != nil else { throw invalid("It is not of type 'object'.") }
         isObject = true
         return KeyedDecodingContainer(Members(node: self))
@@ -83,6 +96,7 @@ private final class Node: Decoder, SingleValueDecodingContainer {
         if let known = try builtIn(type), let result = known as? Value { return result }
         let result: Value
         do { result = try Value(from: self) } catch is DecodingError {
+            if source == .stored { throw InvalidValue(at: path, "has an invalid value") }
             throw invalid("\(value.text.prefix(100)) is not one of the allowed values.")
         }
         if source == .request, isObject, let extra = value.members?.first(where: { !used.contains($0.name) }) {
@@ -92,13 +106,15 @@ private final class Node: Decoder, SingleValueDecodingContainer {
     }
 
     func required<Value>(_ result: Value?, _ kind: String) throws -> Value {
-        guard let result else { throw invalid("\(value.text.prefix(100)) is not of type '\(kind)'.") }
-        return result
+        if let result { return result }
+        if source == .stored { throw InvalidValue(at: path, "is not of type '\(kind)'") }
+        throw invalid("\(value.text.prefix(100)) is not of type '\(kind)'.")
     }
 
     private func builtIn(_ type: Any.Type) throws -> Any? {
         if type == JSONValue.self { return value }
         if type == String.self { return try required(value.string, "string") }
+        if source == .stored, let scalar = try exactScalar(type) { return scalar }
         if type == Int.self || type == Int64.self {
             let number = try required(value.integer ?? value.string.flatMap { Int($0) }, "integer")
             return type == Int.self ? number as Any : Int64(number) as Any
@@ -115,6 +131,17 @@ private final class Node: Decoder, SingleValueDecodingContainer {
         }
         return try (type as? any DecodableCollection.Type)?.decode(from: self)
     }
+
+    private func exactScalar(_ type: Any.Type) throws -> Any? {
+        if type == Int.self { return try required(value.integer, "integer") }
+        if type == Bool.self { return try required(value.bool, "boolean") }
+        if type == Double.self { return try required(value.double, "number") }
+        guard let type = type as? any FixedWidthInteger.Type else { return nil }
+        guard let number = type.init(exactly: try required(value.integer, "integer")) else {
+            throw InvalidValue(at: path, "is out of range")
+        }
+        return number
+    }
 }
 
 /// Each element is read by itself, so that an error names the right field.
@@ -124,7 +151,10 @@ private protocol DecodableCollection {
 
 extension Array: DecodableCollection where Element: Decodable {
     fileprivate static func decode(from node: Node) throws -> Self {
-        try node.required(node.value.array, "array").map { try node.child($0, node.path).decode(Element.self) }
+        try node.required(node.value.array, "array").enumerated().map { index, element in
+            guard node.source == .stored else { return try node.child(element, node.path).decode(Element.self) }
+            return try Node(value: element, path: "\(node.path)[\(index)]", source: .stored).decode(Element.self)
+        }
     }
 }
 
@@ -161,8 +191,9 @@ private struct Members<Key: CodingKey>: KeyedDecodingContainerProtocol {
 
     private func child(_ key: Key) throws -> Node {
         let (name, value) = member(key)
-        guard let value else { throw node.invalid("'\(name)' is a required property.") }
-        return node.child(value, name)
+        if let value { return node.child(value, name) }
+        if node.source == .stored { throw InvalidValue(at: node.path(of: name), "is missing") }
+        throw node.invalid("'\(name)' is a required property.")
     }
 
     func contains(_ key: Key) -> Bool { node.source == .row || member(key).value != nil }

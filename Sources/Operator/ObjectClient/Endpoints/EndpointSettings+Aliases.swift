@@ -3,6 +3,11 @@ import JSON
 import LocalNode
 
 extension EndpointSettings {
+    /// An alias in the `config.json` of `mc`.
+    struct Alias: Decodable {
+        var url, accessKey, secretKey, sessionToken, path: String?
+    }
+
     private static let maxAliasFileBytes = 1 << 20
 
     /// Finds the store that a migration reads: a URL with MinIO's root variables, an alias of `mc`, or an AWS profile.
@@ -17,8 +22,12 @@ extension EndpointSettings {
         let home = environmentVariable("HOME").map { [$0 + "/.mc", $0 + "/.mcli"] } ?? []
         for path in (environmentVariable("MC_CONFIG_DIR").map { [$0] } ?? home).map({ $0 + "/config.json" }) {
             guard let bytes = try AtomicFile.read(path, limit: maxAliasFileBytes) else { continue }
-            guard let document = try? JSONValue(parsing: bytes) else { throw CommandError("\(path) is not valid JSON") }
-            if let settings = document["aliases"]?[name].flatMap(EndpointSettings.init(alias:)) { return settings }
+            struct Configuration: Decodable { let aliases: [String: Alias]? }
+            let aliases: [String: Alias]?
+            do { aliases = try JSONValue(parsing: bytes).read(as: Configuration.self).aliases } catch {
+                throw CommandError("\(path) is not valid: \(error)")
+            }
+            if let settings = aliases?[name].flatMap(EndpointSettings.init(alias:)) { return settings }
         }
         do { return try profile(name) } catch {
             throw CommandError("`mc` has no alias '\(name)' with keys, and \(error)")
@@ -44,12 +53,11 @@ extension EndpointSettings {
     }
 
     /// `nil` for the aliases without real keys that `mc` starts with.
-    init?(alias: JSONValue) {
-        guard let url = alias["url"]?.string, let key = alias["accessKey"]?.string,
-            let secret = alias["secretKey"]?.string,
-            !key.isEmpty, key != "YOUR-ACCESS-KEY-HERE"
+    init?(alias: Alias) {
+        guard let url = alias.url, let key = alias.accessKey, let secret = alias.secretKey, !key.isEmpty,
+            key != "YOUR-ACCESS-KEY-HERE"
         else { return nil }
-        self.init(url: url, keys: [key, secret, alias["sessionToken"]?.string ?? ""])
-        if alias["path"]?.string == "off" { addressingStyle = "virtual" }
+        self.init(url: url, keys: [key, secret, alias.sessionToken ?? ""])
+        if alias.path == "off" { addressingStyle = "virtual" }
     }
 }

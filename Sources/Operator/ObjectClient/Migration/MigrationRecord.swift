@@ -1,6 +1,5 @@
 import Daemon
 import Glibc
-import JSON
 import LocalNode
 import S3Protocol
 
@@ -13,6 +12,12 @@ final class MigrationRecord {
 
         /// It is about to be written, so whatever state it is found in is the migration's own.
         static let pending = Entry(source: "", target: "pending")
+    }
+
+    private struct Contents: Codable {
+        let source: String
+        let items: [String: [String]]
+        let buckets: [String: Bool]
     }
 
     var entries: [String: Entry] = [:]
@@ -41,16 +46,14 @@ final class MigrationRecord {
         self.path = path
         self.source = source
         lock = isDryRun ? nil : try Self.lock(path)
-        guard let bytes = try AtomicFile.read(path, limit: Self.maxBytes) else { return }
-        guard let saved = try? JSONValue(parsing: bytes), saved["version"]?.integer == Self.version,
-            case .object(let items)? = saved["items"], case .object(let filled)? = saved["buckets"]
-        else { throw CommandError("\(path) is not the record of a migration") }
-        guard saved["source"]?.string == source else { throw CommandError("\(path) is the record of another source") }
-        for item in items {
-            let digests = item.value.array?.compactMap(\.string) ?? []
-            if digests.count == 2 { entries[item.name] = Entry(source: digests[0], target: digests[1]) }
+        let file = JSONFile(path, version: Self.version)
+        guard let saved = try file.read(Contents.self, limit: Self.maxBytes) else { return }
+        guard saved.source == source else { throw CommandError("\(path) is the record of another source") }
+        entries = try saved.items.mapValues { digests in
+            guard digests.count == 2 else { throw CommandError("\(path) is damaged: an item lacks its two digests") }
+            return Entry(source: digests[0], target: digests[1])
         }
-        for bucket in filled { buckets[bucket.name] = bucket.value == .bool(true) }
+        buckets = saved.buckets
     }
 
     private static func lock(_ path: String) throws -> OpenFile {
@@ -67,15 +70,9 @@ final class MigrationRecord {
 
     func save() throws {
         guard lock != nil else { return }
-        let items = entries.sorted { $0.key < $1.key }.map { name, entry in
-            JSONMember(name, .array([.string(entry.source), .string(entry.target)]))
-        }
-        let filled = buckets.sorted { $0.key < $1.key }.map { JSONMember($0.key, .bool($0.value)) }
-        let document = JSONValue.fields([
-            "version": .integer(Self.version), "source": .string(source), "items": .object(items),
-            "buckets": .object(filled),
-        ])
-        try AtomicFile.update(document.encoded, at: path, mode: 0o600, usesReserve: false)
+        let contents = Contents(source: source, items: entries.mapValues { [$0.source, $0.target] }, buckets: buckets)
+        let bytes = JSONFile(path, version: Self.version).encode(contents)
+        try AtomicFile.update(bytes, at: path, mode: 0o600, usesReserve: false)
     }
 
     /// The rest of the names that begin with `prefix`.

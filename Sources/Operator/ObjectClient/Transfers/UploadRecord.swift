@@ -1,10 +1,12 @@
 import Glibc
 import HTTPClient
-import JSON
+import LocalNode
 import S3Protocol
 
 /// Remembers an unfinished multipart upload in the user's cache, so that only our own uploads are ever resumed.
 struct UploadRecord {
+    private struct Contents: Codable { let upload, source: String }
+
     private let file: OpenFile
 
     private static let version = 1
@@ -24,21 +26,16 @@ struct UploadRecord {
 
     /// `nil` for a new or damaged record. `source` identifies the file's revision and the upload's settings.
     func read() -> (uploadID: String, source: String)? {
-        guard let saved = try? JSONValue(parsing: file.read(0..<min(file.status().size, Self.maxBytes))),
-            saved["version"]?.integer == Self.version, let id = saved["upload"]?.string,
-            let source = saved["source"]?.string
-        else { return nil }
-        return (id, source)
+        let saved = try? format.decode(Contents.self, from: file.read(0..<min(file.status().size, Self.maxBytes)))
+        return saved.map { ($0.upload, $0.source) }
     }
 
     func write(uploadID: String, source: String) throws {
-        let members = [
-            JSONMember("version", .integer(Self.version)), JSONMember("upload", .string(uploadID)),
-            JSONMember("source", .string(source)),
-        ]
         try file.resize(to: 0)
-        try file.write(JSONValue.object(members).encoded, at: 0)
+        try file.write(format.encode(Contents(upload: uploadID, source: source)), at: 0)
     }
+
+    private var format: JSONFile { JSONFile(file.path, version: Self.version) }
 
     func remove() { unlink(file.path) }
 }

@@ -6,7 +6,9 @@ package import PlatformKit
 
 /// `DIR/alerts.json`: a node's copy of the `AlertState`, encrypted because channels have secrets.
 package struct AlertFile: Sendable {
-    private let path: String
+    private struct Contents: Codable { let state: [UInt8] }
+
+    private let file: JSONFile
     private let box: SealedBox
 
     static let name = "alerts.json"
@@ -14,7 +16,7 @@ package struct AlertFile: Sendable {
     private static let maxBytes = 8 << 20
 
     package init(_ directory: ClusterDirectory, _ identity: ClusterIdentity) {
-        path = directory.file(Self.name)
+        file = JSONFile(directory.file(Self.name), version: Self.version)
         box = SealedBox(key: identity.accessKey.derive("alerts"))
     }
 
@@ -31,22 +33,14 @@ package struct AlertFile: Sendable {
     package func channels() throws -> [AlertChannel] { try read().channels.values }
 
     func read() throws -> AlertState {
-        guard let bytes = try AtomicFile.read(path, limit: Self.maxBytes) else { return AlertState() }
-        let json = try? JSONValue(parsing: bytes)
-        try json?.requireVersion(Self.version, of: path)
-        guard let sealed = json?["state"]?.string.flatMap({ ByteText.bytes(base64: $0.utf8) }),
-            let plain = try? box.open(sealed, context: []),
-            let state = try? ValueDecoder.decode(
-                AlertState.self, from: JSONValue(parsing: plain), named: "state", source: .lenientRequest)
-        else { throw CommandError("\(path) is damaged") }
-        return state
+        guard let sealed = try file.read(Contents.self, limit: Self.maxBytes)?.state else { return AlertState() }
+        do { return try JSONValue(parsing: box.open(sealed, context: [])).read() } catch {
+            throw CommandError("\(file.path) is damaged: \(error)")
+        }
     }
 
     func write(_ state: AlertState) throws {
-        let sealed = ByteText.base64(try box.seal(state.stored.encoded, context: []))
-        let json: JSONValue = [
-            "version": .integer(Self.version), "state": .string(String(decoding: sealed, as: UTF8.self)),
-        ]
-        try AtomicFile.write(json.encoded, to: path, mode: 0o600)
+        let contents = Contents(state: try box.seal(state.stored.encoded, context: []))
+        try AtomicFile.write(file.encode(contents), to: file.path, mode: 0o600)
     }
 }

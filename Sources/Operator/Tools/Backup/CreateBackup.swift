@@ -26,7 +26,7 @@ package struct CreateBackup {
             // Databases come before keys, so that the backup has the key for every encrypted row.
             var names = try snapshotDatabases(cloudFiles.filter { $0.hasSuffix(".db") }, into: staging)
             // Before the files, so that they are at least as new.
-            let sequence = StateRecord(source).sequence
+            let sequence = try StateRecord(source).sequence
             // They are replaced atomically or grow by whole changes, so a plain copy is consistent.
             let stateFiles = try source.stateFiles().filter { !$0.hasSuffix(".ring.gz") }
             for name in stateFiles + cloudFiles.filter({ DataFile.wayBack(of: $0) == nil }) {
@@ -34,11 +34,9 @@ package struct CreateBackup {
                 try FileStream(creating: staging.prepare(name)).write(bytes)
                 names.append(name)
             }
-            let manifest = JSONValue.object([
-                JSONMember("version", .integer(Self.formatVersion)), JSONMember("ringfort", .string(version)),
-                JSONMember("cluster_id", .string(identity.clusterID)),
-                JSONMember("created", .integer(Int(WallClock.system.seconds))),
-                JSONMember("sequence", .integer(sequence)),
+            let manifest = JSONValue(fields: [
+                "version": Self.formatVersion, "ringfort": version, "cluster_id": identity.clusterID,
+                "created": WallClock.system.seconds, "sequence": sequence,
             ])
             try FileStream(creating: staging.prepare(Self.manifestName)).write(manifest.encoded)
             try NodeArchive.write([Self.manifestName] + names, from: staging.directory.path, to: output)

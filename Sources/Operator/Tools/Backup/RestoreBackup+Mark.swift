@@ -7,11 +7,11 @@ extension RestoreBackup {
     /// Tells the next start how old the services' databases are, and whether they are to win over newer backups.
     ///
     /// - Parameter replaced: where the service data that `--force` has replaced is now.
-    func mark(manifest: JSONValue, hasDump: Bool, replaced: String?) throws {
+    func mark(manifest: Facts, hasDump: Bool, replaced: String?) throws {
         // A database that has survived is as new as it was.
         guard !keepsDatabase else { return }
         var mark = RestoreMarks.FromFile(
-            created: Int64(manifest["created"]?.integer ?? 0), restored: WallClock.system.seconds)
+            created: Int64(manifest.created), restored: WallClock.system.seconds)
         mark.isRollback = isForced && replaced != nil
         mark.liftsRevocations = liftsRevocations
         mark.isOnServer = hasDump

@@ -48,12 +48,17 @@ package struct RestoreBackup {
         }
     }
 
+    /// What the backup's manifest says. Those from before 1.0 have no sequence.
+    struct Facts: Decodable {
+        let created: Int
+        let sequence: Int?
+    }
+
     private func restore(_ backup: ClusterDirectory, names: [String]) throws -> Outcome {
         guard let manifest = try AtomicFile.read(backup.file(CreateBackup.manifestName), limit: 1 << 16),
             let identity = try backup.load()
         else { throw CommandError("this is not a Ringfort backup") }
-        let facts = try JSONValue(parsing: manifest)
-        try facts.requireVersion(CreateBackup.formatVersion, of: "the backup")
+        let facts = try JSONFile("the backup", version: CreateBackup.formatVersion).decode(Facts.self, from: manifest)
         let original = try MemberFile.open(backup)
         let isWholeNode = try check(backup, identity)
         let hasServices = names.contains { $0.hasPrefix("cloud/") }
@@ -80,7 +85,7 @@ package struct RestoreBackup {
     }
 
     /// The node catches up with its disks when it starts, for which it has to know how old it is.
-    private func recreateNode(from backup: ClusterDirectory, _ identity: ClusterIdentity, facts: JSONValue) throws {
+    private func recreateNode(from backup: ClusterDirectory, _ identity: ClusterIdentity, facts: Facts) throws {
         // Users that have outlasted `cluster.json` know of later removals. Those of a failed start have another key.
         if let survivors = try? target.users(identity).load(), !survivors.isEmpty {
             try mergeUsers(survivors, into: backup, identity)
@@ -89,8 +94,8 @@ package struct RestoreBackup {
         for name in try target.stateFiles().reversed() + target.builderFiles where !name.hasPrefix("cloud/") {
             try replacement.put(nil, as: name)
         }
-        let created = min(max(facts["created"]?.integer ?? 0, 0), 1 << 40)
-        var record = StateRecord(sequence: facts["sequence"]?.integer ?? created * 1000)
+        let created = min(max(facts.created, 0), 1 << 40)
+        var record = StateRecord(sequence: facts.sequence ?? created * 1000)
         record.keepsOptions = database != nil
         try record.write(to: target)
         // cluster.json comes last: until it is there, an interrupted restore can be repeated.

@@ -19,7 +19,7 @@ package struct NodeHealth: StoredValue {
         self.cloudPort = cloudPort
     }
 
-    package var report: HealthReport { get throws { try HealthReport(json: json) } }
+    package var report: HealthReport { get throws { try json.read() } }
 }
 
 /// Makes `NodeCall`s from the command line.

@@ -14,18 +14,19 @@ package struct HealthFile: Sendable {
     package init(_ directory: ClusterDirectory) { path = directory.file("health.json") }
 
     package func write(_ report: HealthReport) throws {
-        let head = [JSONMember("version", .integer(Self.version)), JSONMember("process", .integer(Int(getpid())))]
-        try AtomicFile.write(report.json.with(head).encoded, to: path, mode: 0o600)
+        let json = report.json.adding(["version": Self.version, "process": getpid()])
+        try AtomicFile.write(json.encoded, to: path, mode: 0o600)
     }
 
     package func remove() { unlink(path) }
 
     /// An empty report if the node has written none. One that a crashed process has left does not count.
     package func read(of node: NodeFile) throws -> HealthReport {
-        guard let bytes = try AtomicFile.read(path, limit: Self.maxBytes) else { return HealthReport() }
-        guard let json = try? JSONValue(parsing: bytes) else { throw CommandError("\(path) is damaged") }
-        guard json["process"]?.integer == node.process else { return HealthReport() }
-        try json.requireVersion(Self.version, of: path)
-        do { return try HealthReport(json: json) } catch { throw CommandError("\(path) is damaged") }
+        struct Writer: Decodable { let process: Int }
+        let file = JSONFile(path, version: Self.version)
+        guard let bytes = try AtomicFile.read(path, limit: Self.maxBytes),
+            try file.decode(Writer.self, from: bytes).process == node.process
+        else { return HealthReport() }
+        return try file.decode(HealthReport.self, from: bytes)
     }
 }

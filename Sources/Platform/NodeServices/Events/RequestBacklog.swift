@@ -37,11 +37,7 @@ final class RequestBacklog: Sendable {
         let path = directory.file("request-counts.json")
         var contents = Contents()
         do {
-            if let bytes = try AtomicFile.read(path, limit: Self.maxBytes) {
-                let json = try JSONValue(parsing: bytes)
-                try json.requireVersion(Self.version, of: path)
-                contents = try ValueDecoder.decode(Contents.self, from: json, named: path, source: .lenientRequest)
-            }
+            contents = try JSONFile(path, version: Self.version).read(Contents.self, limit: Self.maxBytes) ?? contents
         } catch {
             logger.error(
                 "Failed to read the saved request counts; usage reports will miss them",

@@ -48,13 +48,8 @@ package struct HostSettings: StoredValue, Equatable {
 
     /// Reads the file, if there is one.
     package init(_ directory: ClusterDirectory) throws {
-        let path = directory.file("host.json")
-        guard let bytes = try AtomicFile.read(path, limit: Self.maxFileSize) else { return }
-        guard let json = try? JSONValue(parsing: bytes) else { throw CommandError("\(path) is damaged") }
-        try json.requireVersion(version, of: path)
-        do { self = try ValueDecoder.decode(Self.self, from: json, named: "host", source: .lenientRequest) } catch {
-            throw CommandError("\(path) is damaged")
-        }
+        let file = JSONFile(directory.file("host.json"), version: version)
+        if let stored = try file.read(Self.self, limit: Self.maxFileSize) { self = stored }
     }
 
     package func write(to directory: ClusterDirectory) throws {
