@@ -113,6 +113,7 @@ let package = Package(
         target("XML", "Base/XML", ["CExpat"]),
         target("TLS", "Base/TLS", ["CSSL"]),
         target("Daemon", "Base/Daemon", ["Encoding", "JSON", "CKernel", logging]),
+        target("TextFiles", "Base/TextFiles", ["Daemon"]),
         target("AMQP", "Base/AMQP", ["Daemon", "CRabbitMQ", "CSSL"]),
 
         // Floor 1
@@ -445,7 +446,7 @@ let package = Package(
             ["CloudBackups", "PlatformKit", "SQL", "VirtualDisk", "VolumeBackups", "JSON", "Daemon", "TestDatabases", nioCore]),
         tests("ThrottlingTests", ["Throttling"]),
         tests("PatternsTests", ["Patterns"]),
-        tests("FormatTests", ["Encoding", "Tar", "XML", "Zlib", nioCore]),
+        tests("FormatTests", ["Daemon", "Encoding", "Tar", "TextFiles", "XML", "Zlib", nioCore]),
         tests("TLSTests", ["TLS", "CSSL"]),
         tests("DaemonTests", ["Daemon"]),
         tests("AMQPTests", ["AMQP", "CRabbitMQ"]),
