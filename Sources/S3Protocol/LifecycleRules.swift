@@ -178,7 +178,7 @@ package struct LifecycleRules: Sendable {
         }
         if days != nil { return .days(try self.days(element, "Days")) }
         guard let date else { return .loneMark(goes: mark == true) }
-        guard let seconds = S3Protocol.Moment.seconds(date.trimmedText) else { throw S3Error(.malformedXML) }
+        guard let seconds = S3Date.seconds(date.trimmedText) else { throw S3Error(.malformedXML) }
         guard seconds % day == 0 else { throw S3Error(.invalidArgument, "'Date' must be at midnight GMT") }
         return .date(seconds)
     }

@@ -54,11 +54,11 @@ package struct Retention: Equatable, Sendable {
 
     /// A retain-until date with its zone. As at Amazon, a time without a zone is UTC.
     package static func zoned(_ date: [UInt8]) -> [UInt8] {
-        Moment.seconds(date) == nil ? date + [UInt8(ascii: "Z")] : date
+        S3Date.seconds(date) == nil ? date + [UInt8(ascii: "Z")] : date
     }
 
     private static func future(_ text: [UInt8], now: Int64) throws(S3Error) -> Int64 {
-        guard let seconds = Moment.seconds(zoned(text)) else {
+        guard let seconds = S3Date.seconds(zoned(text)) else {
             throw S3Error(.invalidArgument, "The retain until date must be provided in ISO 8601 format")
         }
         guard seconds > now else { throw S3Error(.invalidArgument, "The retain until date must be in the future!") }

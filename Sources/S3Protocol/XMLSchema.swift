@@ -187,8 +187,8 @@ package struct XMLSchema: Sendable {
             default: throw wrong("true or false")
             }
         case .date:
-            guard let seconds = Moment.seconds(text) else { throw wrong("a date such as 2030-01-31T00:00:00Z") }
-            return Moment.text(seconds)
+            guard let seconds = S3Date.seconds(text) else { throw wrong("a date such as 2030-01-31T00:00:00Z") }
+            return S3Date.text(seconds)
         }
     }
 

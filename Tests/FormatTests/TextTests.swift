@@ -23,6 +23,22 @@ struct TextTests {
         #expect(Markup.escaped("<\u{301}a b=\"&\">") == "&lt;\u{301}a b=&quot;&amp;&quot;&gt;")
     }
 
+    @Test func columnsFitTheirCellsButNotNotes() {
+        var table = TextTable("NAME", "SIZE", "STATE")
+        table.add("é", "10 GiB", "up")
+        table.add("  a note that is longer than the columns")
+        table.add("second", "0", "")
+        #expect(
+            table.lines == [
+                "NAME    SIZE    STATE", "é       10 GiB  up", "  a note that is longer than the columns", "second  0",
+            ])
+    }
+
+    @Test(arguments: [("a,\"b\"", "\"a,\"\"b\"\"\""), (" =1+1", "\"' =1+1\""), ("", "\"\"")])
+    func spreadsheetCellsAreQuotedAndNeverFormulas(text: String, cell: String) {
+        #expect(CSV.spreadsheetCell(text) == cell)
+    }
+
     @Test(arguments: [("", ""), (" \t\r\n", ""), ("a", "a"), ("\u{A0} a b\r\n", "a b")])
     func whiteSpaceIsTrimmed(text: String, expected: String) { #expect(text.trimmed == expected) }
 }

@@ -69,7 +69,7 @@ func httpFields(_ input: [UInt8]) throws {
     }
     check(PercentEncoding.decoded(PercentEncoding.encoded(input)) == input, "percent-encoding loses nothing")
     _ = try? QueryParameters(parsing: input)
-    _ = (InternetDate.seconds(input), Moment.seconds(input), input.signedDecimal, EncodedWords.decoded(input))
+    _ = (InternetDate.seconds(input), S3Date.seconds(input), input.signedDecimal, EncodedWords.decoded(input))
     checkRoundTrip(input) { try TagSet(query: $0).query }
     checkRoundTrip(input) { try AccountACL(parsing: $0).text }
     checkRoundTrip(input) { try ContainerACL(parsing: $0, for: .read).text }

@@ -27,11 +27,11 @@ import Testing
         "1994-11-06T08:49:00Z", "1994-11-06t08:49:00.999999z", "1994-11-06T08:49Z", "1994-11-06T09:49:00+01:00",
         "1994-11-05T23:19:00,5-0930", "1994-11-06T10:49:00+02", "1994-11-06T08:49:00-00:00",
     ])
-    func documentDates(text: String) { #expect(Moment.seconds(Array(text.utf8)) == Self.minute) }
+    func documentDates(text: String) { #expect(S3Date.seconds(Array(text.utf8)) == Self.minute) }
 
     @Test(arguments: [
         "", "1994-11-06T08:49:00", "1994-11-06T08:49", "1994-11-06T08:49:0Z", "1994-11-06T08:49:00.Z",
         "1994-11-06T08:49:00+01:", "1994-11-06T08:49:00Zx", "1994-11-31", "1994-11-06T08:49:",
     ])
-    func refusedDocumentDates(text: String) { #expect(Moment.seconds(Array(text.utf8)) == nil) }
+    func refusedDocumentDates(text: String) { #expect(S3Date.seconds(Array(text.utf8)) == nil) }
 }

@@ -11,13 +11,7 @@ package struct Moment: Hashable, Sendable {
     ///   - seconds: since 1970.
     ///   - hasFraction: `2015-11-06T15:32:17.000000Z` instead of `2015-11-06T15:32:17Z`.
     package static func text(_ seconds: Int64, hasFraction: Bool = false) -> String {
-        let date = CivilDate(epochSeconds: seconds)
-        func digits(_ value: Int, _ count: Int = 2) -> String {
-            let text = String(value)
-            return String(repeating: "0", count: max(0, count - text.utf8.count)) + text
-        }
-        return "\(digits(date.year, 4))-\(digits(date.month))-\(digits(date.day))"
-            + "T\(digits(date.hour)):\(digits(date.minute)):\(digits(date.second))\(hasFraction ? ".000000" : "")Z"
+        CivilDate(epochSeconds: seconds).text + (hasFraction ? ".000000Z" : "Z")
     }
 
     /// Seconds since 1970 of a date that `parse` accepts; `nil` for another text.

@@ -48,7 +48,7 @@ struct TemporaryURL: Equatable {
     private static func moment(_ text: ArraySlice<UInt8>) -> UInt64? {
         if let seconds = text.decimal { return seconds }
         // A day alone does not say when in it the URL expires.
-        return text.count > 10 ? Moment.seconds(Array(text)).map { UInt64(clamping: $0) } : nil
+        return text.count > 10 ? S3Date.seconds(Array(text)).map { UInt64(clamping: $0) } : nil
     }
 
     /// Whether somebody who has `key` lets this be done. What may be read, written or changed may be looked at too.

@@ -43,7 +43,7 @@ package struct PostPolicy: Equatable, Sendable {
         guard let date = document["expiration"]?.string.map({ Array($0.utf8) }) else {
             throw Self.invalid("Policy missing expiration.")
         }
-        guard date.count > 10, let seconds = Moment.seconds(date) else {
+        guard date.count > 10, let seconds = S3Date.seconds(date) else {
             throw Self.invalid("Invalid 'expiration' value.")
         }
         expiration = seconds

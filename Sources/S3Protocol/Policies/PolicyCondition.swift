@@ -237,7 +237,7 @@ struct PolicyCondition: Sendable {
 
     /// A date in ISO 8601 or in seconds since 1970. Shorter numbers are refused: `20300101` is not meant to be in 1970.
     private static func seconds(_ text: [UInt8]) -> Int64? {
-        guard text.allSatisfy({ $0 &- 48 < 10 }) else { return Moment.seconds(text) }
+        guard text.allSatisfy({ $0 &- 48 < 10 }) else { return S3Date.seconds(text) }
         return 9...11 ~= text.count || text.elementsEqual("0") ? Int64(String(decoding: text, as: UTF8.self)) : nil
     }
 

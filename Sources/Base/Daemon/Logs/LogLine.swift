@@ -123,12 +123,6 @@ struct LogLine {
     /// RFC 3339 in UTC with the clock's five decimals.
     static func time(_ ticks: UInt64) -> String {
         let date = CivilDate(epochSeconds: Int64(ticks / WallClock.ticksPerSecond))
-        func padded(_ value: Int, _ width: Int) -> String {
-            let digits = String(value)
-            return String(repeating: "0", count: max(0, width - digits.count)) + digits
-        }
-        return "\(padded(date.year, 4))-\(padded(date.month, 2))-\(padded(date.day, 2))T\(padded(date.hour, 2))"
-            + ":\(padded(date.minute, 2)):\(padded(date.second, 2))"
-            + ".\(padded(Int(ticks % WallClock.ticksPerSecond), 5))Z"
+        return "\(date.text).\(String(WallClock.ticksPerSecond + ticks % WallClock.ticksPerSecond).dropFirst())Z"
     }
 }

@@ -71,7 +71,7 @@ struct FileAttributes: Equatable, Sendable {
         let parts = text.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
         let digits = (parts.dropFirst().joined() + "000000000").prefix(9)
         guard let seconds = Int64(parts[0]), let nanoseconds = Int(digits) else {
-            return Moment.seconds(Array(text.utf8)).map { ($0, 0) }
+            return S3Date.seconds(Array(text.utf8)).map { ($0, 0) }
         }
         return (seconds, nanoseconds)
     }

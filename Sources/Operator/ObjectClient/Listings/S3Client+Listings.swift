@@ -17,7 +17,7 @@ extension S3Client {
             // Rounded down like the dates of a Ringfort's objects, with which an import compares it.
             ObjectEntry(
                 location: S3Location(bucket: try row.required("Name")), kind: .bucket,
-                modified: row.value(of: "CreationDate").flatMap(Moment.seconds).map(ObjectTime.init(seconds:)))
+                modified: row.value(of: "CreationDate").flatMap(S3Date.seconds).map(ObjectTime.init(seconds:)))
         }
     }
 

@@ -143,7 +143,7 @@ struct MinIOIdentities {
 
     /// MinIO writes the start of 1970 for a key that does not expire.
     static func expiration(in key: JSONValue) -> ObjectTime? {
-        key["expiration"]?.string.flatMap { Moment.seconds(Array($0.utf8)) }.flatMap {
+        key["expiration"]?.string.flatMap { S3Date.seconds(Array($0.utf8)) }.flatMap {
             $0 > 0 ? ObjectTime(seconds: $0) : nil
         }
     }

@@ -19,7 +19,7 @@ package struct ObjectTime: Comparable, Sendable, CustomStringConvertible {
     package init(parsing text: String) throws {
         if text.hasSuffix(" ago"), let age = Quantities.wholeSeconds(String(text.dropLast(4))) {
             seconds = Self.now.seconds - age
-        } else if let parsed = Moment.seconds(text.utf8.map { $0 == UInt8(ascii: " ") ? UInt8(ascii: "T") : $0 }) {
+        } else if let parsed = S3Date.seconds(text.utf8.map { $0 == UInt8(ascii: " ") ? UInt8(ascii: "T") : $0 }) {
             seconds = parsed
         } else {
             throw CommandError("expected a time with its zone, such as 2030-01-31T14:05:00Z, or one such as '10m ago'")
@@ -29,7 +29,7 @@ package struct ObjectTime: Comparable, Sendable, CustomStringConvertible {
 
     /// Rounds a listing's time up, so that a version never counts as older than it is.
     init?(listed text: [UInt8]) {
-        guard let whole = Moment.seconds(text) else { return nil }
+        guard let whole = S3Date.seconds(text) else { return nil }
         seconds = whole + (Self.fraction(of: text).contains { $0 != 0 } ? 1 : 0)
     }
 
@@ -43,12 +43,7 @@ package struct ObjectTime: Comparable, Sendable, CustomStringConvertible {
         text.drop { $0 != UInt8(ascii: ".") }.dropFirst().prefix { $0 &- 48 < 10 }.map { Int64($0 - 48) }
     }
 
-    package var description: String {
-        func padded(_ number: Int) -> String { number < 10 ? "0\(number)" : "\(number)" }
-        let date = CivilDate(epochSeconds: seconds)
-        let day = "\(date.year)-\(padded(date.month))-\(padded(date.day))"
-        return "\(day)T\(padded(date.hour)):\(padded(date.minute)):\(padded(date.second))Z"
-    }
+    package var description: String { CivilDate(epochSeconds: seconds).text + "Z" }
 
     package static func < (left: ObjectTime, right: ObjectTime) -> Bool { left.seconds < right.seconds }
 }

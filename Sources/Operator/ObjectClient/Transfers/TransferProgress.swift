@@ -1,4 +1,4 @@
-import Glibc
+import Daemon
 import LocalNode
 import Synchronization
 
@@ -9,71 +9,48 @@ package final class TransferProgress: Sendable {
         var count = 0
         var bytes: Int64 = 0
         var start = ContinuousClock.now
-        var lastShown = ContinuousClock.now
-        var visibleBar: String?
     }
 
     private let state = Mutex(State())
-    private let isTerminal = isatty(STDERR_FILENO) == 1
-    private let showsProgress: Bool
+    private let status: StatusLine
     private let listsChanges: Bool
 
-    private static let eraseLine = "\r\u{1B}[K"
     private static let barWidth = 16
 
     package init(showsProgress: Bool, listsChanges: Bool) {
-        self.showsProgress = showsProgress
+        status = StatusLine(isShown: showsProgress)
         self.listsChanges = listsChanges
     }
 
     /// Starts a phase of `count` objects. With no `bytes`, the bar follows the count.
     func begin(count: Int, bytes: Int64 = 0) {
-        end()
+        status.restart()
         state.withLock { $0 = State(total: (count, bytes)) }
     }
 
     func advance(count: Int = 0, bytes: Int = 0) {
-        guard showsProgress else { return }
         state.withLock { state in
             state.count += count
             state.bytes &+= Int64(bytes)
-            guard ContinuousClock.now - state.lastShown >= (isTerminal ? .milliseconds(200) : .seconds(10)) else {
-                return
-            }
-            state.lastShown = .now
-            let bar = Self.bar(state)
-            guard isTerminal else { return Terminal.say(bar) }
-            state.visibleBar = bar
-            Terminal.say(Self.eraseLine + bar, terminator: "")
+            status.show { Self.bar(state) }
         }
     }
 
     /// Removes the bar.
-    func end() {
-        state.withLock { if $0.visibleBar.take() != nil { Terminal.say(Self.eraseLine, terminator: "") } }
-    }
+    func end() { status.clear() }
 
     /// Prints a line on standard output.
     func list(_ change: @autoclosure () -> String) {
         guard listsChanges else { return }
         let line = change().escapedForTerminal
-        aboveBar { print(line) }
+        status.above { print(line) }
     }
 
     /// Prints a line on standard error, after everything that has been listed.
     func note(_ message: String) {
-        aboveBar {
+        status.above {
             Terminal.flush()
             Terminal.say(message.escapedForTerminal)
-        }
-    }
-
-    private func aboveBar(_ write: () -> Void) {
-        state.withLock { state in
-            guard let bar = state.visibleBar else { return write() }
-            Terminal.say(Self.eraseLine, terminator: "")
-            write()
-            Terminal.say(bar, terminator: "")
         }
     }
 
@@ -84,7 +61,7 @@ package final class TransferProgress: Sendable {
         let filled = String(repeating: "#", count: Int(share * Double(barWidth))).padded(barWidth)
         let line = "[\(filled)] \(Int(share * 100))%  \(state.count)/\(state.total.count)"
         guard state.bytes > 0 else { return line }
-        let milliseconds = max(Int64((state.lastShown - state.start) / .milliseconds(1)), 1)
+        let milliseconds = max(Int64((.now - state.start) / .milliseconds(1)), 1)
         return "\(line)  \(Terminal.size(state.bytes))  \(Terminal.size(state.bytes / milliseconds &* 1000))/s"
     }
 }

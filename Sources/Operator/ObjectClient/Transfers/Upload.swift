@@ -1,3 +1,4 @@
+import Encoding
 import HTTPClient
 import LocalNode
 import S3Protocol
@@ -8,7 +9,10 @@ struct Upload: Sendable {
     let context: TransferContext
 
     private var contentType: HTTPField {
-        HTTPField("Content-Type", context.settings.contentType ?? ContentType.guess(for: target.key))
+        let key = target.key.bytes
+        let suffix = key.lastIndex(of: UInt8(ascii: ".")).map { key[($0 + 1)...].text.lowercased() }
+        let guess = suffix.flatMap { MediaTypes.byExtension[$0] } ?? "application/octet-stream"
+        return HTTPField("Content-Type", context.settings.contentType ?? guess)
     }
 
     /// Of a file that grows meanwhile, it stores the bytes that it had at the start.

@@ -16,7 +16,8 @@ extension BenchRun {
         let signals = try SignalWaiter { [self] request in
             if request == .reload, ignoresHangup { return }
             guard case .exit(let code) = request else { return interrupt() }
-            progress.warn("Stopped without cleaning up. Objects may be left in \(location).")
+            progress.clear()
+            progress.say("Stopped without cleaning up. Objects may be left in \(location).")
             _exit(code)
         }
         defer { signals.stop() }

@@ -12,7 +12,7 @@ package final class BenchRun: Sendable {
     let endpoint: BenchEndpoint
     let bucket: String
     let prefix: String
-    let progress: BenchProgress
+    let progress: StatusLine
     let putHeaders: [HTTPField]
 
     private let interrupted = Atomic(false)
@@ -29,7 +29,7 @@ package final class BenchRun: Sendable {
         self.endpoint = endpoint
         bucket = endpoint.existingBucket ?? name
         prefix = name + "/"
-        progress = BenchProgress(isShown: showsProgress)
+        progress = StatusLine(isShown: showsProgress, logInterval: .seconds(1))
         putHeaders = storageClass.map { [HTTPField("x-amz-storage-class", $0)] } ?? []
     }
 
@@ -38,7 +38,8 @@ package final class BenchRun: Sendable {
 
     func interrupt() {
         guard !interrupted.exchange(true, ordering: .relaxed) else { return }
-        progress.warn("Interrupted; cleaning up. Press Ctrl-C again to skip that.")
+        progress.clear()
+        progress.say("Interrupted; cleaning up. Press Ctrl-C again to skip that.")
     }
 
     /// Reserves the numbers of new objects.

@@ -1,3 +1,5 @@
+import Encoding
+
 /// Where backups are kept: named objects in this store, in a folder, or at an S3 or Swift endpoint. Calls block, and
 /// come from several threads.
 package protocol BackupRepository: Sendable {
@@ -130,7 +132,7 @@ package enum BackupError: Error, Equatable {
     package var message: String {
         switch self {
         case .unavailable(let text), .refused(let text), .damaged(let text): text
-        case .locked(let end): "The backup is locked at its target until \(S3Text.date(end))."
+        case .locked(let end): "The backup is locked at its target until \(CivilDate(epochSeconds: end).text)Z."
         }
     }
 

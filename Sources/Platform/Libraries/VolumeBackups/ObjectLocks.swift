@@ -1,3 +1,4 @@
+import Encoding
 import Glibc
 import HTTPClient
 import S3Protocol
@@ -36,13 +37,13 @@ package struct ObjectLocks: Sendable {
         guard let retention = S3ResponseBody(response.body).root, retention.string("Mode") == "COMPLIANCE" else {
             return nil
         }
-        return retention.string("RetainUntilDate").flatMap(S3Text.seconds)
+        return retention.string("RetainUntilDate").flatMap { S3Date.seconds(Retention.zoned(Array($0.utf8))) }
     }
 
     func extend(_ version: ObjectVersions.Version, until date: Int64) throws {
         let body = """
             <Retention xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Mode>COMPLIANCE</Mode>\
-            <RetainUntilDate>\(S3Text.date(date))</RetainUntilDate></Retention>
+            <RetainUntilDate>\(CivilDate(epochSeconds: date).text)Z</RetainUntilDate></Retention>
             """
         do {
             _ = try versions.remote.send("PUT", version.target("retention"), body: Array(body.utf8))

@@ -48,7 +48,9 @@ struct ObjectVersions: Sendable {
             if !prefix.isEmpty { query.append(("prefix", Array(prefix.utf8))) }
             guard let page = try remote.listing("ListVersionsResult", query) else { throw invalid }
             let versions = try page.rows.compactMap { row -> Version? in
-                guard let id = row.versionID, let time = row.lastModified.flatMap(S3Text.seconds) else { throw invalid }
+                guard let id = row.versionID,
+                    let time = row.lastModified.flatMap({ S3Date.seconds(Retention.zoned(Array($0.utf8))) })
+                else { throw invalid }
                 let name = String(decoding: row.key, as: UTF8.self)
                 guard ObjectName.isValid(name) else { return nil }
                 return Version(

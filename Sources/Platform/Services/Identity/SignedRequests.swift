@@ -112,11 +112,7 @@ struct SignedQuery {
         guard isVersion4 else { return parameters["Timestamp"].flatMap { Moment.seconds($0) } }
         guard let text = headers["x-amz-date"] ?? parameters["X-Amz-Date"] else { return nil }
         // 20130524T000000Z
-        let digits = text.filter(\.isNumber)
-        guard text.utf8.count == 16, digits.utf8.count == 14 else { return nil }
-        func part(_ start: Int, _ count: Int) -> Substring { digits.dropFirst(start).prefix(count) }
-        return Moment.seconds(
-            "\(part(0, 4))-\(part(4, 2))-\(part(6, 2))T\(part(8, 2)):\(part(10, 2)):\(part(12, 2))Z")
+        return text.utf8.count == 16 && text.count(where: \.isNumber) == 14 ? Moment.seconds(text) : nil
     }
 
     func isFresh(now: Int64) -> Bool { time.map { abs(now - $0) <= Self.longestAge } ?? false }

@@ -35,10 +35,7 @@ struct InventoryTable {
             case .replication, .accessTier: columns.append([])
             }
         }
-        let quote = UInt8(ascii: "\"")
-        // Containers of the Swift API may have one in their names.
-        let quoted = columns.map { [quote] + $0.flatMap { $0 == quote ? [quote, quote] : [$0] } + [quote] }
-        return Array(quoted.joined(separator: [UInt8(ascii: ",")])) + [UInt8(ascii: "\n")]
+        return Array(columns.map(CSV.quoted).joined(separator: [UInt8(ascii: ",")])) + [UInt8(ascii: "\n")]
     }
 
     private static func text(_ flag: Bool) -> [UInt8] { Array((flag ? "true" : "false").utf8) }

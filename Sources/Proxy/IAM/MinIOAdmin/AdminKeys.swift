@@ -167,7 +167,7 @@ struct AdminKeyChange: Sendable {
         let time = try body.text(of: isEdit ? "newExpiration" : "expiration")
         guard !time.isEmpty else { return }
         // Clients write "never" as 1970 or as the year 1.
-        guard let seconds = time.starts(with: "0001-".utf8) ? 0 : Moment.seconds(time), seconds == 0 || seconds > now
+        guard let seconds = time.starts(with: "0001-".utf8) ? 0 : S3Date.seconds(time), seconds == 0 || seconds > now
         else { throw IAMError.badArgument("The expiry must be a time in the future.") }
         expiry = UInt64(seconds)
     }

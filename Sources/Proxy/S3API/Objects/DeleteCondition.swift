@@ -37,7 +37,7 @@ struct DeleteCondition {
         guard tags.allowsWrite(over: object.visibleETag) || tags.allowsWrite(over: shown) else { return false }
         if let size, size.decimal.map({ Int64(clamping: $0) }) != type.size(of: object.size) { return false }
         guard let modified else { return true }
-        guard let wanted = HTTPDate.parse(modified) ?? Moment.seconds(modified) else { return false }
+        guard let wanted = HTTPDate.parse(modified) ?? S3Date.seconds(modified) else { return false }
         return ObjectDate(type.modified ?? reply.timestamp, now: now).matches(wanted)
     }
 }

@@ -44,7 +44,7 @@ extension S3Call {
         case "s3:object-lock-retain-until-date": return retainUntil
         // A day that has begun counts.
         case "s3:object-lock-remaining-retention-days":
-            return retainUntil.flatMap { Moment.seconds($0) }.map {
+            return retainUntil.flatMap { S3Date.seconds($0) }.map {
                 Array("\((max($0 - now, 0) + 86_399) / 86_400)".utf8)
             }
         case _ where key.hasPrefix("s3:x-amz-"): return header(String(key.dropFirst(3)), request)

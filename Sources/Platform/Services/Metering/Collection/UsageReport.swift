@@ -1,3 +1,4 @@
+import Encoding
 import NIOCore
 import PlatformKit
 import SQL
@@ -135,8 +136,10 @@ struct UsageReport: Sendable {
         let stop = view.stop.text(.shortestWithOffset)
         let rows = view.usage.map { line -> [String] in
             let name = line.item == "volume" ? names[line.variant] ?? line.variant : line.variant
-            return [line.projectID, line.item, name].map(Self.cell) + [Self.withoutExponent(String(line.amount))]
-                + [line.unit, start, stop, line.variant].map(Self.cell)
+            return [line.projectID, line.item, name].map(CSV.spreadsheetCell) + [
+                Self.withoutExponent(String(line.amount))
+            ]
+                + [line.unit, start, stop, line.variant].map(CSV.spreadsheetCell)
         }
         return "\u{FEFF}" + ([Self.columns] + rows).map { $0.joined(separator: ",") + "\r\n" }.joined()
     }
@@ -145,14 +148,6 @@ struct UsageReport: Sendable {
         let query = [("is_public", "None"), ("limit", "\(Limits.page)")]
         let types = try service("volume")?.read([VolumeTypeView].self, ["v3", "types"], query: query, world)
         return Dictionary((types ?? []).map { ($0.id.text, $0.name) }) { first, _ in first }
-    }
-
-    /// Quotes a string, and keeps spreadsheets from taking it for a formula.
-    private static func cell(_ text: String) -> String {
-        let quote = UInt8(ascii: "\"")
-        let isFormula = text.utf8.first { $0 != UInt8(ascii: " ") }.map { "=+-@\t\r\n".utf8.contains($0) } ?? false
-        let escaped: [UInt8] = text.utf8.flatMap { $0 == quote ? [quote, quote] : [$0] }
-        return (isFormula ? "\"'" : "\"") + String(decoding: escaped, as: UTF8.self) + "\""
     }
 
     /// Turns a positive number such as `2.5e-07` into `0.00000025`.

@@ -1,7 +1,7 @@
 internal import Access
 
-/// Moments as documents of the S3 API have them (ISO 8601).
-package enum Moment {
+/// The dates in documents of the S3 API, which accepts fewer forms of ISO 8601 than OpenStack's services do.
+package enum S3Date {
     /// `2015-12-30T12:00:00.000Z`, `2015-12-30T13:00+01:00`, or the day alone; seconds since 1970.
     ///
     /// A time without a zone is refused: it could mean any moment of a day.
@@ -22,14 +22,7 @@ package enum Moment {
     }
 
     /// Returns the one form in which documents are written: `2015-12-30T12:00:00.000Z`.
-    static func text(_ seconds: Int64) -> [UInt8] {
-        func padded(_ number: Int, _ width: Int = 2) -> String {
-            String(repeating: "0", count: max(width - String(number).count, 0)) + String(number)
-        }
-        let date = CivilDate(epochSeconds: seconds)
-        let day = "\(padded(date.year, 4))-\(padded(date.month))-\(padded(date.day))"
-        return Array("\(day)T\(padded(date.hour)):\(padded(date.minute)):\(padded(date.second)).000Z".utf8)
-    }
+    static func text(_ seconds: Int64) -> [UInt8] { Array("\(CivilDate(epochSeconds: seconds).text).000Z".utf8) }
 
     /// What follows the minute: optional seconds, whose fraction is dropped, and the zone.
     private static func split(_ text: ArraySlice<UInt8>) -> (second: Int, zone: ArraySlice<UInt8>)? {
