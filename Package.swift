@@ -12,6 +12,8 @@ let settings: [SwiftSetting] = [
 
 let nioCore = Target.Dependency.product(name: "NIOCore", package: "swift-nio")
 let nioPosix = Target.Dependency.product(name: "NIOPosix", package: "swift-nio")
+let nioHelpers = Target.Dependency.product(name: "NIOConcurrencyHelpers", package: "swift-nio")
+let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swift-argument-parser")
 
@@ -156,7 +158,7 @@ let package = Package(
             [
                 "JSON", "Encoding", "Cryptography", "Access", "Daemon", "SQL", "HTTPServer", nioCore, logging,
                 "Dates", "Faults", "Monitoring", "RemoteCalls",
-                .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
+                nioHelpers,
             ]),
         target(
             "ContainerServer", "ContainerServer",
@@ -203,7 +205,7 @@ let package = Package(
             "Membership", "Membership",
             [
                 "Ring", "Access", "Daemon", "StorageWire", "HTTPServer", "ClusterMap", nioCore, logging,
-                .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
+                nioHelpers,
             ]),
 
         target("HostAgent", "Platform/Host/HostAgent", ["JSON", "Daemon", "PlatformKit", "ServiceAPI", "Hypervisor", logging]),
@@ -213,7 +215,7 @@ let package = Package(
             "Orchestration", "Platform/Services/Orchestration",
             [
                 "JSON", "Encoding", "Cryptography", "Daemon", "Patterns", "SQL", "PlatformKit", "ServiceAPI",
-                "Addressing", "CCrypto", logging, nioCore, .product(name: "Yams", package: "Yams"),
+                "Addressing", "CCrypto", logging, nioCore, yams,
             ]),
         target(
             "Metering", "Platform/Services/Metering",
@@ -267,8 +269,8 @@ let package = Package(
         target(
             "Launch", "Platform/Libraries/Launch",
             [
-                "JSON", "Encoding", "Cryptography", "Daemon", "DiskImages", "HTTPClient", "PlatformKit", "ServiceAPI",
-                "Addressing", "TLS", "CCrypto", "CSSL", .product(name: "Yams", package: "Yams"),
+                "Addressing", "CCrypto", "Cryptography", "Daemon", "DiskImages", "Encoding", "HTTPClient", "JSON",
+                "Login", "PlatformKit", "ServiceAPI",
             ]),
         .target(
             name: "DashboardAssets", path: "Sources/Platform/Services/DashboardAssets",
@@ -298,24 +300,58 @@ let package = Package(
 
         target(
             "LocalNode", "Operator/LocalNode",
-            ["JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", nioCore, nioPosix, logging]),
+            [
+                "Access", "CKernel", "ClusterMap", "Daemon", "Encoding", "JSON", "Ring", "StorageWire", logging,
+                nioCore, nioPosix,
+            ]),
 
         // Floor 4
         target(
             "ObjectClient", "Operator/ObjectClient",
             ["LocalNode", "Throttling", "JSON", "Encoding", "Cryptography", "Daemon", "HTTPClient", "S3Protocol", "CKernel", "Zlib", nioCore]),
         target(
-            "OperatorTools", "Operator/Tools",
+            "Login", "Operator/Login",
             [
-                "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Membership",
-                "HTTPClient", "S3Protocol", "SQL", "PlatformKit", "Tar", "Mail", "Throttling", "Setup", nioCore, logging,
+                "Access", "CCrypto", "CSSL", "Daemon", "Encoding", "Faults", "HTTPClient", "JSON", "Monitoring",
+                "S3Protocol", "TLS", yams,
             ]),
+        target(
+            "StoreClient", "Operator/StoreClient",
+            [
+                "Access", "ClusterMap", "Daemon", "LocalNode", "Membership", "Proxy", "Ring", "Storage", "StorageWire",
+                logging, nioCore, nioPosix,
+            ]),
+        target(
+            "Diagnostics", "Operator/Diagnostics",
+            [
+                "Access", "ClusterMap", "Daemon", "Dates", "JSON", "LocalNode", "Membership", "Monitoring", "Proxy",
+                "RemoteCalls", "Ring", "Setup", "StorageWire", "StoreClient", logging, nioCore,
+            ]),
+        target(
+            "AuditLog", "Operator/Audit",
+            [
+                "Access", "ClusterMap", "Daemon", "Dates", "Diagnostics", "Faults", "HTTPClient", "JSON", "LocalNode",
+                "Monitoring", "Proxy", "RemoteCalls", "StorageWire", "StoreClient", logging, nioCore,
+            ]),
+        target(
+            "Alerts", "Operator/Alerts",
+            [
+                "Access", "AuditLog", "ClusterMap", "Daemon", "Dates", "Diagnostics", "Faults", "HTTPClient", "JSON",
+                "LocalNode", "Mail", "Membership", "Monitoring", "RemoteCalls", "S3Protocol", "StorageWire",
+                "Throttling", logging,
+            ]),
+        target(
+            "Identities", "Operator/Identities",
+            ["Access", "ClusterMap", "Daemon", "Dates", "Diagnostics", "JSON", "LocalNode", "RemoteCalls"]),
+        target(
+            "NodeBackup", "Operator/Backup",
+            ["Access", "ClusterMap", "Daemon", "JSON", "LocalNode", "Ring", "SQL", "Tar"]),
+        target("Bench", "Operator/Bench", ["Daemon", "HTTPClient", "JSON", "LocalNode", "S3Protocol"]),
         target(
             "VolumeExport", "Platform/Host/VolumeExport",
             [
-                "LocalNode", "JSON", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "Storage", "Membership",
-                "Proxy", "VirtualDisk", "NBD", "DiskImages", "ComputeHost", "PlatformKit", "CKernel", "Encoding", nioCore, nioPosix,
-                logging, .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
+                "CKernel", "ComputeHost", "Daemon", "Encoding", "JSON", "LocalNode", "NBD", "PlatformKit", "Proxy",
+                "Ring", "StorageWire", "StoreClient", "VirtualDisk", logging, nioCore,
             ]),
 
         // Floor 5. Of these, only Node, NodeServices and StoreCommands wait for Proxy to compile. The first two compile
@@ -323,9 +359,9 @@ let package = Package(
         target(
             "Node", "Node",
             [
-                "Access", "Addressing", "CKernel", "ClusterMap", "Daemon", "DeviceLog", "HTTPServer", "JSON",
-                "LocalNode", "Membership", "ObjectServer", "OperatorTools", "PlatformKit", "Proxy", "Ring", "Setup",
-                "Storage", "StorageWire", "Throttling", nioCore, nioPosix, logging,
+                "Access", "Addressing", "AuditLog", "CKernel", "ClusterMap", "Daemon", "DeviceLog", "Diagnostics",
+                "HTTPServer", "Identities", "JSON", "LocalNode", "Membership", "ObjectServer", "Proxy", "RemoteCalls",
+                "Ring", "Setup", "Storage", "StorageWire", "Throttling", logging, nioCore, nioPosix,
             ]),
         target(
             "NodeServices", "Platform/NodeServices",
@@ -333,31 +369,28 @@ let package = Package(
                 "AMQP", "Access", "Addressing", "ClusterMap", "ControlNode", "Daemon", "HAProxy", "HTTPClient",
                 "HTTPServer", "HostNetwork", "Hypervisor", "Identity", "Images", "JSON", "KeyManager", "LocalNode",
                 "Membership", "Messaging", "Metering", "NetworkAgent", "Node", "PlatformKit", "Proxy", "Ring", "SQL",
-                "ServiceAPI", "StorageWire", "CloudBackups", "OperatorTools", "VirtualDisk", "VolumeBackups", nioCore,
+                "ServiceAPI", "StorageWire", "CloudBackups", "Alerts", "AuditLog", "NodeBackup", "Bench", "Identities", "Diagnostics", "StoreClient", "Login", "VirtualDisk", "VolumeBackups", nioCore,
                 logging,
                 "ObjectClient", "S3Protocol",
             ]),
         target(
             "CommandKit", "Commands/Kit",
-            ["LocalNode", "Throttling", "Setup", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap", "CKernel", arguments]),
+            [
+                "Access", "ClusterMap", "Daemon", "Faults", "JSON", "LocalNode", "Login", "Ring", "S3Protocol", "Setup",
+                "StorageWire", "Throttling", arguments,
+            ]),
         target(
-            "CloudCommands", "Commands/Cloud",
-            ["CommandKit", "Setup", "JSON", "Access", "Daemon", "PlatformKit", "ServiceAPI", "Launch", arguments]),
+            "CloudCommands", "Platform/Commands",
+            ["CommandKit", "Daemon", "JSON", "Launch", "PlatformKit", "ServiceAPI", arguments]),
         target(
-            "ObjectCommands", "Commands/Objects", ["CommandKit", "ObjectClient", "JSON", "Daemon", "Launch", arguments]),
+            "ObjectCommands", "Commands/Objects", ["CommandKit", "Daemon", "JSON", "Login", "ObjectClient", arguments]),
         target(
             "ClusterCommands", "Commands/Cluster",
             [
-                "CommandKit", "CloudCommands", "OperatorTools", "Ring", "Access", "Daemon", "StorageWire", "ClusterMap",
-                "Membership", "HTTPClient", "S3Protocol", "PlatformKit", "ServiceAPI", "Launch", "JSON", "ErasureCoding",
-                nioCore, arguments,
-            ]),
-        target(
-            "StoreCommands", "Commands/Store",
-            [
-                "CommandKit", "LocalNode", "OperatorTools", "JSON", "Ring", "Access", "Daemon", "StorageWire",
-                "ClusterMap", "ErasureCoding", "S3Protocol", "Proxy", "Storage", "PlatformKit", "VirtualDisk",
-                "VolumeExport", "CloudCommands", "Launch", "Throttling", nioCore, logging, arguments,
+                "Access", "Alerts", "AuditLog", "Bench", "ClusterMap", "CommandKit", "Daemon", "Dates", "Diagnostics",
+                "ErasureCoding", "Faults", "HTTPClient", "Identities", "JSON", "LocalNode", "Login", "Membership",
+                "Monitoring", "NodeBackup", "Proxy", "RemoteCalls", "Ring", "S3Protocol", "Storage", "StorageWire",
+                "StoreClient", "Throttling", arguments, logging, nioCore,
             ]),
 
         // Floor 6
@@ -374,8 +407,8 @@ let package = Package(
                 "VirtualDisk", "NBD", "JSON", "DiskImages", "VolumeBackups", "BlockStorage",
                 "Addressing", "HostNetwork", "Networking", "NetworkAgent", "HAProxy", "KeyManager",
                 "Placement",
-                "Setup", "LocalNode", "OperatorTools", "VolumeExport",
-                "CommandKit", "CloudCommands", "ObjectCommands", "ClusterCommands", "StoreCommands",
+                "Setup", "LocalNode", "Alerts", "AuditLog", "NodeBackup", "Bench", "Identities", "Diagnostics", "StoreClient", "Login", "VolumeExport",
+                "CommandKit", "CloudCommands", "ObjectCommands", "ClusterCommands",
                 "Compute",
                 "Orchestration",
                 "Metering",
@@ -385,7 +418,7 @@ let package = Package(
                 "OpenAPI", "ControlNode", "CloudBackups", "Throttling",
                 "Node", "NodeServices",
                 nioCore, nioPosix, logging, arguments,
-                .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
+                nioHelpers,
             ],
             path: "Sources/Main", swiftSettings: settings,
             // The dynamic loader would search over 100,000 exported symbols at each start, and nothing uses them.
@@ -513,27 +546,30 @@ let package = Package(
             "StorageTests",
             ["Storage", "StorageWire", "Ring", nioCore, logging, .product(name: "NIOEmbedded", package: "swift-nio")]),
         tests("VirtualDiskTests", ["VirtualDisk", "Daemon", "Ring", nioCore]),
-        tests("AlertTests", ["OperatorTools", "PlatformKit", "Daemon", "Setup", "JSON", "Mail"]),
-        tests("AuditLogTests", ["OperatorTools", "PlatformKit", "Access", "Daemon", "JSON", "LocalNode", logging]),
+        tests(
+            "AlertTests",
+            ["Alerts", "ClusterMap", "Daemon", "Diagnostics", "JSON", "Mail", "PlatformKit", "Setup", "StorageWire"]),
+        tests(
+            "AuditLogTests",
+            ["Access", "AuditLog", "Daemon", "Identities", "JSON", "LocalNode", "PlatformKit", logging]),
         tests(
             "NodeTests",
             [
-                "Access", "ContainerServer", "Daemon", "DeviceLog", "Identity", "JSON", "LocalNode", "Membership",
-                "Metering", "Node", "NodeServices", "ObjectServer", "PlatformKit", "Proxy", "Ring", "SQL", "Storage",
-                "Cryptography", "DiskImages", "Images", "KeyManager", "ServiceAPI", "TestWorld", "Setup",
-                "CloudBackups", "ClusterMap", "OperatorTools", "VirtualDisk", "VolumeBackups",
-                "BlockStorage", "Compute", "Databases", "Networking", "Orchestration", "Placement",
-                "StorageWire", "TestDatabases", nioCore, nioPosix, logging,
+                "Access", "AuditLog", "BlockStorage", "CloudBackups", "ClusterMap", "Compute", "ContainerServer",
+                "Cryptography", "Daemon", "Databases", "DeviceLog", "Diagnostics", "DiskImages", "Identity", "Images",
+                "JSON", "KeyManager", "LocalNode", "Membership", "Metering", "Networking", "Node", "NodeServices",
+                "ObjectServer", "Orchestration", "Placement", "PlatformKit", "Proxy", "Ring", "SQL", "ServiceAPI",
+                "Setup", "Storage", "StorageWire", "TestDatabases", "TestWorld", "VirtualDisk", "VolumeBackups",
+                logging, nioCore, nioPosix,
             ]),
         tests("SetupTests", ["Setup"]),
         tests(
             "CommandTests",
             [
-                "Access",
-                "CommandKit", "LocalNode", "ClusterCommands", "CloudCommands", "JSON", "PlatformKit", "ObjectClient",
-                "HTTPClient", "S3Protocol", arguments,
+                "Access", "CloudCommands", "ClusterCommands", "CommandKit", "Daemon", "HTTPClient", "JSON", "LocalNode",
+                "ObjectClient", "PlatformKit", "S3Protocol", "StorageWire", arguments,
             ]),
-        tests("LaunchTests", ["Launch", "JSON", "PlatformKit", "ServiceAPI"]),
+        tests("LaunchTests", ["JSON", "Launch", "PlatformKit", "ServiceAPI"]),
         tests("NBDTests", ["NBD", nioCore, .product(name: "NIOEmbedded", package: "swift-nio"), logging]),
         tests("ClusterMapTests", ["ClusterMap", "Ring", "Daemon", "StorageWire", nioCore]),
         tests(

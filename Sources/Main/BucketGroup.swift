@@ -1,11 +1,11 @@
 import ArgumentParser
+import ClusterCommands
 import ObjectCommands
-import StoreCommands
 
 /// The commands for objects and buckets, in the order of `ringfort --help`.
 var objectCommands: [any ParsableCommand.Type] { endpointCommands + [BucketGroup.self] }
 
-/// `ringfort bucket`. Its `transfer` and `repair` need the proxy's code, which the other subcommands are built without.
+/// `ringfort bucket`. Its `transfer` and `repair` run on a node, and the others work on any endpoint.
 struct BucketGroup: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "bucket",

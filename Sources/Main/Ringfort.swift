@@ -3,11 +3,10 @@ import ArgumentParser
 import CloudCommands
 import ClusterCommands
 import Daemon
+import Diagnostics
 import Glibc
 import ObjectCommands
-import OperatorTools
 import StorageWire
-import StoreCommands
 
 /// The one binary.
 ///
@@ -51,9 +50,9 @@ struct Ringfort: ParsableCommand {
             CommandGroup(
                 name: "Setup",
                 subcommands: [InitCommand.self, UpCommand.self, TokenCommand.self, JoinCommand.self, MinIOCommand.self]),
-            CommandGroup(name: "Cloud", subcommands: cloudCommands),
+            CommandGroup(name: "Cloud", subcommands: loginCommands + cloudCommands),
             CommandGroup(name: "Object", subcommands: objectCommands),
-            CommandGroup(name: "Store administration", subcommands: storeAdministrationCommands),
+            CommandGroup(name: "Store administration", subcommands: clusterCommands),
             CommandGroup(
                 name: "Cloud administration",
                 subcommands: [

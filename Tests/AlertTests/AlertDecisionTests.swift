@@ -1,7 +1,8 @@
 import PlatformKit
 import Testing
 
-@testable import OperatorTools
+@testable import Alerts
+
 
 struct AlertDecisionTests {
     /// A sending node with one channel.

@@ -3,7 +3,8 @@ import Mail
 import PlatformKit
 import Testing
 
-@testable import OperatorTools
+@testable import Alerts
+
 
 struct AlertReceiverTests {
     private let origin = AlertMessage.Origin(clusterID: "cluster", node: "node1", time: 1_800_000_000)

@@ -5,7 +5,9 @@ import Setup
 import Synchronization
 import Testing
 
-@testable import OperatorTools
+@testable import Alerts
+@testable import Diagnostics
+
 
 struct DiskHealthTests {
     private static let failingATA = """

@@ -2,7 +2,8 @@ import ClusterMap
 import PlatformKit
 import Testing
 
-@testable import OperatorTools
+@testable import Diagnostics
+
 
 struct NodeDiagnosisTests {
     private var nodes = ["a", "b", "c"].map { name in

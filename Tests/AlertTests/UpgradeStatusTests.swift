@@ -4,7 +4,8 @@ import PlatformKit
 import StorageWire
 import Testing
 
-@testable import OperatorTools
+@testable import Diagnostics
+
 
 struct UpgradeStatusTests {
     private let nodes = [("new", "\(FormatLevel.current).1"), ("old", "0.11.0"), ("down", "")].map { name, version in

@@ -2,7 +2,8 @@ import Access
 import JSON
 import Testing
 
-@testable import OperatorTools
+@testable import AuditLog
+
 
 struct AuditDeedsTests {
     private let ann = AuditSender(project: "photos", user: "ann")

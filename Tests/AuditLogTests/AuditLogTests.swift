@@ -8,7 +8,8 @@ import PlatformKit
 import Synchronization
 import Testing
 
-@testable import OperatorTools
+@testable import AuditLog
+
 
 private final class MemoryStore: AuditStore {
     let objects = Mutex<[String: [UInt8]]>([:])

@@ -1,6 +1,6 @@
+import AuditLog
 import JSON
 import LocalNode
-import OperatorTools
 import PlatformKit
 import Testing
 

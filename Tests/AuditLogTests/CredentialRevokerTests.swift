@@ -1,7 +1,7 @@
 import Access
 import Daemon
+import Identities
 import LocalNode
-import OperatorTools
 import Testing
 
 private func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }

@@ -5,6 +5,7 @@ import PlatformKit
 import Testing
 
 @testable import CloudCommands
+@testable import CommandKit
 
 @Suite struct AdminRequestTests {
     private struct Change: AdminRequest, Equatable {

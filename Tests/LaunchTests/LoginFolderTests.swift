@@ -2,6 +2,7 @@ import Foundation
 import Testing
 
 @testable import Launch
+@testable import Login
 
 final class LoginFolderTests {
     private let folder = LoginFolder(path: "/tmp/ringfort-logins-\(UUID().uuidString)")

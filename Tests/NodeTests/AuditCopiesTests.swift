@@ -5,8 +5,8 @@ import PlatformKit
 import Testing
 import VolumeBackups
 
+@testable import AuditLog
 @testable import NodeServices
-@testable import OperatorTools
 
 @Suite struct AuditCopiesTests {
     private let target: TestSite.Target

@@ -1,10 +1,10 @@
 import ClusterMap
 import Daemon
 import DeviceLog
+import Diagnostics
 import Glibc
 import LocalNode
 import ObjectServer
-import OperatorTools
 import PlatformKit
 import Ring
 import Setup

@@ -1,10 +1,10 @@
 import Access
 import ClusterMap
 import Daemon
+import Diagnostics
 import Glibc
 import LocalNode
 import Logging
-import OperatorTools
 import PlatformKit
 import Ring
 import StorageWire

@@ -1,7 +1,6 @@
+import Alerts
 import ArgumentParser
 import JSON
-import OperatorTools
-import PlatformKit
 
 /// `ringfort alert`: the channels that the findings of `doctor` are sent to.
 struct AlertCommand: ParsableCommand {

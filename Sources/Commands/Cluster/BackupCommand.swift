@@ -1,6 +1,7 @@
 import ArgumentParser
 import Glibc
-import OperatorTools
+import JSON
+import NodeBackup
 import Ring
 import StorageWire
 

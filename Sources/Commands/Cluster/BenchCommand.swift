@@ -1,7 +1,7 @@
 import ArgumentParser
+import Bench
 import Daemon
 import Glibc
-import OperatorTools
 
 /// `ringfort bench`
 struct BenchCommand: ParsableCommand {

@@ -1,8 +1,8 @@
 import ArgumentParser
+import Bench
 import Daemon
 import Glibc
 import HTTPClient
-import OperatorTools
 
 /// Where `ringfort bench` sends its requests, and with which keys.
 struct BenchEndpointOptions: ParsableArguments {

@@ -1,8 +1,9 @@
 import ArgumentParser
 import ClusterMap
 import Daemon
+import Dates
+import JSON
 import NIOCore
-import PlatformKit
 import Ring
 import StorageWire
 

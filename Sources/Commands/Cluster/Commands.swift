@@ -1,17 +1,24 @@
 package import ArgumentParser
-package import CloudCommands
 package import ClusterMap
 
-/// The commands that manage a cluster and need no proxy, in the order of `ringfort --help`.
+/// The commands that manage a cluster, in the order of `ringfort --help`.
 package var clusterCommands: [any ParsableCommand.Type] {
     [
         NodeCommand.self, DeviceCommand.self, StatusCommand.self, AlertCommand.self, EncryptionCommand.self,
         PolicyCommand.self,
         RebalanceCommand.self, WorkersCommand.self, ClockCommand.self, BenchCommand.self, BackupCommand.self,
         UpgradeCommand.self, UserCommand.self,
-        KeyCommand.self, RingCommand.self,
+        KeyCommand.self, RingCommand.self, SettingsCommand.self, RemoteCommand.self, ReplicationCommand.self,
+        VerifyCommand.self, DoctorCommand.self, ObjectCommand.self, AuditCommand.self, LimitCommand.self,
+        QuotaCommand.self,
     ]
 }
+
+/// `ringfort login` and `logout`
+package var loginCommands: [any ParsableCommand.Type] { [LoginCommand.self, LogoutCommand.self] }
+
+/// `ringfort bucket transfer` and `repair`, which run on a node.
+package var nodeBucketCommands: [any ParsableCommand.Type] { [BucketTransferCommand.self, BucketRepairCommand.self] }
 
 extension ClusterClient {
     /// Does what `ringfort device replace` does without `--force`.
@@ -26,6 +33,7 @@ package var clusterRequests: [any AdminRequest.Type] {
         ShowStatus.self, ListUsers.self, CheckLockOut.self, AddUser.self, SetUserKey.self, SetUserState.self,
         RemoveUser.self,
         RevokeCredentials.self, ListKeys.self, AddKey.self, RemoveKey.self, ListUserPolicies.self, SetUserPolicy.self,
-        RemoveUserPolicy.self,
+        RemoveUserPolicy.self, Diagnose.self, ListLimits.self, SetLimit.self, RemoveLimit.self, ShowQuota.self,
+        SetQuota.self, FindProject.self, FindCredential.self, VerifyAuditLog.self,
     ]
 }

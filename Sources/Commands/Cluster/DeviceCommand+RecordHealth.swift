@@ -1,6 +1,6 @@
 import ArgumentParser
+import Diagnostics
 import Glibc
-import OperatorTools
 
 extension DeviceCommand {
     /// What `ringfort-smart.timer` runs.

@@ -21,7 +21,7 @@ package struct DeviceCommand: ParsableCommand {
             """,
         subcommands: [
             List.self, Add.self, Drain.self, Remove.self, Replace.self, SetPath.self, SetWeight.self, SetClass.self,
-            RecordHealth.self,
+            RecordHealth.self, AcceptLossCommand.self,
         ])
 
     package init() {}

@@ -1,13 +1,12 @@
 import ArgumentParser
-import CloudCommands
 package import ClusterMap
 import Daemon
+import Diagnostics
 import Glibc
-import Launch
-import OperatorTools
-import PlatformKit
+import JSON
+import Login
+import Monitoring
 import Ring
-import ServiceAPI
 
 /// `ringfort node maintenance`
 struct MaintenanceCommand: ParsableCommand {
@@ -84,7 +83,7 @@ struct MaintenanceCommand: ParsableCommand {
     }
 
     /// What has yet to happen; `nil` if nothing.
-    private func remaining(_ progress: MaintenanceProgress, _ health: HealthReport) throws -> String? {
+    private func remaining(_ progress: HostMaintenance, _ health: HealthReport) throws -> String? {
         guard progress.enabled == (mode == .on), progress.applied else { return "the compute service" }
         guard mode == .on else {
             if progress.host != nil, !progress.hostUp { return "the hypervisor of \(name) to start" }
@@ -93,7 +92,7 @@ struct MaintenanceCommand: ParsableCommand {
             return isDegraded ? "all control nodes to have a current copy of the database" : nil
         }
         guard progress.servers == 0 else {
-            guard progress.stuckServers.count >= min(progress.servers, MaintenanceProgress.maxStuckServers) else {
+            guard progress.stuckServers.count >= min(progress.servers, HostMaintenance.maxStuckServers) else {
                 return "\(progress.servers) server(s) to leave"
             }
             let stuck = progress.stuckServers.map { "\($0.name) (\($0.id)): \($0.reason)".printable }

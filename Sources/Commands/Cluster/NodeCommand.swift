@@ -1,7 +1,9 @@
 import ArgumentParser
+import AuditLog
 package import ClusterMap
-import OperatorTools
-import PlatformKit
+import Diagnostics
+import JSON
+import Monitoring
 import Ring
 
 /// `ringfort node`: the members of the cluster.

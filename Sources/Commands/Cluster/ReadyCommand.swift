@@ -1,8 +1,9 @@
 import ArgumentParser
 import ClusterMap
+import Diagnostics
 import Glibc
-import OperatorTools
-import PlatformKit
+import JSON
+import RemoteCalls
 import Ring
 
 /// `ringfort node ready`

@@ -2,7 +2,6 @@ import ClusterMap
 import Daemon
 import JSON
 import NIOCore
-import OperatorTools
 import Ring
 import StorageWire
 

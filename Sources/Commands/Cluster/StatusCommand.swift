@@ -1,9 +1,9 @@
 import ArgumentParser
-import CloudCommands
 import ClusterMap
 import Daemon
-import OperatorTools
-import PlatformKit
+import Diagnostics
+import JSON
+import Monitoring
 import Ring
 import StorageWire
 

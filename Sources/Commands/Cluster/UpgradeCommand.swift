@@ -2,8 +2,8 @@ import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
+import Diagnostics
 import JSON
-import OperatorTools
 import StorageWire
 
 /// `ringfort upgrade`: the step between running a new version and writing its formats.

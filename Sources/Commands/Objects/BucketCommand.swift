@@ -1,6 +1,5 @@
 import ArgumentParser
 import JSON
-import Launch
 import ObjectClient
 
 /// The subcommands of `ringfort bucket` that work on any S3 endpoint.

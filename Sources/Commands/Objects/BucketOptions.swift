@@ -1,6 +1,6 @@
 import ArgumentParser
 import Daemon
-import Launch
+import Login
 import ObjectClient
 
 /// The settings of `bucket create` and `bucket set`.

@@ -1,6 +1,6 @@
 import ArgumentParser
 import JSON
-import Launch
+import Login
 import ObjectClient
 
 /// How a command finds its endpoint and keys, and its output format.

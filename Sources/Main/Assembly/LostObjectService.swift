@@ -1,8 +1,8 @@
 import Daemon
 import DeviceLog
+import Diagnostics
 import NIOCore
 import ObjectServer
-import OperatorTools
 import PlatformKit
 import Ring
 import Storage

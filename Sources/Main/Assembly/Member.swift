@@ -1,14 +1,15 @@
 import Access
+import AuditLog
 import ClusterMap
 import Daemon
 import DeviceLog
+import Diagnostics
 import Glibc
 import HTTPServer
 import Logging
 import Membership
 import NIOCore
 import NIOPosix
-import OperatorTools
 import Proxy
 import Ring
 import Storage

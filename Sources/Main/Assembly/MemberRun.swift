@@ -1,16 +1,17 @@
 import Access
+import Alerts
+import AuditLog
 import ClusterMap
 import Daemon
+import Diagnostics
 import Glibc
 import HTTPServer
 import Logging
 import Membership
 import NIOCore
-import OperatorTools
 import PlatformKit
 import ProxyRouter
 import Storage
-import StoreCommands
 
 /// Serves a member until it is asked to stop.
 struct MemberRun {

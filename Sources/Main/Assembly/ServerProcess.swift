@@ -7,7 +7,6 @@ import Logging
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
-import OperatorTools
 import Ring
 import StorageWire
 import Synchronization

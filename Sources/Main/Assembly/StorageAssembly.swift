@@ -2,10 +2,10 @@ import Access
 import ClusterMap
 import Daemon
 import DeviceLog
+import Diagnostics
 import Logging
 import NIOCore
 import ObjectServer
-import OperatorTools
 import PlatformKit
 import Proxy
 import Ring

@@ -1,12 +1,11 @@
 import Access
+import AuditLog
 import ClusterMap
 import Daemon
 import JSON
 import Membership
-import OperatorTools
 import PlatformKit
 import StorageWire
-import StoreCommands
 
 /// `GET /store/v1/audit-records`: a project's part of the audit log, or all of it for the cloud's administrators.
 struct AuditRecordHandlers: Sendable {

@@ -1,8 +1,7 @@
+import AuditLog
 import ClusterMap
 import Logging
 import Membership
-import OperatorTools
-import StoreCommands
 
 extension AuditService {
     /// Starts a member's audit log, which follows the cluster's settings from now on.

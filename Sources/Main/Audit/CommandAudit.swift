@@ -1,9 +1,9 @@
 import Access
 import ArgumentParser
+import AuditLog
 import CloudCommands
 import ClusterCommands
 import Glibc
-import OperatorTools
 import Proxy
 
 /// Records the commands that act on a data directory. Those that call the public APIs are recorded there, with their

@@ -1,3 +1,4 @@
+import Diagnostics
 import NIOCore
 import Access
 import BlockStorage
@@ -7,7 +8,6 @@ import Daemon
 import Identity
 import Logging
 import Membership
-import OperatorTools
 import PlatformKit
 import Synchronization
 

@@ -1,3 +1,4 @@
+import Identities
 import Membership
 import SQL
 import AMQP
@@ -15,10 +16,8 @@ import Metering
 import NIOConcurrencyHelpers
 import NIOCore
 import NIOPosix
-import OperatorTools
 import PlatformKit
 import ProxyRouter
-import StoreCommands
 import Synchronization
 import VirtualDisk
 

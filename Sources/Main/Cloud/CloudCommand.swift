@@ -1,4 +1,5 @@
 import ArgumentParser
+import AuditLog
 import BlockStorage
 import CloudBackups
 import ClusterMap
@@ -7,11 +8,12 @@ import Glibc
 import JSON
 import Launch
 import Logging
+import Login
 import NIOCore
-import OperatorTools
 import PlatformKit
 import Proxy
 import SQL
+import StoreClient
 import VolumeBackups
 import VolumeExport
 

@@ -1,8 +1,8 @@
-import OperatorTools
 import Addressing
 import ClusterMap
 import ControlNode
 import Daemon
+import Diagnostics
 import Glibc
 import Logging
 import Membership

@@ -1,13 +1,13 @@
+import AuditLog
 import CloudBackups
 import ClusterMap
 import Daemon
 import Images
 import Launch
+import Login
 import NodeServices
-import OperatorTools
 import PlatformKit
 import Proxy
-import StoreCommands
 import VirtualDisk
 
 extension CloudTables {

@@ -1,9 +1,9 @@
 import ArgumentParser
 import ClusterMap
 import ControlNode
+import Diagnostics
 import Glibc
 import JSON
-import OperatorTools
 import PlatformKit
 
 /// `ringfort control`

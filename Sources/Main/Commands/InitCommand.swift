@@ -2,10 +2,10 @@ import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
+import Diagnostics
 import Glibc
 import HostNetwork
 import NetworkAgent
-import OperatorTools
 import PlatformKit
 import Ring
 import Setup

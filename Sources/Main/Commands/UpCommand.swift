@@ -2,12 +2,12 @@ import Access
 import ArgumentParser
 import ClusterMap
 import Daemon
+import Diagnostics
 import Glibc
 import HTTPServer
 import Logging
 import Membership
 import NIOCore
-import OperatorTools
 import Proxy
 import Ring
 import StorageWire

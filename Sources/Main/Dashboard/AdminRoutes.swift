@@ -4,7 +4,6 @@ import ClusterCommands
 import Daemon
 import JSON
 import PlatformKit
-import StoreCommands
 import Synchronization
 
 /// The routes of `/store` through which administrators' commands work from another machine.
@@ -15,7 +14,7 @@ final class AdminRoutes: Sendable {
     private let isBusyWithLongRequest = Atomic(false)
     private let isStopping = Atomic(false)
 
-    private static var requests: [any AdminRequest.Type] { clusterRequests + storeRequests }
+    private static var requests: [any AdminRequest.Type] { clusterRequests }
 
     init(_ context: ServiceContext, parts: Parts) throws {
         data = context.directory.path
@@ -45,7 +44,8 @@ final class AdminRoutes: Sendable {
         }
         defer { if route.isLong { isBusyWithLongRequest.store(false, ordering: .relaxed) } }
         let deadline = ContinuousClock.now + route.timeout
-        let node = AdminNode(data: data, caller: caller) { [self] in
+        let sender = AdminNode.Caller(credential: caller.trust == nil ? caller.credential : nil)
+        let node = AdminNode(data: data, caller: sender) { [self] in
             isStopping.load(ordering: .relaxed) || ContinuousClock.now > deadline
         }
         if let values = request.auditedValues { call.noteChanges(values) }

@@ -2,8 +2,8 @@ import ClusterCommands
 import ClusterMap
 import Daemon
 import Dashboard
+import Diagnostics
 import JSON
-import OperatorTools
 import PlatformKit
 import StorageWire
 

@@ -1,5 +1,5 @@
+import Diagnostics
 import ServiceAPI
-import OperatorTools
 import ArgumentParser
 import ClusterMap
 import ControlNode

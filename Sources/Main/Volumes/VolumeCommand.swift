@@ -1,11 +1,10 @@
 import Access
 import ArgumentParser
+import AuditLog
 import BlockStorage
 import CloudCommands
 import Glibc
-import OperatorTools
 import PlatformKit
-import StoreCommands
 import VolumeExport
 
 /// `ringfort volume`: the project's volumes, and the parts of block storage that its API does not cover.
@@ -14,7 +13,7 @@ struct VolumeCommand: ParsableCommand {
         commandName: "volume", abstract: "List, delete, rewind and export volumes, and manage backup targets.",
         discussion: "`ringfort server attach` creates one. `openstack volume` has their snapshots and backups.",
         subcommands: volumeCommands + [
-            VolumeExportCommand.self, volumeUsageCommand, volumeRewindCommand, volumeBackupCommand,
+            VolumeExportCommand.self, VolumeUsageCommand.self, volumeRewindCommand, volumeBackupCommand,
             BackupTargetCommand.self,
             VolumeExportRequestCommand.self,
         ])

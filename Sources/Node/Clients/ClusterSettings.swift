@@ -1,5 +1,5 @@
+package import AuditLog
 import ClusterMap
-package import OperatorTools
 package import Proxy
 import Throttling
 

@@ -2,7 +2,6 @@ import Access
 import Daemon
 import JSON
 import LocalNode
-import PlatformKit
 
 /// A node's certificate from the cluster's authority. It is kept in a file, so that a restart changes no fingerprint.
 struct OwnCertificate: StoredValue, Equatable {

@@ -1,10 +1,10 @@
 package import ClusterMap
 package import Daemon
 import DeviceLog
+package import Diagnostics
 package import LocalNode
 package import Logging
 package import ObjectServer
-package import OperatorTools
 import Ring
 package import Storage
 import Synchronization

@@ -1,4 +1,4 @@
-import OperatorTools
+import Diagnostics
 import Ring
 import Storage
 

@@ -1,8 +1,8 @@
 import ClusterMap
 package import Membership
 import NIOCore
-import PlatformKit
 package import Proxy
+import RemoteCalls
 
 /// Polls the other nodes for the events that this node's listeners want, and responds to their polls.
 ///

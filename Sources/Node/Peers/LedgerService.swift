@@ -1,12 +1,12 @@
 package import Access
 import ClusterMap
 package import Daemon
+import Identities
 import JSON
 import LocalNode
 package import Logging
 import Membership
-import OperatorTools
-import PlatformKit
+import RemoteCalls
 import Synchronization
 
 /// Keeps a node's `CredentialLedger` across restarts, and in step with those of the other nodes that have an API.

@@ -4,7 +4,7 @@ import Daemon
 package import Membership
 package import NIOCore
 import NIOPosix
-package import PlatformKit
+package import RemoteCalls
 package import StorageWire
 import Synchronization
 

@@ -1,7 +1,7 @@
+import Diagnostics
 package import LocalNode
 package import Membership
-package import OperatorTools
-package import PlatformKit
+package import RemoteCalls
 
 extension NodeDiagnosis {
     /// Responds to `doctor`. A node without an API has neither `rates` nor logs.

@@ -2,7 +2,7 @@ import ClusterMap
 package import Daemon
 package import Membership
 import NIOCore
-import PlatformKit
+import RemoteCalls
 import Synchronization
 package import Throttling
 

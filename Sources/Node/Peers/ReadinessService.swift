@@ -1,10 +1,11 @@
 package import ClusterMap
 package import Daemon
+import Diagnostics
+import JSON
 package import Logging
 import Membership
 package import NIOCore
-import OperatorTools
-import PlatformKit
+import RemoteCalls
 package import StorageWire
 import Synchronization
 

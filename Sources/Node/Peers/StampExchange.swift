@@ -3,7 +3,7 @@ import Daemon
 import JSON
 import LocalNode
 import Membership
-import PlatformKit
+import RemoteCalls
 import Synchronization
 
 /// Has the node's neighbors remember when its disks were last in use, so that a node that is restored from a snapshot

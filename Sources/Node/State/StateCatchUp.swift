@@ -1,9 +1,9 @@
 import Access
 import ClusterMap
 import Daemon
+import Diagnostics
 import Glibc
 import LocalNode
-import OperatorTools
 import Proxy
 
 /// Brings a data directory up to the copies of its state on the disks. It is safe to repeat after a crash.

@@ -1,8 +1,8 @@
 import Daemon
+import Diagnostics
 import Glibc
 import LocalNode
 import Logging
-import OperatorTools
 
 /// The work of `StateMirror`'s thread: numbers the versions of the state, and knows which disk has which.
 struct StateCopier {

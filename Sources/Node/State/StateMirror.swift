@@ -1,10 +1,10 @@
 package import ClusterMap
 import Daemon
+package import Diagnostics
 import Glibc
 package import LocalNode
 package import Logging
-package import OperatorTools
-package import PlatformKit
+package import RemoteCalls
 import Synchronization
 
 /// Keeps a copy of the node's state on each of its data disks.

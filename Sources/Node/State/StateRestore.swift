@@ -1,10 +1,10 @@
 import Access
 import ClusterMap
 import Daemon
+package import Diagnostics
 import Glibc
 import JSON
 package import LocalNode
-package import OperatorTools
 import Ring
 
 /// What a start does about the state on its disks, before it writes anything else. The caller has locked the directory.

@@ -1,9 +1,9 @@
 import Access
+import AuditLog
 import CloudBackups
 import Daemon
 import LocalNode
 import NIOCore
-import OperatorTools
 import PlatformKit
 import Synchronization
 import VirtualDisk

@@ -1,11 +1,9 @@
 import Access
-import CloudCommands
 import ClusterMap
 import Daemon
 import Glibc
-import Launch
+import Login
 import Membership
-import PlatformKit
 
 /// The users that a node's commands act on. A name with a colon is the store's, and any other the identity service's.
 struct AllUsers {
@@ -59,7 +57,7 @@ struct AllUsers {
     /// What a new key or password descends from, for `ringfort user revoke`; `nil` for a command on the node.
     func maker() throws -> CredentialChain? {
         guard let caller = node.caller else { return nil }
-        guard caller.trust == nil, let chain = caller.credential else {
+        guard let chain = caller.credential else {
             throw CommandError("a trust cannot create keys or passwords, which would outlast it")
         }
         try requireRelease1()

@@ -1,9 +1,5 @@
 package import Access
-import CloudCommands
 import JSON
-import Launch
-import OperatorTools
-import PlatformKit
 
 /// The user of the identity service whom a command names, for its audit record.
 package struct AuditedUser {

@@ -1,9 +1,10 @@
 import Access
 import ClusterMap
+import Diagnostics
+import Faults
+import Identities
 import JSON
-import Launch
-import OperatorTools
-import PlatformKit
+import Login
 
 /// The users of the identity service and their key pairs, through a running node.
 struct IdentityUsers {

@@ -1,8 +1,7 @@
 import Access
-import CloudCommands
+import Faults
+import Identities
 import JSON
-import OperatorTools
-import PlatformKit
 
 /// `ringfort key create`
 struct AddKey: UserChange {

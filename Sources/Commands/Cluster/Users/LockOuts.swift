@@ -1,10 +1,9 @@
 import Access
-import CloudCommands
 import ClusterMap
+import Diagnostics
+import Identities
 import JSON
-import Launch
-import OperatorTools
-import PlatformKit
+import Login
 
 /// The guards of the commands that take somebody's access away.
 extension AllUsers {

@@ -1,8 +1,6 @@
 import Access
-import CloudCommands
 import ClusterMap
 import JSON
-import PlatformKit
 import S3Protocol
 
 /// `ringfort user policy set`

@@ -1,5 +1,4 @@
 import Access
-import CloudCommands
 
 /// A request that changes a user, whom the audit log names. The user's account or project gets the record.
 protocol UserChange: AdminRequest {

@@ -1,11 +1,9 @@
 import Access
-import CloudCommands
 import ClusterMap
 import Daemon
+import Identities
 import JSON
-import Launch
-import OperatorTools
-import PlatformKit
+import Login
 
 /// `ringfort user list`
 struct ListUsers: AdminRequest {

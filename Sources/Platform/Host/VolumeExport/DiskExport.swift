@@ -6,6 +6,7 @@ import LocalNode
 import Logging
 import NBD
 import NIOCore
+import StoreClient
 import VirtualDisk
 
 /// Serves one virtual disk over NBD, as the whole job of a process. Requests wait while the store is unreachable.

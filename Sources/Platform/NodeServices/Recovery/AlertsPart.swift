@@ -1,7 +1,7 @@
+import Alerts
 package import CloudBackups
 package import JSON
 package import LocalNode
-import OperatorTools
 package import PlatformKit
 
 /// The alert channels in a copy, with their secrets.

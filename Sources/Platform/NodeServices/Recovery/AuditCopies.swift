@@ -1,6 +1,6 @@
+package import AuditLog
 package import CloudBackups
 package import JSON
-package import OperatorTools
 package import PlatformKit
 import VolumeBackups
 

@@ -2,9 +2,10 @@ import Access
 package import CloudBackups
 import ClusterMap
 import Daemon
+import Diagnostics
+import Identities
 package import JSON
 package import LocalNode
-import OperatorTools
 package import PlatformKit
 
 /// The credential ledger in a copy: who made each lasting credential, deleted ones included, and its last use.

@@ -2,6 +2,7 @@ import LocalNode
 import NIOCore
 import PlatformKit
 import StorageWire
+import StoreClient
 import Synchronization
 
 /// Gets the chunks of an attached backup from the nodes that run the block storage service.

@@ -35,12 +35,6 @@ extension CloudSession {
         let body = request.requestBody(in: envelope, minor: service.minor)
         return Response(body: try send(service, method, path, body, headers: headers), minor: service.minor)
     }
-
-    /// A path with its query.
-    static func target(_ path: String, _ parameters: [(name: String, value: String)]) -> String {
-        let fields = parameters.map { "\($0.name)=\(RequestTarget.encoded($0.value))" }
-        return fields.isEmpty ? path : "\(path)?\(fields.joined(separator: "&"))"
-    }
 }
 
 /// A view together with the JSON that the cloud has sent for it, which `--json` prints unchanged.

@@ -1,5 +1,6 @@
 import Glibc
 import JSON
+import Login
 import PlatformKit
 import ServiceAPI
 

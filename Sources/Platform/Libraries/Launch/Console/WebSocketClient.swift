@@ -1,6 +1,7 @@
 import Cryptography
 import Encoding
 import HTTPClient
+import Login
 
 /// The client's side of a WebSocket (RFC 6455) that carries a stream of bytes.
 struct WebSocketClient {

@@ -1,4 +1,5 @@
 package import JSON
+import Login
 import PlatformKit
 
 /// The image service's catalog of distributions' images.

@@ -1,5 +1,6 @@
 import DiskImages
 import JSON
+import Login
 import PlatformKit
 
 /// Makes an image of a file or a URL, or finds the one that an earlier run has made.

@@ -1,4 +1,5 @@
 import Encoding
+import Login
 
 /// A file for a new server's cloud-init, which silently ignores what it cannot read.
 struct UserData {

@@ -1,5 +1,6 @@
 import Encoding
 import JSON
+import Login
 import PlatformKit
 import ServiceAPI
 

@@ -1,37 +1,14 @@
 import Daemon
 import JSON
+import Login
 import PlatformKit
 import ServiceAPI
-
-/// A project or an image in a list.
-struct Named: Decodable {
-    let id: String
-    let name: String?
-}
 
 /// Finds what the user has named, and waits for long work.
 extension CloudSession {
     private static let maxWait = Duration.seconds(7 * 86_400)
     /// The work goes on while a node restarts, so the command does too.
     private static let maxOutage = Duration.seconds(300)
-
-    /// The ids of the projects with this name, in all domains. Needs an administrator.
-    package func projectIDs(named name: String) throws -> [String] {
-        try (list(.identity, "/projects", "projects", where: ["name": name]) as [Named]).map(\.id)
-    }
-
-    /// The id of the only one among `all` with this id or name.
-    static func choose<ID: RecordID>(_ wanted: String, among all: [(id: ID, name: String?)], _ kind: String) throws
-        -> ID
-    {
-        let found = all.first { $0.id == ID(wanted) }.map { [$0] } ?? all.filter { $0.name == wanted }
-        guard let first = found.first else { throw LaunchError("there is no \(kind) \(wanted)") }
-        guard found.count == 1 else {
-            let ids = found.map(\.id.description).joined(separator: ", ")
-            throw LaunchError("several \(kind)s are named \(wanted); use an id: \(ids)")
-        }
-        return first.id
-    }
 
     func servers(named name: String, in scope: ProjectScope = .own) throws -> [ServerSummary] {
         var query = LaunchCompute.query(for: name)

@@ -1,4 +1,5 @@
 import Addressing
+import Login
 import PlatformKit
 import ServiceAPI
 

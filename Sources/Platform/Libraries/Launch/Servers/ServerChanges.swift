@@ -1,4 +1,5 @@
 import JSON
+import Login
 import PlatformKit
 import ServiceAPI
 

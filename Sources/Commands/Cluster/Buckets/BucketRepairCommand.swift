@@ -1,0 +1,103 @@
+import ArgumentParser
+import ClusterMap
+import Daemon
+import JSON
+import Logging
+import NIOCore
+import Proxy
+import Ring
+import StorageWire
+import StoreClient
+
+/// `ringfort bucket repair`
+struct BucketRepairCommand: ParsableCommand, ProjectArgument {
+    static let configuration = CommandConfiguration(
+        commandName: "repair", abstract: "Rebuild a bucket's listing from its objects. Run it on a node.",
+        discussion: """
+            It reads the metadata of every object in the cluster, so repair several buckets with one --all. It lists \
+            the objects that exist, and removes the entries of those that are gone. Clients can go on writing, and it \
+            is safe to interrupt and repeat. All devices must be available and in sync.
+
+            Examples:
+              ringfort bucket repair photos
+              ringfort bucket repair --all --json
+            """)
+
+    @Argument(help: "ACCOUNT/BUCKET, or BUCKET for the buckets of that name in all accounts.")
+    var name: String?
+
+    @Flag(help: "Repair every bucket, including those that no account lists any more.")
+    var all = false
+
+    @OptionGroup var store: RunningStoreOptions
+
+    var auditedAccount: [UInt8]? { name.flatMap { $0.contains("/") ? StorePath($0)?.account : nil } }
+
+    func validate() throws {
+        guard all != (name != nil) else { throw ValidationError("Give either a bucket's name or --all.") }
+        guard let name else { return }
+        guard let path = StorePath(name), path.object == nil else {
+            throw ValidationError("\(name) is not BUCKET or ACCOUNT/BUCKET")
+        }
+    }
+
+    func run() throws {
+        let (reports, damaged) = try store.ask { client in
+            try ListingRepairRun(client, data: store.data).run(only: isWanted)
+        }
+        if let name, reports.isEmpty { throw CommandError("there is no bucket \(name)") }
+        if store.json {
+            let members = [
+                JSONMember("buckets", .array(reports.map(\.json))), JSONMember("damaged_objects", .integer(damaged)),
+            ]
+            return print(JSONValue.object(members).text)
+        }
+        for line in reports.flatMap(\.lines) { print(line) }
+        if damaged > 0 { print("\(damaged) object(s) in the cluster have no readable replica, and were not added.") }
+        print("Repaired \(reports.count) bucket(s).")
+    }
+
+    private func isWanted(_ bucket: BucketName) -> Bool {
+        guard let name, let path = StorePath(name) else { return true }
+        guard let container = path.container else { return bucket.container.elementsEqual(name.utf8) }
+        // The store's own account has no prefix.
+        return bucket.container == container && (bucket.account == path.account || bucket.path == name)
+    }
+}
+
+extension ListingRepair {
+    /// Connects to the cluster of a data directory.
+    static func with<Value>(_ directory: ClusterDirectory, _ body: (ListingRepair) throws -> Value) throws -> Value {
+        let proxy = try DetachedProxy(
+            directory: directory, logger: Logger(label: "listings") { _ in SwiftLogNoOpLogHandler() })
+        defer { proxy.close() }
+        return try body(ListingRepair(proxy.loop))
+    }
+}
+
+extension ListingRepair.Report {
+    var json: JSONValue {
+        .object([
+            JSONMember("bucket", .string(bucket.path)), JSONMember("lost", .array(losses.map { .string($0.rawValue) })),
+            JSONMember("objects", .integer(Int(objects))), JSONMember("bytes", .integer(Int(bytes))),
+            JSONMember("rows", .integer(Int(rows))), JSONMember("removed", .integer(removed)),
+            JSONMember("removed_keys", .array(removedKeys.map { .string($0) })),
+            JSONMember("other_policy", .integer(otherPolicy)), JSONMember("gone", .bool(isGone)),
+        ])
+    }
+
+    var lines: [String] {
+        if isGone { return ["\(bucket.path): lost with all its objects. Create it again."] }
+        var lines = ["\(bucket.path): \(objects) object(s), \(Terminal.size(bytes))"]
+        if !losses.isEmpty { lines.append("  Rebuilt \(losses.text).") }
+        if losses.contains(.table) {
+            lines.append("  Its settings were lost. Set its access rules, encryption and lifecycle rules again.")
+        }
+        if otherPolicy > 0 {
+            lines.append("  \(otherPolicy) object(s) of an earlier bucket are in another policy, and stay unlisted.")
+            lines.append("  To get them back, delete this bucket, create it in their policy, and repair it again.")
+        }
+        if removed > 0 { lines.append("  Removed \(removed) entries whose objects or parts are gone.") }
+        return lines + removedKeys.map { "    \($0)" }
+    }
+}

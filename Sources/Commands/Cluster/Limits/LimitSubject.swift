@@ -1,0 +1,138 @@
+import Access
+import ArgumentParser
+import ClusterMap
+import Diagnostics
+import Identities
+import JSON
+import Logging
+import NIOCore
+import Proxy
+import RemoteCalls
+import StoreClient
+
+extension RunningStoreOptions {
+    /// `nil` if no identity service responds.
+    func ids(of name: String, _ lookup: NodeCall<String, [String]>) throws -> [String]? {
+        try ask { cluster in
+            let nodes = try cluster.map().nodes.filter(\.role.hasAPI)
+            return try? CallClient(cluster.client, in: ClusterDirectory(data)).ask(any: nodes, lookup, name)
+        }
+    }
+}
+
+/// The arguments that name a `LimitSubject`.
+struct SubjectArguments: ParsableArguments, ProjectArgument {
+    @OptionGroup var options: AdminOptions
+    @Argument(help: "What the name stands for.") var kind: LimitSubject.Kind
+    @Argument(
+        help: "A name or an id. A user of the store is ACCOUNT:NAME, and a bucket is ACCOUNT/NAME or PROJECT/NAME.")
+    var name: String
+
+    var auditedAccount: [UInt8]? {
+        options.data.flatMap {
+            LimitSubject(store: RunningStoreOptions(data: $0), kind: kind, name: name).auditedAccount
+        }
+    }
+}
+
+/// A request that changes a `LimitSubject`.
+protocol SubjectChange: AdminRequest {
+    var kind: LimitSubject.Kind { get }
+    var name: String { get }
+}
+
+extension SubjectChange {
+    func auditedAccount(on node: AdminNode) -> [UInt8]? {
+        LimitSubject(store: node.store, kind: kind, name: name).auditedAccount
+    }
+}
+
+/// What `ringfort limit` and `ringfort quota` act on.
+struct LimitSubject {
+    enum Kind: String, CaseIterable, ExpressibleByArgument, StoredValue {
+        case user, account, project, bucket
+    }
+
+    let store: RunningStoreOptions
+    let kind: Kind
+    let name: String
+
+    var scope: TrafficRules.Scope { kind == .user ? .user : kind == .bucket ? .bucket : .account }
+
+    var auditedAccount: [UInt8]? {
+        guard kind == .user else { return try? place().account }
+        return name.firstIndex(of: ":").map { StorageAccount.name(of: name[..<$0].utf8) }
+    }
+
+    /// Its name in the cluster's settings. Throws unless it exists.
+    func storedName() throws -> String {
+        if Array(name.utf8) == TrafficRules.wildcard { return name }
+        if kind == .user {
+            return try users()[Array(name.utf8)] == nil ? id(of: name, .user) : name
+        }
+        let (account, bucket) = try place()
+        if bucket != nil { _ = try usage() }
+        let path = account + (bucket.map { [UInt8(ascii: "/")] + $0 } ?? [])
+        return String(decoding: path, as: UTF8.self)
+    }
+
+    /// Throws for a bucket that does not exist.
+    func usage() throws -> OperatorQuota.Usage {
+        let usage = try withQuota { $0.usage() }
+        guard usage.exists || kind != .bucket else { throw CommandError("there is no bucket \(name)") }
+        return usage
+    }
+
+    func withQuota<Value: Sendable>(
+        _ body: @escaping @Sendable (OperatorQuota) -> EventLoopFuture<Value>
+    ) throws -> Value {
+        let (account, bucket) = try place()
+        let directory = ClusterDirectory(store.data)
+        _ = try NodeFile.read(from: directory)
+        let proxy = try DetachedProxy(
+            directory: directory, logger: Logger(label: "quota") { _ in SwiftLogNoOpLogHandler() })
+        defer { proxy.close() }
+        do {
+            return try proxy.eventLoop.flatSubmit {
+                body(OperatorQuota(proxy.loop.value, account: account, bucket: bucket))
+            }.wait()
+        } catch {
+            throw CommandError("no majority of the replicas of \(name) responds: see `ringfort status`")
+        }
+    }
+
+    func place() throws -> (account: [UInt8], bucket: [UInt8]?) {
+        switch kind {
+        case .user: throw CommandError("objects belong to accounts and buckets, so a user has no quota")
+        case .account: return (try account(name), nil)
+        case .project: return (StorageAccount.name(of: try id(of: name, .project).utf8), nil)
+        case .bucket:
+            guard let slash = name.lastIndex(of: "/"), slash != name.startIndex, name.last != "/" else {
+                throw CommandError("name a bucket as ACCOUNT/BUCKET or PROJECT/BUCKET")
+            }
+            return (try account(String(name[..<slash])), Array(name[slash...].utf8.dropFirst()))
+        }
+    }
+
+    /// An account that has users in the store, or else a project's.
+    private func account(_ given: String) throws -> [UInt8] {
+        let prefix = StorageAccount.resellerPrefix
+        let name = given.utf8.starts(with: prefix) ? String(given.dropFirst(prefix.count)) : given
+        let hasUsers = try users().accountsWithPrincipals.contains(Array(name.utf8))
+        return StorageAccount.name(of: try (hasUsers ? name : id(of: name, .account)).utf8)
+    }
+
+    private func users() throws -> UserFile {
+        let directory = ClusterDirectory(store.data)
+        return try directory.users(directory.open()).load()
+    }
+
+    private func id(of name: String, _ kind: Kind) throws -> String {
+        guard let ids = try store.ids(of: name, kind == .user ? IdentityLookup.users : IdentityLookup.projects) else {
+            throw CommandError("there is no \(kind) \(name) in the store, and no identity service responds")
+        }
+        guard let id = ids.first else { throw CommandError("there is no \(kind) \(name)") }
+        guard ids.count == 1 else { throw CommandError("\(name) exists in several domains: give its id") }
+        return id
+    }
+}

@@ -1,0 +1,68 @@
+import ClusterMap
+package import Daemon
+package import JSON
+import Monitoring
+import StorageWire
+
+/// How far a cluster has come in its upgrade to this program. Does no I/O.
+package struct UpgradeStatus {
+    package let formats: FormatLevel
+    package let nodes: [NodeView]
+    /// Whether a credential has been revoked or signed out.
+    package var hasRevocations = false
+
+    package init(formats: FormatLevel, nodes: [NodeView]) {
+        self.formats = formats
+        self.nodes = nodes
+    }
+
+    package var isFinished: Bool { formats >= .current }
+
+    /// The oldest release to roll back to. One before 1.0 would accept revoked sessions and links again.
+    package var rollbackTarget: FormatLevel { hasRevocations ? max(formats, .release1) : formats }
+
+    /// One phrase for each node that is not known to run this version.
+    package var obstacles: [String] {
+        nodes.compactMap { view in
+            guard let level = view.formats else { return "\(view.node.name) is unreachable" }
+            return level == .current ? nil : "\(view.node.name) runs \(view.programText)"
+        }
+    }
+
+    package var json: JSONValue {
+        .object([
+            JSONMember("version", .string("\(FormatLevel.current)")), JSONMember("finished", .bool(isFinished)),
+            JSONMember("format_level", .integer(formats.rawValue)),
+            JSONMember("rollback_possible", .bool(!isFinished)),
+            JSONMember("rollback_to", isFinished ? .null : .string("\(rollbackTarget)")),
+            JSONMember("obstacles", .array(isFinished ? [] : obstacles.map { .string($0) })),
+            JSONMember("nodes", .array(nodes.map(\.json))),
+        ])
+    }
+
+    /// - Parameter finish: the command that finishes the upgrade.
+    func findings(finish: String) -> [Finding] {
+        let outdated = nodes.filter { $0.formats ?? formats < formats }.map { view in
+            Finding.problem(
+                "node-outdated",
+                "Node \(view.node.name) runs \(view.programText), but the cluster writes the formats of \(formats).",
+                fix: "Stop that node now, and upgrade it."
+            ).about([view.node.name])
+        }
+        guard !isFinished else { return outdated }
+        let reminder = Finding.note(
+            "upgrade-unfinished",
+            "The upgrade to \(FormatLevel.current) is not finished, so the cluster keeps to the formats of \(formats).",
+            fix: "When all nodes are upgraded and you will not roll back, run \(finish).")
+        return outdated + [reminder]
+    }
+}
+
+extension NodeView {
+    /// The newest level that its program knows; `nil` unless this very node has responded.
+    fileprivate var formats: FormatLevel? {
+        guard standing != nil else { return nil }
+        guard let program else { return isOld ? .original : nil }
+        return FormatLevel(version: program.version, wire: Int(program.wire.upperBound.rawValue))
+    }
+}

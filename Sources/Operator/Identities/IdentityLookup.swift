@@ -1,0 +1,7 @@
+package import RemoteCalls
+
+/// The identity service's ids for a name or an id.
+package enum IdentityLookup {
+    package static let users = NodeCall<String, [String]>("identity.users")
+    package static let projects = NodeCall<String, [String]>("identity.projects")
+}

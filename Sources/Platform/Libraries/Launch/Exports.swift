@@ -1,0 +1,2 @@
+// Every client here works through a `CloudSession`.
+@_exported public import Login
